@@ -119,8 +119,8 @@ export function significanceOfUpdate(
     return isByControlPlane(resource, after, manager, deletion, desired) ? 'status' : 'spec'
   }
   if (metadata.length > 0) {
-    const mixed = status.length > 0 || derivedResources.has(resource)
-    return mixed && manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
+    // Such as the number of its rollout that a Deployment is given.
+    return manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
   }
   return status.every(isBeat) ? 'heartbeat' : 'status'
 }

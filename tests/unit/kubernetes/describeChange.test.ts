@@ -203,6 +203,21 @@ describe('updates of Kubernetes objects', () => {
       'annotation note a → b',
     ],
     [
+      'the number of its rollout, which its controller notes on a Deployment',
+      deployment,
+      object('Deployment', {}, { annotations: { 'deployment.kubernetes.io/revision': '1' } }),
+      object(
+        'Deployment',
+        {},
+        {
+          annotations: { 'deployment.kubernetes.io/revision': '2' },
+          managedFields: [entry('kube-controller-manager', '2026-01-01T00:00:00Z', {})],
+        },
+      ),
+      'status',
+      'annotation deployment.kubernetes.io/revision 1 → 2',
+    ],
+    [
       'only managedFields',
       configMap,
       object('ConfigMap', {}, { managedFields: [] }),
