@@ -31,6 +31,7 @@ export default defineConfig({
           include: [
             'reading',
             'append',
+            'heldRows',
             'differences',
             'members',
             'resync',

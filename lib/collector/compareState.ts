@@ -1,6 +1,6 @@
+import { byteText } from '../core/byteText'
 import { type KeyEvent, type MemberConnection, readKeyspace } from '../etcd'
 import type { ClusterRef, KeyAtRow, RecordReader } from '../store'
-import { textOfBytes } from './describeEvents'
 
 /** Where the record's state at a revision and etcd's own part ways; null when they are equal. */
 export interface StateComparison {
@@ -27,7 +27,7 @@ export async function compareState(
     const recorded = await recordedKeys(reader, cluster, moment, { from, to })
     for (const own of page.kvs) {
       keys++
-      const text = textOfBytes(own.key)
+      const text = byteText(own.key)
       const reason = await differenceOf(own, recorded.get(text), reader, cluster, moment)
       if (reason !== null) return { keys, firstDifference: { key: own.key, reason } }
       recorded.delete(text)
@@ -49,7 +49,7 @@ async function recordedKeys(
   let afterKey: Uint8Array | null = null
   for (;;) {
     const page: KeyAtRow[] = await reader.keysAt(cluster, epoch, revision, range, { limit: keysAPage, afterKey })
-    for (const row of page) found.set(textOfBytes(row.key), row)
+    for (const row of page) found.set(byteText(row.key), row)
     if (page.length < keysAPage) return found
     afterKey = page.at(-1)?.key ?? null
   }

@@ -1,3 +1,4 @@
+import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
 import type { Described, Describer } from '../kubernetes'
 import type { ChangeInput, ClusterRef, KeyVersion, RecordWriter } from '../store'
@@ -23,11 +24,6 @@ export interface EventTiming extends Bounds {
   readonly following?: readonly KeyEvent[]
 }
 
-/** A map key for raw bytes; latin1 is a bijection on bytes. */
-export function textOfBytes(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
-}
-
 /**
  * Describes whole revisions in order. Reads the predecessors it needs from the writer in one call, so it must run
  * after the batch before it was appended.
@@ -40,9 +36,10 @@ export async function describeEvents(
   const events = onceARevision(told)
   const { catchingUp, following = [], receivedAtMs } = timing
   const read = catchingUp ? [...events, ...following] : events
-  const previous = await readPrevious(read, context)
-  const described: Described[] = read.map((event) =>
-    describeOne(event, previous, context.describer, catchingUp ? null : receivedAtMs),
+  const ids = read.map(({ key }) => byteText(key))
+  const previous = await readPrevious(read, ids, context)
+  const described: Described[] = read.map((event, i) =>
+    describeOne(event, ids[i] ?? '', previous, context.describer, catchingUp ? null : receivedAtMs),
   )
 
   const times = catchingUp
@@ -61,7 +58,8 @@ export async function describeEvents(
     const d = described[i] as Described
     return changeOf(event, d, {
       ordinal,
-      ...(times === null ? observed : { atMs: times[i] ?? observed.atMs, atSource: 'bound' }),
+      atMs: times?.[i] ?? observed.atMs,
+      atSource: times === null ? observed.atSource : 'bound',
       origin: 'watch',
     })
   })
@@ -81,8 +79,8 @@ function onceARevision(events: readonly KeyEvent[]): readonly KeyEvent[] {
       if (seen.size > 0) seen = new Map()
       continue
     }
-    if (seen.size === 0) seen.set(textOfBytes(before.key), i - 1)
-    const key = textOfBytes(event.key)
+    if (seen.size === 0) seen.set(byteText(before.key), i - 1)
+    const key = byteText(event.key)
     const earlier = seen.get(key)
     if (earlier !== undefined) replaced.add(earlier)
     seen.set(key, i)
@@ -102,7 +100,10 @@ export function changeOf(
 ): ChangeInput {
   return {
     revision: event.modRevision,
-    ...place,
+    ordinal: place.ordinal,
+    atMs: place.atMs,
+    atSource: place.atSource,
+    origin: place.origin,
     op: described.op,
     key: event.key,
     value: event.type === 'delete' ? null : described.value,
@@ -122,28 +123,29 @@ export function changeOf(
 
 async function readPrevious(
   events: readonly KeyEvent[],
+  ids: readonly string[],
   context: { writer: RecordWriter; cluster: ClusterRef; epoch: number },
 ): Promise<Map<string, Previous>> {
   const wanted = new Map<string, Uint8Array>()
   const seen = new Set<string>()
-  for (const event of events) {
-    const id = textOfBytes(event.key)
+  for (const [i, event] of events.entries()) {
+    const id = ids[i] ?? ''
     // A first version has no predecessor, and a key's later events in this batch follow its earlier ones.
     if (!seen.has(id) && (event.type === 'delete' || event.version !== 1n)) wanted.set(id, event.key)
     seen.add(id)
   }
   const found: KeyVersion[] =
     wanted.size === 0 ? [] : await context.writer.newest(context.cluster, context.epoch, [...wanted.values()])
-  return new Map(found.map((row) => [textOfBytes(row.key), row]))
+  return new Map(found.map((row) => [byteText(row.key), row]))
 }
 
 function describeOne(
   event: KeyEvent,
+  id: string,
   previous: Map<string, Previous>,
   describer: Describer,
   observedMs: number | null,
 ): Described {
-  const id = textOfBytes(event.key)
   const before = previous.get(id)
   const described = describer.describe({
     op: event.type,

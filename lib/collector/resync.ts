@@ -1,7 +1,8 @@
+import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
 import type { Describer } from '../kubernetes'
 import type { ChangeInput, ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
-import { changeOf, textOfBytes } from './describeEvents'
+import { changeOf } from './describeEvents'
 import { contradictionLater } from './pastEvidence'
 import { believableMs } from './writeTimes'
 
@@ -15,6 +16,8 @@ export interface KeyspacePage {
   readonly kvs: readonly KeyEvent[]
   /** Where it begins, when that is not behind the page before: what lies between was not read. */
   readonly fromKey?: Uint8Array
+  /** Keys at and after this page's first, where the source tells. */
+  readonly count?: bigint
   /** The first key behind this page; null on the last one. */
   readonly nextKey: Uint8Array | null
 }
@@ -44,14 +47,13 @@ export async function resync(
   context: ResyncContext,
 ): Promise<string | null> {
   const { writer, cluster, ownership } = context
-  const ordinals = new Map<bigint, number>()
   let fromKey: Uint8Array = EMPTY
 
   for await (const page of pages) {
     const known = await writer.liveKeys(cluster, cursor.epoch, page.fromKey ?? fromKey, page.nextKey ?? EMPTY)
     const contradiction = await firstContradiction(page, known, cursor, context)
     if (contradiction !== null) return `restored from a backup: ${contradiction}`
-    const changes = await pageChanges(page, known, pinned, cursor.epoch, ordinals, context)
+    const changes = await pageChanges(page, known, pinned, cursor.epoch, context)
     if (changes.length > 0) await writer.appendResync({ cluster, epoch: cursor.epoch, ownership, changes })
     if (page.nextKey === null) break
     fromKey = page.nextKey
@@ -78,9 +80,9 @@ async function firstContradiction(
   { writer, cluster }: ResyncContext,
 ): Promise<string | null> {
   if (revision === 0n) return null
-  const byKey = new Map(known.map((own) => [textOfBytes(own.key), own]))
+  const byKey = new Map(known.map((own) => [byteText(own.key), own]))
   for (const kv of page.kvs) {
-    const found = contradictionLater(kv, byKey.get(textOfBytes(kv.key)), revision)
+    const found = contradictionLater(kv, byKey.get(byteText(kv.key)), revision)
     if (found === null) continue
     if (found.ifRecordedAt === null) return found.reason
     const [newest] = await writer.lastChanged(cluster, epoch, found.ifRecordedAt, 1)
@@ -94,21 +96,22 @@ async function pageChanges(
   known: readonly LiveKey[],
   pinned: bigint,
   epoch: number,
-  ordinals: Map<bigint, number>,
   context: ResyncContext,
 ): Promise<ChangeInput[]> {
-  const byKey = new Map(known.map((k) => [textOfBytes(k.key), k]))
-  const fresh = page.kvs.filter((kv) => byKey.get(textOfBytes(kv.key))?.modRevision !== kv.modRevision)
-  const alive = new Set(page.kvs.map((kv) => textOfBytes(kv.key)))
-  const vanished = known.filter((k) => !alive.has(textOfBytes(k.key)))
+  const byKey = new Map(known.map((k) => [byteText(k.key), k]))
+  const fresh = page.kvs.filter((kv) => byKey.get(byteText(kv.key))?.modRevision !== kv.modRevision)
+  const alive = new Set(page.kvs.map((kv) => byteText(kv.key)))
+  const vanished = known.filter((k) => !alive.has(byteText(k.key)))
 
   const previous = await context.writer.newest(
     context.cluster,
     epoch,
-    fresh.filter((kv) => byKey.has(textOfBytes(kv.key))).map((kv) => kv.key),
+    fresh.filter((kv) => byKey.has(byteText(kv.key))).map((kv) => kv.key),
   )
-  const previousByKey = new Map(previous.map((p) => [textOfBytes(p.key), p]))
+  const previousByKey = new Map(previous.map((p) => [byteText(p.key), p]))
   const nowMs = context.nowMs()
+  // Within this page: the store counts on from what earlier pages had of a revision.
+  const ordinals = new Map<bigint, number>()
 
   const describe = (
     event: KeyEvent,
@@ -134,7 +137,7 @@ async function pageChanges(
     })
   }
 
-  const puts = fresh.map((kv) => describe(kv, previousByKey.get(textOfBytes(kv.key))))
+  const puts = fresh.map((kv) => describe(kv, previousByKey.get(byteText(kv.key))))
   const deletes = vanished.map((k) =>
     describe(
       { type: 'delete', key: k.key, value: EMPTY, modRevision: pinned, createRevision: 0n, version: 0n, leaseId: 0n },

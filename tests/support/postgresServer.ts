@@ -27,9 +27,10 @@ export interface PostgresServer {
   dispose(): Promise<void>
 }
 
-export const startPostgres = (): Promise<PostgresServer> => startServer(null)
+/** `settings`: such as `fsync=off`. */
+export const startPostgres = (...settings: string[]): Promise<PostgresServer> => startServer(null, settings)
 
-async function startServer(follows: PostgresServer | null): Promise<PostgresServer> {
+async function startServer(follows: PostgresServer | null, settings: readonly string[] = []): Promise<PostgresServer> {
   const programs = await findPrograms()
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-postgresql-'))
   const data = path.join(folder, 'data')
@@ -82,7 +83,16 @@ async function startServer(follows: PostgresServer | null): Promise<PostgresServ
       const logFile = path.join(folder, 'log')
       const log = openSync(logFile, 'a')
       const own = ['-c', 'listen_addresses=127.0.0.1', '-c', `unix_socket_directories=${folder}`]
-      const args = ['-D', data, '-p', String(port), ...own, '-c', 'max_connections=200']
+      const args = [
+        '-D',
+        data,
+        '-p',
+        String(port),
+        ...own,
+        '-c',
+        'max_connections=200',
+        ...settings.flatMap((one) => ['-c', one]),
+      ]
       const started = spawn(path.join(programs, 'postgres'), args, { ...options, stdio: ['ignore', log, log] })
       child = started
       closeSync(log)

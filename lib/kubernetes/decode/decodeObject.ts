@@ -24,7 +24,7 @@ export function isJsonObject(value: unknown): value is JsonObject {
 
 /** A view of the same bytes with Buffer's readers. */
 export function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 interface Envelope {

@@ -1,11 +1,13 @@
 /**
  * The objects of the last described versions: the next change of the same key needs its predecessor decoded, and most
- * changes come from few keys (leases, busy pods). Bounded by count and by the size of what is kept.
+ * changes come from few keys (leases, busy pods). Bounded by the size of what is kept.
  */
+import { createBoundedCache } from '../../core/boundedCache'
 import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
-const maxObjects = 512
+/** Of the values; decoded they take some three times as much. */
+const keptBytes = 2 * 1024 * 1024
 const maxValueBytes = 16 * 1024
 
 export interface DecodedValue {
@@ -16,7 +18,9 @@ export interface DecodedValue {
 }
 
 export class DecodedObjects {
-  readonly #byKey = new Map<string, { readonly value: Uint8Array; readonly decoded: DecodedValue }>()
+  readonly #byKey = createBoundedCache<string, { readonly value: Uint8Array; readonly decoded: DecodedValue }>(
+    keptBytes,
+  )
 
   /** Decodes `value`, or hands back what the same bytes of this key were decoded to. */
   decode(key: string, value: Uint8Array): DecodedValue {
@@ -27,13 +31,8 @@ export class DecodedObjects {
 
   /** Keeps the newest version of a key. The bytes are copied: the caller's may be part of a large message. */
   keep(key: string, value: Uint8Array, decoded: DecodedValue): void {
-    this.#byKey.delete(key)
-    if (decoded.object === null || value.length > maxValueBytes) return
-    this.#byKey.set(key, { value: Uint8Array.prototype.slice.call(value), decoded })
-    if (this.#byKey.size > maxObjects) {
-      const oldest = this.#byKey.keys().next().value
-      if (oldest !== undefined) this.#byKey.delete(oldest)
-    }
+    if (decoded.object === null || value.length > maxValueBytes) this.#byKey.delete(key)
+    else this.#byKey.set(key, { value: new Uint8Array(value), decoded }, value.length)
   }
 
   drop(key: string): void {

@@ -17,10 +17,10 @@ const beginningBytes = 512
  */
 export function objectTypeOf(value: Uint8Array): ObjectType | null {
   if (isKubernetesProtobuf(value)) return kindOfValue(value)
-  const bytes = bufferOf(value)
-  const first = bytes[0]
+  const first = value[0]
   // An opening brace, or a blank that may stand before one.
   if (first !== 0x7b && first !== 0x20 && first !== 0x0a && first !== 0x0d && first !== 0x09) return null
+  const bytes = bufferOf(value)
   const [, apiVersion, kind, kindFirst, apiVersionSecond] =
     beginning.exec(bytes.toString('latin1', 0, beginningBytes)) ?? []
   if (kind !== undefined) return { apiVersion: apiVersion ?? '', kind }

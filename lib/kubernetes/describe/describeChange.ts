@@ -4,6 +4,7 @@
  * on. Pure but for a bounded cache of decoded objects; never throws, whatever the bytes.
  */
 import type { ChangeOp, Significance } from '../../contract/change'
+import { createBoundedCache } from '../../core/boundedCache'
 import type { PathStep } from '../../core/jsonPath'
 import { DecodedObjects, type DecodedValue } from '../decode/decodedObjects'
 import { bufferOf, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
@@ -252,19 +253,17 @@ function shortened(summary: string): string {
   return summary.length > maxSummaryLength ? `${summary.slice(0, maxSummaryLength - 1)}…` : summary
 }
 
-/** When keys were written in the last minute, by our own clock. Bounded: what is forgotten counts as long ago. */
+/** Some 16,000 keys at least. */
+const seenKeysBytes = 8 * 1024 * 1024
+
+/** When keys were written last, by our own clock. Bounded: what is forgotten counts as long ago. */
 class LatelySeen {
-  readonly #atMs = new Map<string, number>()
+  readonly #atMs = createBoundedCache<string, number>(seenKeysBytes)
 
   see(key: string, observedMs: number | null): Seen {
     if (observedMs === null) return { observedMs, recentlyMs: null }
     const before = this.#atMs.get(key) ?? null
-    this.#atMs.delete(key)
-    this.#atMs.set(key, observedMs)
-    for (const [other, ms] of this.#atMs) {
-      if (observedMs - ms < longAfterMs && this.#atMs.size <= maxKeys) break
-      this.#atMs.delete(other)
-    }
+    this.#atMs.set(key, observedMs, key.length)
     return { observedMs, recentlyMs: before !== null && observedMs - before < longAfterMs ? before : null }
   }
 }

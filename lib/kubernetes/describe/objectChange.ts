@@ -51,7 +51,7 @@ function statusOf(object: JsonObject): unknown {
 
 function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
   const rest: JsonObject = {}
-  for (const [name, value] of Object.entries(object)) if (!names.has(name)) rest[name] = value
+  for (const name of Object.keys(object)) if (!names.has(name)) rest[name] = object[name]
   return rest
 }
 

@@ -38,6 +38,8 @@ const largeBytes = 256 * 1024
 const sampledBytes = 512
 /** Random bytes show about 221 distinct values in 512; text and protobuf stay below 170. */
 const randomDistinct = 200
+/** And about 100 in the first 128, so that most text is known as such there. */
+const [glancedBytes, glancedDistinct] = [128, 70]
 /** A splice up to this share of the value is taken as it is; a longer one must prove itself against deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
@@ -58,7 +60,12 @@ export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array
   if (value.length < tinyBytes) return raw
   if (looksRandom(value) && (base === null || !resembles(value, base))) return raw
   const splice = base && spliceOf(value, base, aid, Math.floor(value.length * tolerableShare))
-  const spliced = splice && { encoding: SPLICE, ...splice }
+  const spliced = splice && {
+    encoding: SPLICE,
+    bytes: splice.bytes,
+    usesBase: splice.usesBase,
+    usesAid: splice.usesAid,
+  }
   if (spliced !== null && spliced.bytes.length <= value.length * goodShare) return spliced
   const bytes = deflateRawSync(value, effortFor(value.length))
   if (spliced !== null && spliced.bytes.length * independence < bytes.length) return spliced
@@ -101,17 +108,18 @@ function effortFor(length: number) {
   }
 }
 
+const seen = new Uint8Array(256)
+
 function looksRandom(value: Uint8Array): boolean {
   if (value.length < sampledBytes) return false
-  const seen = new Uint8Array(256)
+  seen.fill(0)
   let distinct = 0
   const start = (value.length - sampledBytes) >> 1
-  for (let at = start; at < start + sampledBytes; at++) {
-    const byte = value[at] ?? 0
-    if (seen[byte] === 0) {
-      seen[byte] = 1
-      distinct++
-    }
+  for (let at = 0; at < sampledBytes; at++) {
+    const byte = value[start + at] ?? 0
+    distinct += 1 - (seen[byte] ?? 0)
+    seen[byte] = 1
+    if (at === glancedBytes && distinct < glancedDistinct) return false
   }
   return distinct > randomDistinct
 }

@@ -91,9 +91,11 @@ export class PackedWriter {
     if (high >= 0) this.#bytes[this.length++] = high << 4
   }
 
-  /** A copy of what was written. */
+  /** A copy of what was written; in Node's pool, since memory of its own costs more than the splice. */
   taken(): Uint8Array {
-    return this.#bytes.slice(0, this.length)
+    const copy = Buffer.allocUnsafe(this.length)
+    for (let at = 0; at < this.length; at++) copy[at] = this.#bytes[at] ?? 0
+    return copy
   }
 
   #reserve(bytes: number): void {

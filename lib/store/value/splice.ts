@@ -40,9 +40,11 @@ const largestTable = 16
 const empty = -1
 
 const nothing = new Uint8Array(0)
+const noWords = new DataView(nothing.buffer)
 
 interface Source {
   readonly bytes: Uint8Array
+  readonly words: DataView
   readonly table: Int32Array
   bits: number
   /** Where a copy goes on when the lengths of both sides grow alike, less the place in the value. */
@@ -69,28 +71,33 @@ export function spliceOf(
   aid: Uint8Array | null,
   limitBytes: number,
 ): Splice | null {
-  const a: Source = { bytes: base, table: baseTable, bits: 0, shift: 0, end: 0 }
-  const b: Source = { bytes: aid ?? nothing, table: aidTable, bits: 0, shift: 0, end: 0 }
+  const a = sourceOf(base, baseTable)
+  const b = sourceOf(aid ?? nothing, aidTable)
+  const own = sourceOf(value, ownTable)
   const ownStart = b.bytes.length
   const ownBits = bitsFor(value.length)
   const end = value.length
-  let [usesBase, usesAid, indexed] = [false, false, false]
-  let [literalFrom, at, ownIndexed] = [0, 0, 0]
+  let usesBase = false
+  let usesAid = false
+  let indexed = false
+  let literalFrom = 0
+  let at = 0
+  let ownIndexed = 0
   out.restart(limitBytes)
   while (at < end) {
     let source = a
     let from = at + a.shift
-    let length = matchLength(value, at, a.bytes, from)
+    let length = matchLength(own, at, a, from)
     let back = 0
     if (length < shortest) {
-      const aidLength = matchLength(value, at, b.bytes, at + b.shift)
+      const aidLength = matchLength(own, at, b, at + b.shift)
       if (aidLength >= shortest) {
         source = b
         from = at + b.shift
         length = aidLength
       }
     }
-    if (length < plainlyAlong && at + gramBytes <= end) {
+    if (length < plainlyAlong && at + gramBytes <= end && (indexed || !goesOnSoon(own, at + length, a))) {
       if (!indexed) {
         index(a)
         index(b)
@@ -98,18 +105,18 @@ export function spliceOf(
         indexed = true
       }
       for (; ownIndexed + gramBytes <= at; ownIndexed += gramBytes) {
-        ownTable[hashAt(value, ownIndexed) >>> (32 - ownBits)] = ownIndexed
+        ownTable[hashAt(own.words, ownIndexed) >>> (32 - ownBits)] = ownIndexed
       }
-      const hash = hashAt(value, at)
+      const hash = hashAt(own.words, at)
       const room = at - literalFrom
       let least = length < shortest ? shortestElsewhere : length + 3
       for (let which = 0; which < 3; which++) {
-        const bytes = which === 0 ? a.bytes : which === 1 ? b.bytes : value
-        const table = which === 0 ? baseTable : which === 1 ? aidTable : ownTable
+        const other = which === 0 ? a : which === 1 ? b : own
+        const { bytes, table } = other
         const bits = which === 0 ? a.bits : which === 1 ? b.bits : ownBits
         const candidate = table[hash >>> (32 - bits)] ?? empty
         if (candidate < 0) continue
-        const forth = matchLength(value, at, bytes, candidate)
+        const forth = matchLength(own, at, other, candidate)
         if (forth < gramBytes) continue
         const behind = backLength(value, at, bytes, candidate, room)
         if (forth + behind < least) continue
@@ -141,12 +148,27 @@ export function spliceOf(
   return out.length > limitBytes ? null : { bytes: out.taken(), usesBase, usesAid }
 }
 
+function sourceOf(bytes: Uint8Array, table: Int32Array): Source {
+  const words = bytes.length === 0 ? noWords : new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  return { bytes, words, table, bits: 0, shift: 0, end: 0 }
+}
+
+/** Only a counter or a time differs here: no copy from elsewhere would be shorter, and no source need be indexed for one. */
+function goesOnSoon(value: Source, at: number, base: Source): boolean {
+  const behind = at + shortestElsewhere
+  const most = Math.min(plainlyAlong, value.bytes.length - behind)
+  return matchLength(value, behind, base, behind + base.shift, most) >= most
+}
+
 /** Zero where `from` lies outside. */
-function matchLength(value: Uint8Array, at: number, source: Uint8Array, from: number): number {
+function matchLength(value: Source, at: number, source: Source, from: number, most = value.bytes.length - at): number {
   if (from < 0) return 0
-  const room = Math.min(value.length - at, source.length - from)
+  const room = Math.min(most, source.bytes.length - from)
+  const { words: mine } = value
+  const { words: theirs } = source
   let length = 0
-  while (length < room && value[at + length] === source[from + length]) length++
+  while (length + 4 <= room && mine.getInt32(at + length, true) === theirs.getInt32(from + length, true)) length += 4
+  while (length < room && value.bytes[at + length] === source.bytes[from + length]) length++
   return length
 }
 
@@ -164,26 +186,17 @@ function bitsFor(length: number): number {
 const spread = 0x9e3779b1
 
 /** Its upper bits are a gram's place in a table. */
-function hashAt(bytes: Uint8Array, at: number): number {
-  const gram =
-    (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8) | ((bytes[at + 2] ?? 0) << 16) | ((bytes[at + 3] ?? 0) << 24)
-  return Math.imul(gram, spread)
+function hashAt(words: DataView, at: number): number {
+  return Math.imul(words.getInt32(at, true), spread)
 }
 
 function index(source: Source): void {
-  const { bytes, table } = source
-  source.bits = bitsFor(bytes.length)
+  const { words, table } = source
+  const { length } = source.bytes
+  source.bits = bitsFor(length)
   const shift = 32 - source.bits
   table.fill(empty, 0, 1 << source.bits)
-  if (bytes.byteOffset % gramBytes !== 0) {
-    for (let at = 0; at + gramBytes <= bytes.length; at += gramBytes) table[hashAt(bytes, at) >>> shift] = at
-    return
-  }
-  // Four bytes at a time; a machine of the other byte order finds less, and nothing wrong.
-  const words = new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >> 2)
-  for (let word = 0; word < words.length; word++) {
-    table[Math.imul(words[word] ?? 0, spread) >>> shift] = word * gramBytes
-  }
+  for (let at = 0; at + gramBytes <= length; at += gramBytes) table[hashAt(words, at) >>> shift] = at
 }
 
 function putCopy(code: number, length: number, distance: number, behind: boolean): void {

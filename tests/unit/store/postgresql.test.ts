@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { type TableShape, translate } from '@/lib/store/sql/engine/postgresql/dialect'
-import { createInsertGroups } from '@/lib/store/sql/engine/postgresql/insertGroups'
 import { readText, storedText } from '@/lib/store/sql/engine/postgresql/messages'
 import { seededRandom } from '../../support/seededRandom'
 
 /** What becomes of the store's SQL and values on their way to PostgreSQL; no server is needed for it. */
 
 const shapes: Readonly<Record<string, TableShape>> = {
-  pulse: { columns: ['cluster_id', 'topic', 'seq'], primaryKey: ['cluster_id', 'topic'] },
+  pulse: { columns: ['cluster_id', 'topic', 'seq'], types: [], primaryKey: ['cluster_id', 'topic'] },
 }
-const translated = (sql: string) => translate(sql, (table) => shapes[table] ?? { columns: [], primaryKey: [] })
+const translated = (sql: string) =>
+  translate(sql, (table) => shapes[table] ?? { columns: [], types: [], primaryKey: [] })
 
 describe('the SQL of the store in PostgreSQL', () => {
   it.each([
@@ -55,30 +55,5 @@ describe('texts in PostgreSQL', () => {
       expect(storedText(text)).not.toContain('\0')
       expect(readText(storedText(text))).toBe(text)
     }
-  })
-})
-
-describe('rows that go together', () => {
-  const insert = 'INSERT INTO key (id, key) VALUES ($1, $2)'
-
-  it('are few statements with all rows in their order, and nothing else is held back', () => {
-    const groups = createInsertGroups()
-    expect(groups.take({ text: 'UPDATE key SET id = $1', values: [1] })).toBe(false)
-    for (let id = 0; id < 131; id++) expect(groups.take({ text: insert, values: [id, `k${id}`] })).toBe(true)
-    const runs = groups.release()
-    expect(runs.map(({ values }) => values.length / 2)).toEqual([64, 64, 2, 1])
-    expect(runs.flatMap(({ values }) => values)).toEqual(Array.from({ length: 131 }, (_, id) => [id, `k${id}`]).flat())
-    expect(runs[2]?.text).toBe('INSERT INTO key (id, key) VALUES ($1, $2), ($3, $4)')
-    expect(groups.release()).toEqual([])
-  })
-
-  it('keep what a statement says of rows that are there already', () => {
-    const groups = createInsertGroups()
-    const tail = ' ON CONFLICT (bucket) DO UPDATE SET changes = activity.changes + excluded.changes'
-    const text = `INSERT INTO activity (bucket, changes)\n VALUES ($1, $2)${tail}`
-    for (const bucket of [1, 2]) expect(groups.take({ text, values: [bucket, 1] })).toBe(true)
-    expect(groups.release()).toEqual([
-      { text: `INSERT INTO activity (bucket, changes)\n VALUES ($1, $2), ($3, $4)${tail}`, values: [1, 1, 2, 1] },
-    ])
   })
 })

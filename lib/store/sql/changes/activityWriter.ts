@@ -1,5 +1,5 @@
 import { dimensionCodes, FIRST_MEANINGLESS } from '../../codes'
-import type { Statements } from '../engine/statements'
+import type { Insert, Statements } from '../engine/statements'
 
 /** Widths of the roll-up's buckets in seconds; a step that is a multiple of one is answered from it. */
 export const activityWidths = [10, 600] as const
@@ -28,13 +28,15 @@ interface Sum {
   meaningless: number
 }
 
+const activityRows: Insert = {
+  table: 'activity',
+  columns: ['cluster_id', 'width', 'dimension', 'bucket', 'label_id', 'changes', 'bytes', 'meaningless'],
+  update: `changes = activity.changes + excluded.changes, bytes = activity.bytes + excluded.bytes,
+    meaningless = activity.meaningless + excluded.meaningless`,
+}
+
 export function createActivityTally(statements: Statements): ActivityTally {
-  const upsert = statements.run(
-    `INSERT INTO activity (cluster_id, width, dimension, bucket, label_id, changes, bytes, meaningless)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?)
-     ON CONFLICT DO UPDATE SET changes = activity.changes + excluded.changes, bytes = activity.bytes + excluded.bytes,
-       meaningless = activity.meaningless + excluded.meaningless`,
-  )
+  const upsert = statements.inserter(activityRows)
   // width -> bucket -> label * dimensions + dimension -> sum
   const widths = activityWidths.map((seconds) => ({ seconds, buckets: new Map<number, Map<number, Sum>>() }))
   const dimensions = dimensionCodes.length
@@ -72,7 +74,7 @@ export function createActivityTally(statements: Statements): ActivityTally {
           for (const [slot, sum] of bucket) {
             const label = Math.floor(slot / dimensions)
             const { changes, bytes, meaningless } = sum
-            upsert.run(clusterId, seconds, slot % dimensions, number, label, changes, bytes, meaningless)
+            upsert([clusterId, seconds, slot % dimensions, number, label, changes, bytes, meaningless])
           }
         }
         buckets.clear()

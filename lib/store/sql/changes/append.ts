@@ -1,3 +1,4 @@
+import { byteText } from '@/lib/core/byteText'
 import { ScopeError } from '@/lib/core/errors'
 import type { AppendBatch, AppendResult, ChangeInput } from '../../store'
 import type { ChainWriter } from '../chain/chainWriter'
@@ -34,14 +35,14 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   const moves = batch.changes.length > 0 || batch.through > state.cursor
   if (moves) chain.open(clusterId, state, 'append')
   const atFloor = state.lastMs ?? Number.NEGATIVE_INFINITY
-  rows.prepare(clusterId, state.id, batch.changes)
   let lastMs = atFloor
   let first: { revision: bigint; ms: number } | null = null
-  for (const change of batch.changes) {
+  for (const prepared of rows.prepared(clusterId, state.id, batch.changes)) {
+    const change = prepared.item
     // Time must not run backwards within an epoch: moments are found by bisection over revisions.
     lastMs = Math.max(lastMs, change.atMs)
     first ??= { revision: change.revision, ms: lastMs }
-    chain.add(rows.insert({ clusterId, epochId: state.id, atMs: lastMs, ordinal: change.ordinal }, change))
+    chain.add(rows.insert({ clusterId, epochId: state.id, atMs: lastMs, ordinal: change.ordinal }, prepared))
   }
   if (moves) chain.close(batch.through)
   summaries.advance(state.id, batch.through, batch.changes.length)
@@ -69,10 +70,12 @@ function refuseBroken(batch: AppendBatch, state: EpochState): void {
     if (change.ordinal !== expected) {
       broken(`revision ${change.revision} has ordinal ${change.ordinal} where ${expected} is due`)
     }
-    if (opens) keys.clear()
-    const key = Buffer.from(change.key.buffer, change.key.byteOffset, change.key.length).toString('latin1')
-    if (keys.has(key)) broken(`a key changes twice in revision ${change.revision}`)
-    keys.add(key)
+    if (!opens && previous !== null) {
+      if (previous.ordinal === 0) keys.clear()
+      if (keys.add(byteText(previous.key)).has(byteText(change.key))) {
+        broken(`a key changes twice in revision ${change.revision}`)
+      }
+    }
     previous = change
   }
 }

@@ -2,25 +2,36 @@ import type { ChainedChange } from '../../chain/linkHasher'
 import { atSourceCodes, codeOf, OP_DELETE, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ChangeInput } from '../../store'
 import type { LabelWriter } from '../clusters/labels'
-import { numberOf, numberOrNull, type Statements } from '../engine/statements'
+import { type Insert, numberOf, numberOrNull, type Statements } from '../engine/statements'
 import type { ValueWriter } from '../values/valueWriter'
 import type { ActivityTally } from './activityWriter'
-import type { KeyWriter } from './keys'
+import type { Keyed, KeyWriter } from './keys'
 import type { SummaryWriter } from './summaryWriter'
 
 /** Writes single change rows with their key, labels, value and count; the transaction around it is the caller's. */
 export interface ChangeRowWriter {
-  /** Asks for what the changes need in few statements, where each is a way to a server. */
-  prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): void
+  /** Asks for what storing them needs, of many at a time: a statement for each would cost more than the change. */
+  prepared(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
   /** Returns the change as the hash chain sees it. */
   insert(
     place: { clusterId: number; epochId: number; atMs: number; ordinal: number },
-    change: ChangeInput,
+    prepared: Keyed<ChangeInput>,
   ): ChainedChange
 }
 
 /** Heartbeats and status carry times, so the same bytes do not come back; a place in the index would be wasted. */
-const returning = new Set((['spec', 'metadata', 'none'] as const).map((word) => codeOf(significanceCodes, word)))
+const mayReturn = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
+
+/** One revision may delete a hundred thousand keys. */
+const preparedAtOnce = 2_000
+
+const changeRows: Insert = {
+  table: 'change',
+  columns: [
+    ...['epoch_id', 'revision', 'ordinal', 'key_id', 'kind', 'at_ms', 'age', 'version', 'value_bytes', 'value_id'],
+    ...['manager_id', 'summary_id', 'lease_id', 'fingerprint'],
+  ],
+}
 
 export function createChangeRowWriter(
   statements: Statements,
@@ -33,11 +44,7 @@ export function createChangeRowWriter(
   },
 ): ChangeRowWriter {
   const { keys, labels, summaries, values, tally } = parts
-  const insert = statements.run(
-    `INSERT INTO change (epoch_id, revision, ordinal, key_id, kind, at_ms, age,
-       version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-  )
+  const insert = statements.inserter(changeRows)
   const newestValue = statements.raw(
     'SELECT value_id FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
   )
@@ -52,29 +59,38 @@ export function createChangeRowWriter(
     return known === undefined ? numberOrNull(newestValue.get(keyId, epochId)?.[0] ?? null) : known
   }
 
+  function prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Keyed<ChangeInput>[] {
+    previous.clear()
+    const found = keys.find(clusterId, changes)
+    const words = new Set<string | null>()
+    const missing: number[] = []
+    const returning: Uint8Array[] = []
+    for (const { item: change, key } of found) {
+      words.add(change.resource).add(change.namespace).add(change.manager)
+      if (change.value === null) continue
+      if (key.id !== null && !values.isAtHand(key.id)) missing.push(key.id)
+      if (mayReturn(change)) returning.push(change.value)
+    }
+    labels.fetch(words)
+    for (const row of missing.length === 0 ? [] : newestValues.all(epochId, JSON.stringify(missing))) {
+      previous.set(numberOf(row[0]), numberOrNull(row[1] ?? null))
+    }
+    values.fetch(
+      returning,
+      [...previous.values()].filter((id) => id !== null),
+    )
+    return found
+  }
+
   return {
-    prepare(clusterId, epochId, changes) {
-      previous.clear()
-      if (!statements.isRemote) return
-      keys.fetch(
-        clusterId,
-        changes.map(({ key }) => key),
-      )
-      labels.fetch(changes.flatMap(({ resource, namespace, manager }) => [resource, namespace, manager]))
-      const known = new Set(changes.flatMap(({ key }) => keys.find(clusterId, key) ?? []))
-      const missing = [...known].filter((id) => !values.isAtHand(id))
-      for (const row of missing.length === 0 ? [] : newestValues.all(epochId, JSON.stringify(missing))) {
-        previous.set(numberOf(row[0]), numberOrNull(row[1] ?? null))
+    *prepared(clusterId, epochId, changes) {
+      for (let from = 0; from < changes.length; from += preparedAtOnce) {
+        yield* prepare(clusterId, epochId, changes.slice(from, from + preparedAtOnce))
       }
-      values.fetch(
-        changes.flatMap(({ value, significance }) =>
-          value !== null && returning.has(codeOf(significanceCodes, significance)) ? [value] : [],
-        ),
-        [...previous.values()].filter((id) => id !== null),
-      )
     },
-    insert({ clusterId, epochId, atMs, ordinal }, change) {
-      const key = keys.idOf(clusterId, change)
+    insert({ clusterId, epochId, atMs, ordinal }, { item: change, key }) {
+      const isNew = key.id === null
+      const keyId = keys.idOf(clusterId, key, change)
       const op = codeOf(opCodes, change.op)
       const significance = codeOf(significanceCodes, change.significance)
       const origin = codeOf(originCodes, change.origin)
@@ -84,24 +100,24 @@ export function createChangeRowWriter(
       let valueHash: bigint | null = null
       if (change.value !== null) {
         const stored = values.put(change.value, {
-          keyId: key.id,
-          group: change.resource ?? folderOf(change.key),
-          family: familyOf(change.key),
+          keyId,
+          group: change.resource ?? folderOf(key.text),
+          family: familyOf(key.text),
           turn: turnOf(change.summary),
-          mayReturn: returning.has(significance),
-          previousId: () => (key.fresh ? null : previousValue(key.id, epochId)),
+          mayReturn: mayReturn(change),
+          previousId: () => (isNew ? null : previousValue(keyId, epochId)),
         })
         valueId = stored.id
         valueHash = stored.hash
       } else if (op === OP_DELETE) {
-        values.forgetKey(key.id)
-        previous.set(key.id, null)
+        values.forgetKey(keyId)
+        previous.set(keyId, null)
       }
-      insert.run(
+      insert([
         epochId,
         change.revision,
         ordinal,
-        key.id,
+        keyId,
         op | (significance << 2) | (origin << 5) | (atSource << 6),
         atMs,
         change.revision - change.createRevision,
@@ -112,10 +128,10 @@ export function createChangeRowWriter(
         summaries.idOf(epochId, change.revision, change.summary),
         change.leaseId === 0n ? null : change.leaseId,
         change.fingerprint,
-      )
+      ])
+      summaries.noteKey(epochId, keyId, key.text)
       if (change.origin === 'watch') {
-        const resourceId = labels.idOf(change.resource)
-        const namespaceId = labels.idOf(change.namespace)
+        const { resourceId, namespaceId } = key
         tally.count({ atMs, resourceId, namespaceId, managerId, op, significance, valueBytes: change.valueBytes })
       }
       return {
@@ -145,18 +161,15 @@ export function createChangeRowWriter(
 }
 
 /** Plain keys beside each other hold alike values: their folder is their group. */
-function folderOf(key: Uint8Array): string {
-  const end = key.lastIndexOf(0x2f)
-  return `/${Buffer.from(key.buffer, key.byteOffset, Math.max(0, end)).toString('latin1')}`
+function folderOf(key: string): string {
+  return `/${key.slice(0, Math.max(0, key.lastIndexOf('/')))}`
 }
 
-const [slash, dash, dot] = [0x2f, 0x2d, 0x2e]
-
 /** Generated names end with "-suffix" or ".suffix": what stands before is what their objects have in common. */
-function familyOf(key: Uint8Array): string {
+function familyOf(key: string): string {
   let end = key.length - 1
-  while (end > 0 && key[end] !== dash && key[end] !== dot && key[end] !== slash) end--
-  return Buffer.from(key.buffer, key.byteOffset, Math.max(0, end)).toString('latin1')
+  while (end > 0 && key[end] !== '-' && key[end] !== '.' && key[end] !== '/') end--
+  return key.slice(0, Math.max(0, end))
 }
 
 /** "phase Pending", "condition Ready", "Normal Scheduled": the first two words tell what became of an object. */

@@ -1,12 +1,11 @@
 import { ScopeError } from '@/lib/core/errors'
-import { type TimeClaim, timesInOrder } from '@/lib/core/timesInOrder'
 import type { ClusterRef, GapInput, Ownership } from '../../store'
 import { gapBody, gapColumns } from '../chain/chainActions'
 import { wholeOf } from '../chain/chainRows'
 import type { ChainWriter, MadeLinks } from '../chain/chainWriter'
 import type { EpochState } from '../clusters/epochs'
-import { bigOf, numberOf, type Statements } from '../engine/statements'
 import type { WriteParts } from './append'
+import { readDrafts } from './drafts'
 import { changesAPage } from './summaryWriter'
 import { createTurns, type Turns } from './turns'
 
@@ -27,9 +26,6 @@ interface ResyncParts extends Pick<WriteParts, 'statements' | 'chain'> {
   readonly transact: Transact
 }
 
-/** Drafts read in one statement. */
-const draftsAStep = 2_000
-
 export async function finishResync(
   { statements, chain, transact }: ResyncParts,
   cluster: ClusterRef,
@@ -47,28 +43,22 @@ export async function finishResync(
     throw new ScopeError('INTERNAL', `A re-sync through ${end.through} ends before the cursor ${begun.cursor}.`)
   }
   const turns = createTurns()
-  const drafts = await draftsBehind(statements, begun, turns)
-  const timeOf = timesOf(drafts, begun, end)
+  const drafts = await readDrafts(statements, begun, end, turns)
   for (let isDone = false; !isDone; ) {
-    const links = end.through > begun.cursor ? await linksOver(chain, cluster, begun, end, timeOf, turns) : null
+    const links = end.through > begun.cursor ? await linksOver(chain, cluster, begun, end, drafts.timeOf, turns) : null
     isDone = own((parts) => {
       const { epochs, summaries, pulses } = parts
       const state = epochs.present(cluster.id, epoch)
       // Retention may have written a link meanwhile: these are made again behind it.
       if (links !== null && !chain.write(links)) return false
-      const date = statements.run('UPDATE change SET at_ms = ? WHERE epoch_id = ? AND revision = ? AND ordinal = ?')
-      for (const [at, { revision, ordinal, toldMs }] of drafts.entries()) {
-        if (timeOf(at) !== toldMs) date.run(timeOf(at), state.id, revision, ordinal)
-      }
+      drafts.date()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
         declareGap(parts, cluster.id, state, end.gap)
       }
       summaries.begin(state.id, state.cursor)
       // The first pages over what came; the next appends go on.
       summaries.advance(state.id, end.through, changesAPage)
-      const [first] = drafts
-      const firstAt = first === undefined ? null : { revision: first.revision, ms: timeOf(0) }
-      epochs.moveCursor(state.id, end.through, firstAt, first === undefined ? null : timeOf(drafts.length - 1))
+      epochs.moveCursor(state.id, end.through, drafts.first, drafts.lastMs)
       pulses.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
       return true
     })
@@ -108,46 +98,4 @@ function declareGap({ statements, chain }: WriteParts, clusterId: number, state:
     .big(`SELECT ${gapColumns} FROM gap WHERE epoch_id = ? AND from_revision = ?`)
     .get(state.id, gap.fromRevision)
   if (row !== undefined) chain.act(clusterId, state, 'gap', gapBody(row))
-}
-
-/** A key's first version carries the time of its creation; later ones may carry one of an earlier write. */
-const weights = { first: 4, later: 1 } as const
-
-interface Draft {
-  readonly revision: bigint
-  readonly ordinal: number
-  readonly toldMs: number
-  readonly isFirst: boolean
-}
-
-/** Times that never fall as revisions grow, by the drafts' places. */
-function timesOf(drafts: readonly Draft[], state: EpochState, end: ResyncEnd): (draft: number) => number {
-  const newest = drafts.at(-1)
-  if (newest !== undefined && newest.revision > end.through) {
-    throw new ScopeError('INTERNAL', `A re-sync through ${end.through} holds a row at revision ${newest.revision}.`)
-  }
-  const claims = drafts.map(({ toldMs, isFirst }): TimeClaim | null =>
-    toldMs === 0 ? null : { ms: toldMs, weight: isFirst ? weights.first : weights.later },
-  )
-  const times = timesInOrder(claims, state.lastMs)
-  // Where no object tells a time, all that is known is that they were there at the end of the gap.
-  return (draft) => times?.[draft] ?? state.lastMs ?? end.gap?.atMs ?? 0
-}
-
-async function draftsBehind(statements: Statements, { id, cursor }: EpochState, turns: Turns): Promise<Draft[]> {
-  const select = statements.big(
-    `SELECT revision, ordinal, at_ms, version FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
-     ORDER BY revision, ordinal LIMIT ${draftsAStep}`,
-  )
-  const drafts: Draft[] = []
-  for (let after = wholeOf(cursor); ; ) {
-    const rows = select.all(id, after.revision, after.ordinal)
-    for (const row of rows) {
-      const draft = { revision: bigOf(row[0]), ordinal: numberOf(row[1]), toldMs: numberOf(row[2]) }
-      drafts.push({ ...draft, isFirst: row[3] === 1n })
-      after = draft
-    }
-    if (rows.length < draftsAStep) return drafts
-    await turns.next()
-  }
 }

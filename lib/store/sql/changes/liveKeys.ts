@@ -3,7 +3,7 @@ import { OP_DELETE } from '../../codes'
 import type { KeyVersion, LastChange, RecordWriter } from '../../store'
 import { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
 import type { ValueWriter } from '../values/valueWriter'
-import type { KeyWriter } from './keys'
+import type { Keyed, KeyWriter } from './keys'
 
 /** What the collector asks of the record while it writes: the newest state of keys, drafts of a re-sync included. */
 
@@ -97,29 +97,24 @@ export function newestVersions(
   keys: readonly Uint8Array[],
 ): KeyVersion[] {
   const { statements, values } = parts
-  const select = statements.big(
-    `SELECT ${versionColumns} FROM change INDEXED BY change_key
-     WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`,
+  const found = parts.keys.find(
+    clusterId,
+    keys.map((key) => ({ key })),
+  )
+  const rows = newestRows(statements, epochId, found)
+  const missing = [...rows].filter(([keyId]) => !values.isAtHand(keyId))
+  values.fetch(
+    [],
+    missing.flatMap(([, row]) => numberOrNull(row[3]) ?? []),
   )
   const newest: KeyVersion[] = []
-  const together = new Map<number, Row>()
-  if (statements.isRemote) {
-    parts.keys.fetch(clusterId, keys)
-    const ids = keys.flatMap((key) => parts.keys.find(clusterId, key) ?? [])
-    for (const row of newestRows(statements, epochId, ids)) together.set(numberOf(row[6]), row)
-    const missing = [...together].filter(([keyId]) => !values.isAtHand(keyId))
-    values.fetch(
-      [],
-      missing.flatMap(([, row]) => numberOrNull(row[3]) ?? []),
-    )
-  }
-  for (const key of keys) {
-    const keyId = parts.keys.find(clusterId, key)
-    const row = keyId === null ? undefined : statements.isRemote ? together.get(keyId) : select.get(keyId, epochId)
+  for (const { item, key } of found) {
+    const keyId = key.id
+    const row = keyId === null ? undefined : rows.get(keyId)
     if (keyId === null || row === undefined || numberOf(row[2]) === OP_DELETE) continue
     const valueId = numberOrNull(row[3])
     newest.push({
-      key,
+      key: item.key,
       modRevision: bigOf(row[0]),
       version: bigOf(row[1]),
       value: valueId === null ? null : values.newestOfKey(keyId, valueId).raw,
@@ -130,16 +125,17 @@ export function newestVersions(
   return newest
 }
 
-const versionColumns = 'revision, version, op, value_id, fingerprint, lease_id'
-
-/** The newest change of each key, which stands last in its row, in one statement. */
-function newestRows(statements: Statements, epochId: number, keyIds: readonly number[]): Row[] {
-  if (keyIds.length === 0) return []
-  return statements
+/** The newest change of each key that has one, by the key's id, in one statement. */
+export function newestRows(statements: Statements, epochId: number, keys: readonly Keyed<unknown>[]): Map<number, Row> {
+  const ids = keys.map(({ key }) => key.id).filter((id) => id !== null)
+  if (ids.length === 0) return new Map()
+  const rows = statements
     .big(
-      `SELECT ${versionColumns}, key_id FROM key AS k JOIN change AS c ON c.key_id = k.id AND c.epoch_id = ?
-         AND c.revision = (SELECT max(revision) FROM change WHERE key_id = k.id AND epoch_id = ?)
+      `SELECT revision, version, op, value_id, fingerprint, lease_id, key_id
+       FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+         (SELECT max(revision) FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?)
        WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
     )
-    .all(epochId, epochId, JSON.stringify(keyIds))
+    .all(epochId, epochId, JSON.stringify(ids))
+  return new Map(rows.map((row) => [numberOf(row[6]), row]))
 }

@@ -1,8 +1,9 @@
 import { OP_DELETE } from '../../codes'
 import type { AppendBatch, ChangeInput } from '../../store'
-import { bigOf, numberOf } from '../engine/statements'
+import { bigOf, numberOf, numberOrNull } from '../engine/statements'
 import type { WriteParts } from './append'
-import type { KeyWriter } from './keys'
+import type { KeyRow, KeyWriter } from './keys'
+import { newestRows } from './liveKeys'
 
 /**
  * Stores one page of a re-sync. Its rows stand above the cursor as drafts until `finishResync` makes them part of the
@@ -12,47 +13,72 @@ export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },
   batch: Omit<AppendBatch, 'through'>,
 ): { appended: number } {
-  const { owners, epochs, rows, summaries, keys, statements, chain } = parts
+  const { owners, epochs, rows, summaries, chain } = parts
   const clusterId = batch.cluster.id
   owners.check(clusterId, batch.ownership)
   const state = epochs.present(clusterId, batch.epoch)
   summaries.begin(state.id, state.cursor)
-  const newestOfKey = statements.big(
-    'SELECT revision, op FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
-  )
-  const sameRevision = statements.raw(
-    'SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision = ?',
-  )
-  const lastOrdinal = statements.raw('SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = ?')
-
-  const isStored = (change: ChangeInput): boolean => {
-    const keyId = keys.find(clusterId, change.key)
-    if (keyId === null) return change.op === 'delete'
-    const newest = newestOfKey.get(keyId, state.id)
-    if (newest === undefined) return change.op === 'delete'
-    if (bigOf(newest[0]) === change.revision) return true
-    if (change.op === 'delete' && numberOf(newest[1]) === OP_DELETE) return true
-    return sameRevision.get(keyId, state.id, change.revision) !== undefined
-  }
-
-  let appended = 0
+  const changes = notStored(parts, state.id, batch)
+  const lastOrdinals = lastOrdinalsOf(parts, state.id, changes)
   let late = 0
-  for (const change of batch.changes) {
-    if (isStored(change)) continue
-    const taken = lastOrdinal.get(state.id, change.revision)?.[0] ?? null
-    const ordinal = taken === null ? 0 : numberOf(taken) + 1
+  for (const prepared of rows.prepared(clusterId, state.id, changes)) {
+    const change = prepared.item
+    const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
+    lastOrdinals.set(change.revision, ordinal)
     // A key that the record never saw may be older than the cursor: its time must fit between its neighbours.
     const atMs = change.revision > state.cursor ? change.atMs : timeWithin(parts, state.id, change)
-    rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, { ...change, origin: 'resync' })
+    rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
     if (change.revision <= state.cursor) {
       chain.markLate(clusterId, state, { revision: change.revision, ordinal })
       late++
     }
-    appended++
   }
   if (late > 0) chain.coverLate(clusterId, state)
-  if (appended > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
-  return { appended }
+  if (changes.length > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
+  return { appended: changes.length }
+}
+
+function notStored(
+  { keys, statements }: WriteParts & { keys: KeyWriter },
+  epochId: number,
+  batch: Omit<AppendBatch, 'through'>,
+): ChangeInput[] {
+  const sameRevision = statements.raw(
+    'SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision = ?',
+  )
+  const found = keys.find(batch.cluster.id, batch.changes)
+  const stored = newestRows(statements, epochId, found)
+  /** Late changes may be several of one key. */
+  const taken = new Map<KeyRow, { revision: bigint; isDelete: boolean }[]>()
+  const changes: ChangeInput[] = []
+  for (const { item: change, key } of found) {
+    const { revision } = change
+    const isDelete = change.op === 'delete'
+    const row = key.id === null ? undefined : stored.get(key.id)
+    const known = taken.get(key) ?? (row ? [{ revision: bigOf(row[0]), isDelete: numberOf(row[2]) === OP_DELETE }] : [])
+    const newest = known.at(-1)
+    if (isDelete && (newest?.isDelete ?? true)) continue
+    const isNewest = newest === undefined || revision > newest.revision
+    if (!isNewest && (known.some((one) => one.revision === revision) || sameRevision.get(key.id, epochId, revision)))
+      continue
+    if (isNewest) known.push({ revision, isDelete })
+    else known.unshift({ revision, isDelete })
+    taken.set(key, known)
+    changes.push(change.origin === 'resync' ? change : { ...change, origin: 'resync' })
+  }
+  return changes
+}
+
+/** By revision; null where it has no rows yet. */
+function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: readonly ChangeInput[]) {
+  const rows = statements
+    .big(
+      `SELECT CAST(value AS INTEGER),
+         (SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS INTEGER))
+       FROM json_each(?) AS wanted`,
+    )
+    .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
+  return new Map(rows.map((row) => [bigOf(row[0]), numberOrNull(row[1])]))
 }
 
 function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeInput): number {

@@ -1,3 +1,4 @@
+import { byteText } from '@/lib/core/byteText'
 import { codeOf, significanceCodes } from '../../codes'
 import { packFilter } from '../../summary/textFilter'
 import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
@@ -27,35 +28,35 @@ export function filteredOf([keyId, summaryId, significance]: Row): FilteredChang
   }
 }
 
-/** `texts` by id, of these changes. */
+/** `texts` by id, of these changes; `atHand`: keys by id, as far as they are known. */
 export function putFilter(
   statements: Statements,
   epochId: number,
   through: bigint,
   changes: readonly FilteredChange[],
   texts: ReadonlyMap<number, string>,
+  atHand: ReadonlyMap<number, string> = new Map(),
 ): void {
-  const keyIds = [...new Set(changes.map(({ keyId }) => keyId))]
-  const keys = new Map(
-    statements
-      .raw('SELECT id, key FROM key WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
-      .all(JSON.stringify(keyIds))
-      .map((row) => [numberOf(row[0]), bytesOf(row[1])]),
-  )
+  const missing = changes.map(({ keyId }) => keyId).filter((id) => !atHand.has(id))
+  const among = statements.raw('SELECT id, key FROM key WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
+  const rows = missing.length === 0 ? [] : among.all(JSON.stringify(missing))
+  const read = new Map(rows.map((row) => [numberOf(row[0]), byteText(bytesOf(row[1]))]))
   const filterOf = (of: readonly FilteredChange[]) => {
     const ownKeys = new Set(of.map(({ keyId }) => keyId))
     const ownTexts = new Set(of.map(({ summaryId }) => summaryId ?? 0))
     return packFilter([
-      ...[...ownKeys].flatMap((id) => keys.get(id) ?? []),
-      ...[...ownTexts].map((id) => Buffer.from(texts.get(id) ?? '')),
+      Buffer.from([...ownKeys].map((id) => atHand.get(id) ?? read.get(id)).join('\n'), 'latin1'),
+      Buffer.from([...ownTexts].map((id) => texts.get(id)).join('\n')),
     ])
   }
+  const every = filterOf(changes)
+  const meantOnes = changes.filter(({ isMeant }) => isMeant)
   statements
     .run(
       `INSERT INTO summary_filter (epoch_id, through_revision, every, meant) VALUES (?, ?, ?, ?)
        ON CONFLICT (epoch_id, through_revision) DO UPDATE SET every = excluded.every, meant = excluded.meant`,
     )
-    .run(epochId, through, filterOf(changes), filterOf(changes.filter(({ isMeant }) => isMeant)))
+    .run(epochId, through, every, meantOnes.length === changes.length ? every : filterOf(meantOnes))
 }
 
 export function dropFilter(statements: Statements, epochId: number, through: bigint): void {

@@ -1,5 +1,5 @@
 import { packSummaries } from '../../summary/page'
-import { bigOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { bigOf, type Insert, numberOf, type Row, type Statements, textOf } from '../engine/statements'
 import { type FilteredChange, filteredColumns, filteredOf, putFilter } from './summaryFilters'
 
 /**
@@ -12,6 +12,8 @@ export interface SummaryWriter {
   begin(epochId: number, cursor: bigint): void
   /** What the change at this revision is to say; the page that covers it, if one does already, is told. */
   idOf(epochId: number, revision: bigint, text: string | null): number | null
+  /** Of a change that is stored: its page need not read the key back. By `byteText`. */
+  noteKey(epochId: number, id: number, text: string): void
   /** Tells of changes that were stored behind all others, up to `through`; makes pages when they are enough. */
   advance(epochId: number, through: bigint, changes: number): void
   /** After a transaction that was rolled back. */
@@ -25,8 +27,11 @@ const longestPage = 1_200
 /** What one transaction makes at most, when a migration or a long re-sync left many changes without pages. */
 const pagesAtOnce = 4
 
+const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
+
 interface EpochSummaries {
   readonly ids: Map<string, number>
+  readonly keys: Map<number, string>
   nextId: number
   cursor: bigint
   sealed: bigint
@@ -35,7 +40,7 @@ interface EpochSummaries {
 
 export function createSummaryWriter(statements: Statements): SummaryWriter {
   const epochs = new Map<number, EpochSummaries>()
-  const insertFresh = statements.run('INSERT INTO summary_fresh (epoch_id, id, text) VALUES (?, ?, ?)')
+  const insertFresh = statements.inserter(freshRows)
   const insertPage = statements.run(
     'INSERT INTO summary_page (epoch_id, through_revision, late, texts) VALUES (?, ?, 0, ?)',
   )
@@ -56,7 +61,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       .get(epochId, sealed, changesAPage)
     const lastId = Math.max(0, numberOf(last?.[0] ?? 0))
     const ids = new Map<string, number>()
-    return { ids, nextId: lastId + 1, cursor, sealed, unsealed: numberOf(count?.[0] ?? 0) }
+    return { ids, keys: new Map(), nextId: lastId + 1, cursor, sealed, unsealed: numberOf(count?.[0] ?? 0) }
   }
 
   function of(epochId: number): EpochSummaries {
@@ -72,7 +77,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const known = epoch.ids.get(text)
     if (known !== undefined) return known
     const id = epoch.nextId++
-    insertFresh.run(epochId, id, text)
+    insertFresh([epochId, id, text])
     epoch.ids.set(text, id)
     return id
   }
@@ -87,7 +92,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     if (text === null) return null
     const first = statements.raw('SELECT min(id) FROM summary_fresh WHERE epoch_id = ?').get(epochId)
     const id = Math.min(0, numberOf(first?.[0] ?? 0)) - 1
-    insertFresh.run(epochId, id, text)
+    insertFresh([epochId, id, text])
     return id
   }
 
@@ -101,7 +106,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const changes = page.map((row) => filteredOf(row.slice(1)))
     const texts = textsOf(epochId, changes)
     insertPage.run(epochId, revision, packSummaries(texts))
-    putFilter(statements, epochId, revision, changes, new Map(texts))
+    putFilter(statements, epochId, revision, changes, new Map(texts), epoch.keys)
     epoch.sealed = revision
     return !isRest
   }
@@ -133,6 +138,11 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       if (epochs.get(epochId)?.cursor !== cursor) epochs.set(epochId, load(epochId, cursor))
     },
     idOf,
+    noteKey(epochId, id, text) {
+      const { keys } = of(epochId)
+      if (keys.size >= pagesAtOnce * longestPage) keys.clear()
+      keys.set(id, text)
+    },
     advance(epochId, through, changes) {
       const epoch = of(epochId)
       epoch.cursor = through
@@ -143,6 +153,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       if (more) return
       statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0').run(epochId)
       epoch.ids.clear()
+      epoch.keys.clear()
       epoch.nextId = 1
       epoch.unsealed = 0
     },

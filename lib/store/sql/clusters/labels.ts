@@ -4,7 +4,7 @@ import { numberOf, numberOrNull, type Row, type Statements, textOf } from '../en
 export interface LabelWriter {
   idOf(text: string | null): number | null
   /** Asks for those that are not known in one statement. */
-  fetch(texts: readonly (string | null)[]): void
+  fetch(texts: ReadonlySet<string | null>): void
   forgetAll(): void
 }
 
@@ -41,7 +41,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
       return id
     },
     fetch(texts) {
-      const missing = [...new Set(texts)].filter((text) => text !== null && !ids.has(text))
+      const missing = [...texts].filter((text) => text !== null && !ids.has(text))
       if (missing.length < 2) return
       for (const row of among.all(JSON.stringify(missing))) ids.set(textOf(row[1]), numberOf(row[0]))
     },

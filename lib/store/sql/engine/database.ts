@@ -19,6 +19,14 @@ export interface Statement {
   columns(): readonly { readonly name: string; readonly type: string | null }[]
 }
 
+/** Rows of a table that grows with each change. Nothing in such a table refers to another of them. */
+export interface Insert {
+  readonly table: string
+  readonly columns: readonly string[]
+  /** What follows `DO UPDATE SET` where the primary key is taken. A transaction names each such row once. */
+  readonly update?: string
+}
+
 /** A statement and a cell for each of its places. */
 export type Query = readonly [statement: Statement, ...values: unknown[]]
 
@@ -27,6 +35,11 @@ export interface Database {
   readonly open: boolean
   /** Without `bigIntegers`, reading an integer that a double cannot hold throws. */
   prepare(sql: string, bigIntegers?: boolean): Statement
+  /**
+   * Takes rows inside a transaction, and stores many with one statement, which costs more than a row does. Whatever is
+   * asked later sees them; a row that is refused fails a later call of the same transaction.
+   */
+  inserter(insert: Insert): (row: Row) => void
   exec(sql: string): void
   /** The rows of each: a server is asked for all at once, a file for each when its rows are wanted. */
   together(queries: readonly Query[]): Iterable<Row[]>

@@ -1,24 +1,33 @@
 import { watch } from 'node:fs'
 import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } from '@photostructure/sqlite'
 import { traced } from '@/lib/core/tracing'
-import type { Database, OpenOptions, Row, Statement } from './database'
+import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
+import { createHeldRows } from './heldRows'
 
 /**
  * SQLite as this store uses it, and the only file that knows which package brings it (docs/adr/0013-sqlite-from-npm.md
  * says why this one). Every call is synchronous.
  */
 
+/** Each power of two up to here is a statement of its own. */
+const rowsAStatement = 64
+
 export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
   const db = new DatabaseSync(path, { readOnly, timeout: busyTimeoutMs })
   const number = (sql: string) => Number(new PreparedStatement(db, sql, false).get()?.[0])
   let dataVersion: PreparedStatement | null = null
+  const held = createHeldRows(rowsAStatement, createRowStore(db))
   return {
     engine: 'sqlite',
     get open() {
       return db.isOpen
     },
-    prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers),
-    exec: (sql) => db.exec(sql),
+    prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers, held.release),
+    inserter: held.inserter,
+    exec(sql) {
+      held.release()
+      db.exec(sql)
+    },
     *together(queries) {
       for (const [statement, ...values] of queries) yield statement.all(...values)
     },
@@ -27,9 +36,11 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
         db.exec('BEGIN IMMEDIATE')
         try {
           const result = work()
+          held.release()
           db.exec('COMMIT')
           return result
         } catch (error) {
+          held.drop()
           // Some errors, such as a full disk, have rolled it back already.
           if (db.isTransaction) db.exec('ROLLBACK')
           throw error
@@ -81,6 +92,28 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
   }
 }
 
+function createRowStore(db: DatabaseSyncInstance): (insert: Insert, cells: Cell[]) => void {
+  const prepared = new WeakMap<Insert, Statement[]>()
+  return (insert, cells) => {
+    const byRows = prepared.get(insert) ?? []
+    prepared.set(insert, byRows)
+    const width = insert.columns.length
+    for (let from = 0, rows = rowsAStatement; from < cells.length; from += rows * width) {
+      while (rows * width > cells.length - from) rows /= 2
+      const statement = byRows[rows] ?? new PreparedStatement(db, insertSql(insert, rows), true)
+      byRows[rows] = statement
+      statement.run(...cells.slice(from, from + rows * width))
+    }
+  }
+}
+
+/** OR FAIL: SQLite need not copy each page to take half a statement back, since the whole transaction is. */
+function insertSql({ table, columns, update }: Insert, rows: number): string {
+  const row = `(${columns.map(() => '?').join()})`
+  const conflict = update === undefined ? '' : `ON CONFLICT DO UPDATE SET ${update}`
+  return `INSERT OR FAIL INTO ${table} (${columns.join()}) VALUES ${Array(rows).fill(row).join()} ${conflict}`
+}
+
 /** `SQLITE_BUSY`, `SQLITE_FULL` and so on, without what extends them; null for an error that is not SQLite's. */
 export function sqliteCodeOf(error: unknown): string | null {
   if (!(error instanceof Error) || !('sqliteCodeName' in error)) return null
@@ -97,8 +130,10 @@ class PreparedStatement implements Statement {
   readonly #bigIntegers: boolean
   readonly #own: StatementSyncInstance
   readonly #expected: number
+  readonly #beforeUse: (() => void) | undefined
 
-  constructor(db: DatabaseSyncInstance, sql: string, bigIntegers: boolean) {
+  constructor(db: DatabaseSyncInstance, sql: string, bigIntegers: boolean, beforeUse?: () => void) {
+    this.#beforeUse = beforeUse
     this.#db = db
     this.#sql = sql
     this.#bigIntegers = bigIntegers
@@ -128,7 +163,11 @@ class PreparedStatement implements Statement {
   }
 
   #prepare(sql: string): StatementSyncInstance {
-    return this.#db.prepare(sql, { returnArrays: true, readBigInts: this.#bigIntegers })
+    // SQLite compiles a statement anew each time that a bare limit is bound, to make use of the number.
+    return this.#db.prepare(sql.replaceAll('LIMIT ?', 'LIMIT +?'), {
+      returnArrays: true,
+      readBigInts: this.#bigIntegers,
+    })
   }
 
   /**
@@ -137,6 +176,7 @@ class PreparedStatement implements Statement {
    * and the SQL makes it text again.
    */
   #fitting(values: unknown[]): StatementSyncInstance {
+    this.#beforeUse?.()
     let misses = values.length !== this.#expected
     let asBytes: Set<number> | null = null
     for (let at = 0; at < values.length; at++) {

@@ -1,6 +1,6 @@
 import type { Cell, Database, Statement } from './database'
 
-export type { Cell, Query, Row } from './database'
+export type { Cell, Insert, Query, Row } from './database'
 
 /**
  * Prepared once, used for as long as the connection lives. Rows come as arrays; integers as bigint where `big` is
@@ -10,6 +10,7 @@ export interface Statements {
   /** Each statement is a way to a server and back: fewer and greater ones are quicker. */
   readonly isRemote: boolean
   readonly inTurn: Database['inTurn']
+  readonly inserter: Database['inserter']
   readonly together: Database['together']
   /** For reading rows whose integers are small. */
   raw(sql: string): Statement
@@ -23,19 +24,20 @@ export interface Statements {
 const keptStatements = 500
 
 export function createStatements(db: Database): Statements {
-  const kept = new Map<string, Statement>()
+  const [small, big] = [new Map<string, Statement>(), new Map<string, Statement>()]
   const remember = (sql: string, bigIntegers: boolean) => {
-    const key = bigIntegers ? `big ${sql}` : sql
-    const known = kept.get(key)
+    const kept = bigIntegers ? big : small
+    const known = kept.get(sql)
     if (known !== undefined) return known
     if (kept.size >= keptStatements) kept.clear()
     const made = db.prepare(sql, bigIntegers)
-    kept.set(key, made)
+    kept.set(sql, made)
     return made
   }
   return {
     isRemote: db.engine === 'postgresql',
     inTurn: db.inTurn,
+    inserter: db.inserter,
     together: db.together,
     raw: (sql) => remember(sql, false),
     big: (sql) => remember(sql, true),

@@ -1,6 +1,6 @@
+import { createBoundedCache } from '@/lib/core/boundedCache'
 import { ScopeError } from '@/lib/core/errors'
 import { decodeValue, hashOf } from '../../value/encoding'
-import { createRawCache } from '../../value/rawCache'
 import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
 
 /** A value as it was before it was encoded. */
@@ -34,7 +34,7 @@ interface Link {
 }
 
 export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
-  const cache = createRawCache<number, StoredValue>(cacheBytes)
+  const cache = createBoundedCache<number, StoredValue>(cacheBytes)
   const select = statements.big('SELECT hash, encoding, base_id, aid_id, bytes FROM value WHERE id = ?')
 
   /** Links that were asked for together, before their values are. */

@@ -1,7 +1,7 @@
+import { createBoundedCache } from '@/lib/core/boundedCache'
 import { encodeValue, hashOf, type Sources } from '../../value/encoding'
-import { createRawCache } from '../../value/rawCache'
 import { createNumbers } from '../engine/numbers'
-import { bigOf, numberOf, type Statements } from '../engine/statements'
+import { bigOf, type Insert, numberOf, type Statements } from '../engine/statements'
 import type { Sweep } from '../retention/sweepTurns'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
@@ -73,19 +73,26 @@ const largeBytes = 64 * 1024
 const largeDepth = 16
 /** Of values with one hash the newest are compared; more of them is somebody's intention, and is stored again. */
 const candidateLimit = 4
+/**
+ * What is stored in fewer bytes is stored again when it comes back. Its place in the index of contents would take as
+ * much, and lies anywhere: a page more to write for each value.
+ */
+const indexedFromBytes = 32
+
+const valueRows: Insert = {
+  table: 'value',
+  columns: ['id', 'hash', 'encoding', 'base_back', 'aid_back', 'lookup', 'bytes'],
+}
 
 export function createValueWriter(statements: Statements): ValueWriter {
-  const ofKey = createRawCache<number, StoredValue>(keyCacheBytes)
-  const ofFamily = createRawCache<string, StoredValue>(familyCacheBytes)
-  const ofTurn = createRawCache<string, StoredValue>(turnCacheBytes)
+  const ofKey = createBoundedCache<number, StoredValue>(keyCacheBytes)
+  const ofFamily = createBoundedCache<string, StoredValue>(familyCacheBytes)
+  const ofTurn = createBoundedCache<string, StoredValue>(turnCacheBytes)
   let reader = createValueReader(statements, readCacheBytes)
   const byHash = statements.raw(
     `SELECT id FROM value WHERE hash = ? AND lookup = 1 ORDER BY id DESC LIMIT ${candidateLimit}`,
   )
-  const insert = statements.run(
-    'INSERT INTO value (id, hash, encoding, base_back, aid_back, lookup, bytes) VALUES (?, ?, ?, ?, ?, ?, ?)',
-  )
-
+  const insert = statements.inserter(valueRows)
   const among = statements.big(
     `SELECT hash, id FROM value WHERE lookup = 1 AND hash IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
      ORDER BY id DESC`,
@@ -101,7 +108,8 @@ export function createValueWriter(statements: Statements): ValueWriter {
   function put(value: Uint8Array, place: ValuePlace): StoredValue {
     const hash = hashes.get(value) ?? hashOf(value)
     const previous = previousOf(place)
-    const alike = aidOf(place)
+    const circles = circlesOf(place)
+    const alike = ofTurn.get(circles.turnInFamily) ?? ofTurn.get(circles.turn) ?? ofTurn.get(circles.group) ?? null
     const stored =
       sameContent(previous, hash, value) ??
       sameContent(alike, hash, value) ??
@@ -109,7 +117,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
       store(value, hash, sourcesOf(value, place, previous, alike), place.mayReturn)
     writer.onUse?.(stored.id)
     keepForKey(place.keyId, stored)
-    if (stored !== previous && stored.raw.length <= sharedLimitBytes) keepForOthers(stored, place, previous === null)
+    if (stored !== previous && stored.raw.length <= sharedLimitBytes) keepForOthers(stored, circles, previous === null)
     return stored
   }
 
@@ -137,18 +145,13 @@ export function createValueWriter(statements: Statements): ValueWriter {
     ofKey.set(keyId, stored, stored.raw.length)
   }
 
-  function keepForOthers(stored: StoredValue, place: ValuePlace, first: boolean): void {
+  function keepForOthers(stored: StoredValue, circles: Circles, first: boolean): void {
     const bytes = stored.raw.length
-    if (first && stored.depth < familyDepth) ofFamily.set(place.family, stored, bytes)
-    if (stored.depth <= turnInFamilyDepth) ofTurn.set(turnInFamily(place), stored, bytes)
+    if (first && stored.depth < familyDepth) ofFamily.set(circles.family, stored, bytes)
+    if (stored.depth <= turnInFamilyDepth) ofTurn.set(circles.turnInFamily, stored, bytes)
     if (stored.depth > turnDepth) return
-    ofTurn.set(turnOf(place), stored, bytes)
-    ofTurn.set(place.group, stored, bytes)
-  }
-
-  /** The newest of the narrowest circle there is. */
-  function aidOf(place: ValuePlace): StoredValue | null {
-    return ofTurn.get(turnInFamily(place)) ?? ofTurn.get(turnOf(place)) ?? ofTurn.get(place.group) ?? null
+    ofTurn.set(circles.turn, stored, bytes)
+    ofTurn.set(circles.group, stored, bytes)
   }
 
   function storedBefore(hash: bigint, value: Uint8Array): StoredValue | null {
@@ -167,9 +170,9 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const aid = encoded.usesAid ? sources.aid : null
     // A source is older than what is made from it: retention counts on that.
     const id = numbers.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
-    const [baseBack, aidBack] = [base && id - base.id, aid && id - aid.id]
-    if (mayReturn) fetched.get(hash)?.unshift(id)
-    insert.run(id, hash, encoded.encoding, baseBack, aidBack, mayReturn ? 1 : 0, encoded.bytes)
+    const isIndexed = mayReturn && (base === null || encoded.bytes.length >= indexedFromBytes)
+    if (isIndexed) fetched.get(hash)?.unshift(id)
+    insert([id, hash, encoded.encoding, base && id - base.id, aid && id - aid.id, isIndexed ? 1 : 0, encoded.bytes])
     // Copied: the collector's bytes are a window on a whole network message, which must not stay alive for it.
     return { id, raw: new Uint8Array(value), hash, depth: depthOver(base, aid) }
   }
@@ -190,15 +193,19 @@ export function createValueWriter(statements: Statements): ValueWriter {
     },
     isAtHand: (keyId) => ofKey.get(keyId) !== undefined,
     fetch(values, previousIds) {
+      hashes.clear()
+      fetched.clear()
       for (const value of values) {
         const hash = hashOf(value)
         hashes.set(value, hash)
         fetched.set(hash, [])
       }
-      const rows = values.length === 0 ? [] : among.all(JSON.stringify([...fetched.keys()].map(String)))
-      for (const row of rows) fetched.get(bigOf(row[0]))?.push(numberOf(row[1]))
-      // Of one hash the newest is nearly always the one.
-      const alike = values.length === 0 ? [] : [...fetched.values()].flatMap((ids) => ids.slice(0, 1))
+      const alike: number[] = []
+      for (const row of values.length === 0 ? [] : among.all(`[${[...fetched.keys()].join()}]`)) {
+        const id = numberOf(row[1])
+        // Of one hash the newest is nearly always the one.
+        if (fetched.get(bigOf(row[0]))?.push(id) === 1) alike.push(id)
+      }
       reader.fetch([...previousIds, ...alike])
     },
     put,
@@ -223,8 +230,12 @@ export function createValueWriter(statements: Statements): ValueWriter {
   return writer
 }
 
-const turnOf = (place: ValuePlace): string => `${place.group} ${place.turn}`
-const turnInFamily = (place: ValuePlace): string => `${place.family} ${place.turn}`
+/** Names of the values that resemble one; its aid is the newest of the narrowest circle there is. */
+type Circles = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
+
+function circlesOf({ group, family, turn }: ValuePlace): Circles {
+  return { turnInFamily: `${family} ${turn}`, turn: `${group} ${turn}`, family, group }
+}
 
 function sameContent(candidate: StoredValue | null, hash: bigint, value: Uint8Array): StoredValue | null {
   return candidate !== null && candidate.hash === hash && sameBytes(candidate.raw, value) ? candidate : null

@@ -10,9 +10,11 @@ export interface Translated {
   readonly places: number
 }
 
-/** What `INSERT OR REPLACE` needs to know of a table. */
+/** What an insert needs to know of a table. */
 export interface TableShape {
   readonly columns: readonly string[]
+  /** Of each column. */
+  readonly types: readonly string[]
   readonly primaryKey: readonly string[]
 }
 

@@ -5,8 +5,9 @@ import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_thread
 import { ScopeError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import type { Database, OpenOptions, Query, Row, SharedPart, Statement } from '../database'
+import { createHeldRows } from '../heldRows'
+import { insertOfArrays } from './columnArrays'
 import { type TableShape, type Translated, translate } from './dialect'
-import { createInsertGroups } from './insertGroups'
 import {
   type Answer,
   type Answered,
@@ -40,7 +41,7 @@ const answerTimeoutMs = 90_000
 const runsAMessage = 64
 /** Rows that are sent on while more are made: the server stores them meanwhile. */
 const rowsAMessage = 256
-/** Statements that may wait unanswered: they take memory in three places. */
+/** Statements and rows that may wait unanswered: they take memory in three places. */
 const runsUnanswered = 5_000
 
 let thread: Worker | null = null
@@ -68,14 +69,18 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   let isOpen = true
   let inTransaction = false
   let waiting: Run[] = []
-  const groups = createInsertGroups()
+  const held = createHeldRows(rowsAMessage, (insert, cells) => {
+    const rows = cells.length / insert.columns.length
+    unanswered += rows
+    runLater(insertOfArrays(insert, cells, shapeOf(insert.table)))
+    if (rows === rowsAMessage) send(null)
+  })
   let asked = 0
   let sent = 0
   let unanswered = 0
   let isListening = false
 
   function send(question: Question | null): void {
-    collect()
     const message: Message = { runs: waiting, question, number: asked }
     waiting = []
     port.postMessage(message)
@@ -83,6 +88,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
 
   function ask(question: Question): Answer {
     if (!isOpen) throw new TypeError('The connection is closed.')
+    held.release()
     asked++
     send(question)
     unanswered = 0
@@ -114,25 +120,14 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     for (const listener of [...listeners]) listener()
   }
 
-  /** Behind what came before it. */
-  function collect(run?: Run): void {
-    const grouped = groups.release()
-    sent += grouped.length
-    waiting.push(...grouped)
-    if (run !== undefined) waiting.push(run)
-  }
-
-  /** Its number; nobody waits for it. A single row needs none. */
-  function runLater(run: Run): number | null {
-    if (groups.take(run)) {
-      if (++unanswered >= runsUnanswered) ask({ kind: 'countOf', run: 0 })
-      else if (groups.held >= rowsAMessage) send(null)
-      return null
-    }
-    collect(run)
+  /** Its number; nobody waits for it. */
+  function runLater(run: Run): number {
+    held.release()
+    waiting.push(run)
+    const number = ++sent
     if (++unanswered >= runsUnanswered) ask({ kind: 'countOf', run: 0 })
     else if (waiting.length >= runsAMessage) send(null)
-    return ++sent
+    return number
   }
 
   const countOf = (answer: Answer): number => ('count' in answer ? answer.count : 0)
@@ -177,7 +172,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         const number = runLater(run)
         return {
           get changes() {
-            return number === null ? 1 : countOf(ask({ kind: 'countOf', run: number }))
+            return countOf(ask({ kind: 'countOf', run: number }))
           },
           get lastInsertRowid() {
             return Number(rows('SELECT lastval()')[0]?.[0])
@@ -221,6 +216,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       return isOpen
     },
     prepare,
+    inserter: held.inserter,
     together,
     exec,
     immediately: (work, cluster) =>
@@ -239,6 +235,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           ask({ kind: 'count', text: 'COMMIT', values: [] })
           return result
         } catch (error) {
+          held.drop()
           try {
             ask({ kind: 'count', text: 'ROLLBACK', values: [] })
           } catch {
@@ -251,7 +248,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       }),
     inTurn: (part) => void lock(partLocks[part]),
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
-    tables: () => [...allShapes()].map(([table, shape]) => ({ table, ...shape })),
+    tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     continueIds() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
         // Never back: what was given out may not be stored yet. Values have their numbers from the sequence of the keys.
@@ -318,16 +315,18 @@ const identitiesSql = `SELECT table_name::text, column_name::text, pg_get_serial
   WHERE table_schema = current_schema() AND is_identity = 'YES'`
 
 /** In the order of the primary key; what is made of other columns cannot be written. */
-const shapesSql = `SELECT c.relname, a.attname, coalesce(array_position(i.indkey::int2[], a.attnum), -1)
+const shapesSql = `SELECT c.relname, a.attname, coalesce(array_position(i.indkey::int2[], a.attnum), -1),
+    format_type(a.atttypid, NULL)
   FROM pg_class AS c JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
   LEFT JOIN pg_index AS i ON i.indrelid = c.oid AND i.indisprimary
   WHERE a.attgenerated = '' AND c.relkind IN ('r', 'p') AND c.relnamespace = current_schema()::regnamespace ORDER BY c.relname, a.attnum`
 
 function readShapes(found: readonly Row[]): Map<string, TableShape> {
-  const shapes = new Map<string, { columns: string[]; primaryKey: string[] }>()
-  for (const [table, column, place] of found) {
-    const shape = shapes.get(String(table)) ?? { columns: [], primaryKey: [] }
+  const shapes = new Map<string, { columns: string[]; types: string[]; primaryKey: string[] }>()
+  for (const [table, column, place, type] of found) {
+    const shape = shapes.get(String(table)) ?? { columns: [], types: [], primaryKey: [] }
     shape.columns.push(String(column))
+    shape.types.push(String(type))
     if (Number(place) >= 0) shape.primaryKey[Number(place)] = String(column)
     shapes.set(String(table), shape)
   }

@@ -1,5 +1,5 @@
-/** Raw values by some key, bounded by their bytes: bases for differences, and reads that repeat. */
-export interface RawCache<K, V> {
+/** What was used lately, by some key, bounded by its bytes. */
+export interface BoundedCache<K, V> {
   get(key: K): V | undefined
   set(key: K, value: V, bytes: number): void
   delete(key: K): void
@@ -18,7 +18,7 @@ interface Entry<V> {
  * Two generations: what is used moves to the young one, and when that holds half of the limit the old one is dropped
  * whole. Nothing is deleted from a Map one by one on the way, which costs more than everything else in an LRU.
  */
-export function createRawCache<K, V>(limitBytes: number): RawCache<K, V> {
+export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V> {
   let young = new Map<K, Entry<V>>()
   let old = new Map<K, Entry<V>>()
   let youngBytes = 0

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { createRawCache } from '@/lib/store/value/rawCache'
+import { createBoundedCache } from '@/lib/core/boundedCache'
 import { seededRandom } from '../../support/seededRandom'
 
 describe('the cache of raw values', () => {
   it('never answers with anything but the newest value, whatever was evicted', () => {
     const random = seededRandom(3)
-    const cache = createRawCache<number, number>(20_000)
+    const cache = createBoundedCache<number, number>(20_000)
     const truth = new Map<number, number>()
     let hits = 0
     for (let step = 0; step < 20_000; step++) {
@@ -29,7 +29,7 @@ describe('the cache of raw values', () => {
   })
 
   it('keeps what is used and drops the rest, within its bytes', () => {
-    const cache = createRawCache<number, string>(10_000)
+    const cache = createBoundedCache<number, string>(10_000)
     cache.set(-1, 'used', 100)
     for (let key = 0; key < 1000; key++) {
       cache.set(key, `${key}`, 100)
@@ -41,7 +41,7 @@ describe('the cache of raw values', () => {
   })
 
   it('does not take a value that would push out everything, and forgets the older one under that key', () => {
-    const cache = createRawCache<string, string>(10_000)
+    const cache = createBoundedCache<string, string>(10_000)
     cache.set('k', 'small', 10)
     cache.set('k', 'huge', 9_000)
     expect(cache.get('k')).toBeUndefined()

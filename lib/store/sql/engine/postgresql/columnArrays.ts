@@ -1,0 +1,28 @@
+import type { Cell, Insert } from '../database'
+import type { TableShape } from './dialect'
+import { type Run, storedText } from './messages'
+
+/**
+ * Many rows as one statement with an array for each column. The server prepares it once for any number of rows, and the
+ * thread and the driver handle a dozen texts instead of thousands of cells.
+ */
+export function insertOfArrays({ table, columns, update }: Insert, cells: readonly Cell[], shape: TableShape): Run {
+  const arrays = columns.map((name, at) => `$${at + 1}::text::${shape.types[shape.columns.indexOf(name)]}[]`)
+  const conflict = update === undefined ? '' : ` ON CONFLICT (${shape.primaryKey.join()}) DO UPDATE SET ${update}`
+  return {
+    text: `INSERT INTO ${table} (${columns.join()}) SELECT * FROM unnest(${arrays.join()})${conflict}`,
+    values: columns.map((_, column) => {
+      const items: string[] = []
+      for (let at = column; at < cells.length; at += columns.length) items.push(itemOf(cells[at]))
+      return `{${items.join()}}`
+    }),
+  }
+}
+
+function itemOf(cell: Cell | undefined): string {
+  if (cell === undefined) throw new TypeError('a cell is missing')
+  if (cell === null) return 'NULL'
+  if (typeof cell === 'string') return `"${storedText(cell).replace(/["\\]/g, '\\$&')}"`
+  if (typeof cell !== 'object') return String(cell)
+  return `"\\\\x${Buffer.from(cell.buffer, cell.byteOffset, cell.length).toString('hex')}"`
+}

@@ -1,0 +1,58 @@
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { testRecord } from './recordFixture'
+
+async function opened() {
+  const db = openForWriting((await testRecord()).path)
+  onTestFinished(() => db.close())
+  const insert = db.inserter({ table: 'key', columns: ['id', 'cluster_id', 'key', 'name'] })
+  const add = (id: number) => insert([id, 1, Buffer.from(`k${id}`), null])
+  return { db, insert, add, ids: () => db.prepare('SELECT id FROM key ORDER BY id').all().flat() }
+}
+
+describe('rows that go together', () => {
+  it('are all there for the next question of their transaction, and after it', async () => {
+    const { db, add, ids } = await opened()
+    const many = Array.from({ length: 6_131 }, (_, at) => at + 1)
+    db.immediately(() => {
+      for (const id of many) add(id)
+      expect(ids()).toEqual(many)
+      add(9_999)
+    })
+    expect(ids()).toEqual([...many, 9_999])
+  })
+
+  it('keep any text, any bytes and the largest numbers', async () => {
+    const { db, insert } = await opened()
+    const names = [null, 'NULL', '', ' a,b ', '"}', '\\', '\\"', "'); --", 'a\0b', 'ü\n😀', '$&']
+    const rows = names.map((name, at) => [BigInt(at), 1n, Uint8Array.of(0, 0x5c, 0x22, 0xff, at), name])
+    rows.push([2n ** 63n - 1n, 1n, new Uint8Array(0), null])
+    db.immediately(() => rows.forEach(insert))
+    const read = db.prepare('SELECT id, cluster_id, key, name FROM key ORDER BY id', true).all()
+    expect(read.map(([id, cluster, key, name]) => [id, cluster, new Uint8Array(key as Uint8Array), name])).toEqual(rows)
+  })
+
+  it('go with a transaction that fails, be it for one of them', async () => {
+    const { db, add, ids } = await opened()
+    expect(() => db.immediately(() => [1, 2, 3, 2].forEach(add))).toThrow(/unique/i)
+    expect(() =>
+      db.immediately(() => {
+        add(4)
+        throw new Error('given up')
+      }),
+    ).toThrow('given up')
+    db.immediately(() => add(5))
+    expect(ids()).toEqual([5])
+  })
+
+  it('keep what a statement says of rows that are there already', async () => {
+    const { db } = await opened()
+    const count = db.inserter({
+      table: 'upkeep',
+      columns: ['name', 'value'],
+      update: 'value = upkeep.value + excluded.value',
+    })
+    for (const value of [2, 3]) db.immediately(() => count(['counted', value]))
+    expect(db.prepare("SELECT value FROM upkeep WHERE name = 'counted'").get()).toEqual([5])
+  })
+})
