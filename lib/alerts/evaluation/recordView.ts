@@ -113,8 +113,7 @@ interface Collected {
 }
 
 function collect(wanted: readonly Needs[]): Collected {
-  // Whether a member answers decides whether its last values still stand.
-  const metrics = new Map<string, number>([['up', lookbackMs]])
+  const metrics = new Map<string, number>()
   const states = new Map<string, Needs['states'][number]>()
   const tallies = new Map<string, MakeTally>()
   const reads: ChangesRead[] = []
@@ -144,6 +143,10 @@ function collect(wanted: readonly Needs[]): Collected {
       }
     }
   }
+  // Whether a member answers decides whether its last values still stand.
+  const isOfChanges =
+    metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
+  if (!isOfChanges) metric('up', lookbackMs)
   return { metrics, states, tallies, reads: together(reads) }
 }
 

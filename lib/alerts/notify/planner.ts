@@ -74,8 +74,11 @@ export class Planner {
   /** Rejects with NOT_OWNER when another process plans. */
   async plan(nowMs: number, ownership: Ownership): Promise<Planned> {
     const { reader, writer } = this.#parts
-    const { cursor } = await reader.notifyState()
+    const { cursor, revision: before } = await reader.notifyState()
     const steps = await reader.alertStepsAfter(cursor, stepsAtOnce)
+    if (steps.length === 0 && before === this.#revision && this.#routes.length === 0) {
+      return { more: false, dueMs: null, channelIds: new Set() }
+    }
     // Behind the steps: a silence that was there before an alert is known before the alert is told.
     const { revision } = await reader.notifyState()
     const touched = new Map<string, Touched>()

@@ -10,13 +10,13 @@ const kept = new WeakMap<object, Map<string, { readonly atMs: number; readonly c
 export const writersFight: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
-  async read(reader, cluster, { fromMs, toMs, windowMs }) {
+  async read(reader, cluster, { fromMs, toMs, windowMs, isNow }) {
     const own = kept.get(reader) ?? new Map<string, { atMs: number; contests: Contests }>()
     kept.set(reader, own)
     const id = `${cluster.id} ${windowMs}`
     const known = own.get(id)
-    // One moment after the other, as while it is now: what is a minute old tells of it well enough.
-    const isFresh = fromMs === toMs && known !== undefined && toMs >= known.atMs && toMs - known.atMs < keptForMs
+    // While it is now, what is a minute old tells of it well enough.
+    const isFresh = isNow && known !== undefined && toMs >= known.atMs && toMs - known.atMs < keptForMs
     const contests = isFresh
       ? known.contests
       : await contestsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })
