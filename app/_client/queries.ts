@@ -43,11 +43,11 @@ export const useOfClusters = <T>(pick: (clusters: readonly Cluster[]) => T): T |
 /** Without what moves at each look: who shows none of it is drawn again only when something has happened. */
 export type SteadyCluster = Omit<
   Cluster,
-  'revision' | 'storedRevision' | 'lagMs' | 'coverage' | 'dbSizeBytes' | 'dbSizeInUseBytes' | 'quota'
+  'revision' | 'storedRevision' | 'lagMs' | 'backfill' | 'coverage' | 'dbSizeBytes' | 'dbSizeInUseBytes' | 'quota'
 >
 
 function steady(cluster: Cluster): SteadyCluster {
-  const { revision, storedRevision, lagMs, coverage, dbSizeBytes, dbSizeInUseBytes, quota, ...rest } = cluster
+  const { revision, storedRevision, lagMs, backfill, coverage, dbSizeBytes, dbSizeInUseBytes, quota, ...rest } = cluster
   return rest
 }
 

@@ -144,7 +144,15 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
         deriver.wake()
       },
     }
-    const recording = { ...context, cluster, signal, status: seen, ownership: () => ownership }
+    const recording = {
+      ...context,
+      cluster,
+      signal,
+      status: seen,
+      ownership: () => ownership,
+      members,
+      onMended: () => deriver.wake(false),
+    }
     const source =
       api === null
         ? createEtcdSource({
@@ -222,6 +230,7 @@ export function snapshotOf(
     compactRevision: view?.compactRevision?.toString() ?? null,
     storedRevision: collector.storedRevision?.toString() ?? null,
     lagMs: collector.lagMs,
+    ...(collector.backfill && { backfill: collector.backfill }),
     eventsPerSecond: collector.eventsPerSecond,
     healthy: view?.healthy ?? null,
     members: [...(view?.members ?? [])],

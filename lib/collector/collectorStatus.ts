@@ -1,4 +1,4 @@
-import type { CollectorState } from '../contract'
+import type { Backfill, CollectorState } from '../contract'
 import { sentenceOf } from '../core/errors'
 import type { WatchItem } from '../etcd'
 
@@ -17,6 +17,8 @@ export interface CollectorView {
   readonly lagMs: number | null
   /** Null while nothing is received. */
   readonly eventsPerSecond: number | null
+  /** Only while back-filling. */
+  readonly backfill?: Backfill
 }
 
 export interface CollectorStatus {
@@ -24,7 +26,8 @@ export interface CollectorStatus {
   /** The source was reached: how far the record reaches, and the cluster's newest revision. */
   reached(storedRevision: bigint, headRevision: bigint): void
   /** The keyspace is being read whole. */
-  resyncing(): void
+  resyncing(keys: Backfill['keys']): void
+  heldBack(latency: Backfill['heldBack']): void
   connection(item: Extract<WatchItem, { kind: 'connection' }>): void
   durable(progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }): void
   stopped(): void
@@ -35,6 +38,7 @@ export interface CollectorStatus {
 const rateWindowMs = 5_000
 /** A back-fill is called live once the record is this close to the head. */
 const liveWithinRevisions = 2n
+const begun: Backfill = { keys: null, heldBack: null }
 
 export function createCollectorStatus(nowMs: () => number, onStateChange: () => void): CollectorStatus {
   let state: CollectorState = 'reconnecting'
@@ -48,11 +52,13 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
   /** When the head was first seen above the record; null while the record is at the head. */
   let behindSinceMs: number | null = null
   let connected = false
+  let backfill = begun
   let recent: { atMs: number; changes: number }[] = []
 
   const enter = (next: CollectorState) => {
     if (next === state) return
     state = next
+    backfill = begun
     sinceMs = nowMs()
     onStateChange()
   }
@@ -67,10 +73,15 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
     reached(storedRevision, headRevision) {
       stored = storedRevision
       headThen = headRevision
+      backfill = begun
     },
-    resyncing() {
+    resyncing(keys) {
       error = null
       enter('backfilling')
+      backfill = { ...backfill, keys }
+    },
+    heldBack(heldBack) {
+      backfill = { ...backfill, heldBack }
     },
     connection(item) {
       endpoint = item.endpoint
@@ -112,6 +123,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
         error,
         endpoint,
         storedRevision: stored,
+        ...(state === 'backfilling' && { backfill }),
         lagMs: behindSinceMs === null ? lagAtHeadMs : now - behindSinceMs,
         eventsPerSecond: connected ? windowed.reduce((n, r) => n + r.changes, 0) / (rateWindowMs / 1000) : null,
       }

@@ -61,12 +61,25 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
   yield start === 0 ? delivery : { ...delivery, events: events.slice(start) }
 }
 
-/** Joins deliveries that are of one kind, so that small live ones share a transaction; null when they may not. */
-export function joined(a: Delivery, b: Delivery): Delivery | null {
-  if (b.events.length === 0) return { ...a, through: b.through }
-  if (a.events.length === 0) return b
-  if (a.catchingUp !== b.catchingUp) return null
-  if (!a.catchingUp && Math.abs(b.receivedAtMs - a.receivedAtMs) > batchLimits.sameMomentMs) return null
-  if (a.events.length + b.events.length > batchLimits.changes) return null
-  return { ...b, events: [...a.events, ...b.events] }
+/** Joins neighbours that are of one kind, so that small live ones share a transaction. */
+export function* joined(deliveries: readonly Delivery[]): Generator<Delivery> {
+  /** The last one with events speaks for all. */
+  let last: Delivery | null = null
+  let events: KeyEvent[] = []
+  let through = 0n
+  for (const next of deliveries) {
+    if (last !== null && events.length > 0 && next.events.length > 0 && !mayJoin(last, events.length, next)) {
+      yield { ...last, events, through }
+      events = []
+    }
+    if (last === null || next.events.length > 0) last = next
+    for (const event of next.events) events.push(event)
+    through = next.through
+  }
+  if (last !== null) yield { ...last, events, through }
+}
+
+function mayJoin(last: Delivery, events: number, next: Delivery): boolean {
+  if (last.catchingUp !== next.catchingUp || events + next.events.length > batchLimits.changes) return false
+  return next.catchingUp || Math.abs(next.receivedAtMs - last.receivedAtMs) <= batchLimits.sameMomentMs
 }

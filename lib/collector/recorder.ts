@@ -19,6 +19,10 @@ export interface RecorderContext {
   readonly ownership: () => Ownership
   readonly onDurable: (progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }) => void
   readonly onConnection: (item: Extract<WatchItem, { kind: 'connection' }>) => void
+  /** A late change or a gap is on disk. */
+  readonly onMended?: () => void
+  /** Awaited behind each transaction. */
+  readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
   readonly isTimeDoubted?: () => boolean
   /** Of an archive: everything in it was written by then. */
@@ -83,6 +87,7 @@ export async function recordSession(
             written += transaction.events.length
             // However much of one cluster waits, the others and the members have their turn.
             await new Promise(setImmediate)
+            await context.pace?.(transaction)
           }
         }
       }
@@ -113,38 +118,29 @@ async function takeAside(
     const timing = { receivedAtMs, lastAtMs: null, untoldMs: lastAtMs ?? undefined, catchingUp: true }
     const changes = await describeEvents(item.events, timing, context)
     await writer.appendResync({ cluster, epoch, ownership: context.ownership(), changes })
-    return
+    return context.onMended?.()
   }
   const { kind: _, ...missing } = item
   const gap = { ...missing, atMs: context.nowMs() }
   await writer.finishResync(cluster, epoch, context.ownership(), { through, gap })
+  context.onMended?.()
 }
 
 /** Deliveries in order, neighbours joined; a progress is a delivery without events. */
 function* deliveriesOf(items: readonly (FollowedItem | AsideItem)[]): Generator<Delivery | Other> {
-  let waiting: Delivery | null = null
+  const waiting: Delivery[] = []
   for (const item of items) {
-    if (item.kind !== 'events' && item.kind !== 'progress') {
-      if (waiting !== null) yield waiting
-      waiting = null
+    if (item.kind === 'events') {
+      const { events, through, receivedAtMs, catchingUp, following = [] } = item
+      waiting.push({ events, through, receivedAtMs, catchingUp, following })
+    } else if (item.kind === 'progress') {
+      waiting.push({ events: [], through: item.through, receivedAtMs: 0, catchingUp: false })
+    } else {
+      yield* joined(waiting.splice(0))
       yield item
-      continue
     }
-    const delivery: Delivery =
-      item.kind === 'events'
-        ? {
-            events: item.events,
-            through: item.through,
-            receivedAtMs: item.receivedAtMs,
-            catchingUp: item.catchingUp,
-            following: item.following ?? [],
-          }
-        : { events: [], through: item.through, receivedAtMs: 0, catchingUp: false }
-    const both: Delivery | null = waiting === null ? delivery : joined(waiting, delivery)
-    if (both === null && waiting !== null) yield waiting
-    waiting = both ?? delivery
   }
-  if (waiting !== null) yield waiting
+  yield* joined(waiting)
 }
 
 /** How far the record reaches. */

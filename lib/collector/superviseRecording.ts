@@ -6,10 +6,12 @@ import type { Troubles } from '../core/troubles'
 import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
 import type { CollectorStatus } from './collectorStatus'
+import { createHoldBack, type HoldBack } from './holdBack'
 import { itemsThrough } from './itemsThrough'
+import type { MemberWatch } from './members/memberWatch'
 import { recordSession, type SessionEnd } from './recorder'
 import type { RecordSource, SourceContact, WholeState } from './recordSource'
-import { resync } from './resync'
+import { type KeyspacePage, resync } from './resync'
 
 /**
  * Keeps one cluster's record going for as long as the signal allows, whatever its source: first sight, back-fill, live,
@@ -27,6 +29,10 @@ export interface RecordingContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly troubles: Troubles
+  /** Without them a back-fill never holds back. */
+  readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
+  /** Something is on disk that no watch brought in its order: a keyspace read whole, a late change, a gap. */
+  readonly onMended?: () => void
   /** Record up to this revision and no further, then return; without it, for as long as the signal allows. */
   readonly lastRevision?: bigint
   /** Of an archive: everything in it was written by then. */
@@ -42,16 +48,21 @@ const permanentRetryMs = 5_000
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, troubles, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
+  /** Compaction took a revision while it was read: the next try has no time to lose. */
+  let isOvertaken = false
   while (!signal.aborted) {
     try {
       const before = await context.writer.cursor(cluster)
-      const { epoch, revision } = await recordOnce(source, before, context, () => backoff.reset())
+      const own: RecordingContext = isOvertaken ? { ...context, members: undefined } : context
+      const { epoch, revision } = await recordOnce(source, before, own, () => backoff.reset())
+      isOvertaken = false
       if (lastRevision !== undefined && revision >= lastRevision) return
       // A source that sends us around in a circle must not be asked without a pause.
       if (epoch === before.epoch && revision === before.revision) await clock.sleep(backoff.next(), signal)
     } catch (error) {
       if (signal.aborted) return
       if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
+      isOvertaken ||= error instanceof ScopeError && error.code === 'NOT_COVERED'
       status.failed(error)
       troubles.failed(notRecorded, error)
       const delayMs = isTransient(error) ? backoff.next() : permanentRetryMs
@@ -106,6 +117,7 @@ async function session(
   onProgress: () => void,
 ): Promise<SessionEnd> {
   const { status, troubles, lastRevision, clock } = context
+  let holdBack: HoldBack | null = null
   return recordSession(
     (signal) => {
       const items = contact.watch(cursor, signal)
@@ -117,6 +129,10 @@ async function session(
       ...context,
       nowMs: () => clock.nowMs(),
       isTimeDoubted: () => clock.isDoubted?.() ?? false,
+      async pace({ through, catchingUp }) {
+        holdBack = catchingUp ? (holdBack ?? holdBackOf(context)) : null
+        await holdBack?.wait((context.members?.headRevision() ?? contact.headRevision) - through)
+      },
       onDurable: (progress) => {
         onProgress()
         troubles.over(notRecorded)
@@ -145,15 +161,32 @@ async function storeWhole(state: WholeState, cursor: Cursor, context: RecordingC
     log(`${cluster.name}: revisions ${cursor.revision + 1n} to ${revision} are not recorded: ${gapReason}`, 'warn')
   }
   const write = { ...context, ownership: context.ownership(), nowMs: () => clock.nowMs() }
-  const otherPast = await resync(noticed(state.pages, context.status), state.revision, cursor, state.gapReason, write)
+  const otherPast = await resync(paced(state.pages, context), state.revision, cursor, state.gapReason, write)
   if (otherPast === null) await state.onStored?.()
+  context.onMended?.()
   return otherPast
 }
 
 /** Says that the keyspace is being read once it is: a source that refuses to be read is not back-filling. */
-async function* noticed<T>(pages: AsyncIterable<T>, status: CollectorStatus): AsyncGenerator<T> {
+async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
+  const holdBack = holdBackOf(context)
+  let read = 0
   for await (const page of pages) {
-    status.resyncing()
+    const total = page.count === undefined ? null : read + Number(page.count)
+    read += page.kvs.length
+    context.status.resyncing({ read, total })
     yield page
+    context.signal.throwIfAborted()
+    await holdBack.wait(null)
   }
+}
+
+function holdBackOf({ members, status, clock, signal, log, cluster }: RecordingContext): HoldBack {
+  return createHoldBack({
+    measure: async () => (await members?.readLatency()) ?? null,
+    tell: status.heldBack,
+    clock,
+    signal,
+    log: (message) => log(`${cluster.name}: ${message}`),
+  })
 }

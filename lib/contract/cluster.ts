@@ -2,6 +2,18 @@ import { z } from 'zod'
 import { clusterName, hexId, int64, time } from './common'
 
 /** Where a cluster's collector is: each word is shown as it is. `archived`: imported from snapshots, never collected. */
+export const backfill = z.object({
+  keys: z
+    .object({ read: z.number().int(), total: z.number().int().nullable() })
+    .nullable()
+    .describe('while the keyspace is read whole; an apiserver tells no total'),
+  heldBack: z
+    .object({ latencyMs: z.number(), usualMs: z.number() })
+    .nullable()
+    .describe('while it pauses because etcd is slow: what a read took, and the least that one has taken'),
+})
+export type Backfill = z.infer<typeof backfill>
+
 export const collectorState = z.enum(['backfilling', 'live', 'reconnecting', 'stopped', 'archived'])
 export type CollectorState = z.infer<typeof collectorState>
 
@@ -63,6 +75,7 @@ export const cluster = z.object({
   compactRevision: int64.nullable(),
   storedRevision: int64.nullable(),
   lagMs: z.number().nullable().describe('age of the oldest revision not yet stored; 0 when none'),
+  backfill: backfill.optional().describe('only while the state is backfilling'),
   firstTime: time.nullable().describe('time of the first recorded revision of this epoch'),
   epochs: z.array(epoch).default([]).describe('a restored or replaced cluster begins a new one; oldest first'),
   coverage: z.array(coverage),

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { alarm, clusterLabels, collectorState, restriction } from './cluster'
+import { alarm, backfill, clusterLabels, collectorState, restriction } from './cluster'
 import { int64, time } from './common'
 import { member } from './member'
 
-/** What the collector knows now of a cluster, written each second and read by every web process. */
+/** What the collector knows now of a cluster, written every two seconds at least and read by every web process. */
 export const clusterSnapshot = z.object({
   state: collectorState,
   since: time,
@@ -16,6 +16,7 @@ export const clusterSnapshot = z.object({
   compactRevision: int64.nullable(),
   storedRevision: int64.nullable(),
   lagMs: z.number().nullable(),
+  backfill: backfill.optional(),
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('a linearizable read was answered; null while unknown'),
   members: z.array(member),

@@ -43,6 +43,8 @@ export function channelOptions(tls: TlsSettings | null): ChannelOptions {
     // Our own supervisor retries; a second layer below it would only hide how things are.
     'grpc.enable_retries': 0,
     'grpc.service_config_disable_resolution': 1,
+    // Statistics of each call, which nobody reads.
+    'grpc.enable_channelz': 0,
     'grpc.enable_http_proxy': 0,
     ...(tls?.serverName ? { 'grpc.ssl_target_name_override': tls.serverName } : {}),
   }

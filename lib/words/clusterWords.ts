@@ -1,6 +1,6 @@
 import type { Cluster, WorkloadsAnswer } from '../contract'
 import { daysUntilFull, QUOTA_WARN_DAYS } from './clusterHealth'
-import { formatBytes, formatLag, formatSpan, plural } from './format'
+import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
 
 /** What is said of a cluster beside its health: database, record, workloads. Pure. */
@@ -31,9 +31,22 @@ export function quotaWords(cluster: Cluster, nowMs: number): QuotaWords {
   return { tone: 'neutral', words: dbSizeInUseBytes === null ? '' : `${formatBytes(dbSizeInUseBytes)} in use` }
 }
 
+/** How far a back-fill has come; null while that is not known. */
+export function backfillProgress({ backfill, revision, storedRevision }: Cluster): string | null {
+  if (backfill?.keys) {
+    const { read, total } = backfill.keys
+    if (total === null || total === 0) return `${plural(read, 'key')} read`
+    return `${Math.floor((100 * read) / total)} % of ${plural(total, 'key')}`
+  }
+  if (revision === null || storedRevision === null) return null
+  return `${formatCount(Math.max(0, Number(BigInt(revision) - BigInt(storedRevision))))} revisions to go`
+}
+
 export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string {
   const lag = cluster.lagMs === null ? 'lag unknown' : `${formatLag(cluster.lagMs)} behind`
-  if (cluster.state === 'backfilling') return `back-filling, ${lag}`
+  const { heldBack, keys } = cluster.backfill ?? {}
+  if (heldBack) return `holding back: etcd takes ${formatLag(heldBack.latencyMs)} for a read`
+  if (cluster.state === 'backfilling') return `back-filling, ${keys ? backfillProgress(cluster) : lag}`
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'
   if (cluster.state === 'archived') return gaps.length === 0 ? 'complete' : plural(gaps.length, 'gap')

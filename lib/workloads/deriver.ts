@@ -33,8 +33,8 @@ export interface DeriverContext {
 }
 
 export interface Deriver {
-  /** Something was stored. */
-  wake(): void
+  /** Something was stored; `isWhole`: all that was written until now. */
+  wake(isWhole?: boolean): void
   /** Reads everything that is stored by now; resolves when it has, or when the signal aborts. */
   catchUp(): Promise<void>
   /** Catches up whenever it is woken, until the signal aborts. */
@@ -51,6 +51,8 @@ const gatherMs = 200
 const stepBackEveryMs = 5_000
 /** A cursor that moved over nothing of ours is written this often at most. */
 const idleWriteMs = 1_000
+/** With nothing to do it is woken; only what retention removes is found by looking. */
+const restMs = 10_000
 const retryMs = 5_000
 
 const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources }
@@ -73,6 +75,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   let steppedBackMs = Number.NEGATIVE_INFINITY
   let nap = new AbortController()
   let woken = true
+  let isStepBackDue = false
   /** Up to this time the record is known to be whole. */
   let seenMs = Number.NEGATIVE_INFINITY
 
@@ -91,7 +94,8 @@ export function createDeriver(context: DeriverContext): Deriver {
       const through = at?.epoch === epoch.epoch ? at.through : (epoch.derivedThrough ?? -1n)
       if (epoch.lateFrom !== null && epoch.lateFrom <= through) {
         // Until then nothing more is derived of a record that is known to hold more.
-        if (clock.nowMs() < steppedBackMs + stepBackEveryMs) return
+        isStepBackDue = clock.nowMs() < steppedBackMs + stepBackEveryMs
+        if (isStepBackDue) return
         await stepBack(epoch, epoch.lateFrom - 1n)
         return followAll()
       }
@@ -192,9 +196,9 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   return {
-    wake() {
+    wake(isWhole = true) {
       woken = true
-      seenMs = clock.nowMs()
+      if (isWhole) seenMs = clock.nowMs()
       nap.abort()
     },
     async catchUp() {
@@ -206,6 +210,8 @@ export function createDeriver(context: DeriverContext): Deriver {
       }
     },
     async run() {
+      const stop = () => nap.abort()
+      signal.addEventListener('abort', stop, { once: true })
       while (!signal.aborted) {
         woken = false
         try {
@@ -221,12 +227,13 @@ export function createDeriver(context: DeriverContext): Deriver {
           // The recording goes on; whoever took the cluster over derives it.
           troubles.failed(part, error)
           await clock.sleep(retryMs, signal)
+          woken = true
         }
         await clock.sleep(gatherMs, signal)
         if (woken || signal.aborted) continue
         nap = new AbortController()
-        // Late enough to be cheap, early enough that the cursor over nothing of ours is written.
-        await clock.sleep(idleWriteMs, AbortSignal.any([signal, nap.signal]))
+        const hasMore = isStepBackDue || (at !== null && at.written < at.through)
+        await clock.sleep(hasMore ? idleWriteMs : restMs, nap.signal)
       }
     },
   }

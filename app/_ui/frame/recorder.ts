@@ -1,5 +1,6 @@
-import { formatCount, formatLag, plural } from '@/app/_client/format'
+import { formatLag, plural } from '@/app/_client/format'
 import type { Cluster } from '@/lib/contract'
+import { backfillProgress } from '@/lib/words/clusterWords'
 import type { StatusTone } from '../StatusMark'
 
 /** What the recorder does, in two short lines for the foot of the rail. Pure. */
@@ -25,19 +26,15 @@ const titleOf = {
 } as const
 
 function ofOne(cluster: Cluster): RecorderWords {
-  const { state, lagMs, revision, storedRevision, error } = cluster
+  const { state, lagMs, backfill, storedRevision, error } = cluster
   if (state === 'archived') {
     return { tone: toneOf[state], title: titleOf[state], detail: `up to revision ${storedRevision ?? 0}` }
   }
-  const behind =
-    state === 'backfilling' && revision !== null && storedRevision !== null
-      ? `${formatCount(Math.max(0, Number(BigInt(revision) - BigInt(storedRevision))))} revisions to go`
-      : lagMs === null
-        ? 'lag unknown'
-        : `${formatLag(lagMs)} behind`
+  const lag = lagMs === null ? 'lag unknown' : `${formatLag(lagMs)} behind`
+  const behind = (state === 'backfilling' ? backfillProgress(cluster) : null) ?? lag
   return {
     tone: toneOf[state],
-    title: titleOf[state],
+    title: backfill?.heldBack ? 'Holding back for etcd' : titleOf[state],
     detail: state === 'live' || state === 'backfilling' ? behind : (error ?? 'no reason given'),
   }
 }

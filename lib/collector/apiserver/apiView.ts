@@ -37,6 +37,7 @@ export function createApiView(): ApiView {
     newestRevision: () => view.revision,
     hasDiverged: () => false,
     heard: () => undefined,
+    readLatency: async () => null,
     grow: async () => undefined,
     stop: async () => undefined,
     identified: (cluster) => {

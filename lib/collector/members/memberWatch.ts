@@ -5,6 +5,7 @@ import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
 import type { ClusterRef, LeaderChangeInput, RecordWriter, SampleInput } from '../../store'
+import type { ReadLatency } from '../holdBack'
 import { type Compared, comparisonRestrictions } from './agreement'
 import { AlarmMemory, clusterAlarms } from './alarms'
 import { clusterSamples } from './clusterSamples'
@@ -22,7 +23,7 @@ import { createPromptness } from './promptSamples'
 import type { RevisionTarget } from './revisionCheck'
 import { RevisionChecker } from './revisionChecker'
 import { type PollResult, StatusPoller } from './statusPoller'
-import { lookMs, type Timing } from './statusRound'
+import { lookMs, readThrough, type Timing } from './statusRound'
 import { standstillSample, statusSamples } from './statusSamples'
 import { VitalSigns } from './vitals'
 
@@ -43,6 +44,8 @@ const restartLookMs = 500
 /** Looks further apart than this many intervals are separate observations. */
 const pausedAfterIntervals = 5
 const pausedAfterMinMs = 5_000
+/** A read that takes longer is slow enough. */
+const timedReadMs = 2_000
 /** The part that fails when a look does. */
 const notLooked = 'the members are not looked at'
 
@@ -71,6 +74,8 @@ export interface MemberWatch {
   newestRevision(): bigint | null
   /** True while the one member behind that endpoint holds other data than most. */
   hasDiverged(endpoint: string): boolean
+  /** Of a linearizable read that is made now; null while none has been answered. */
+  readLatency(): Promise<ReadLatency | null>
   /** A write arrived from that endpoint: whoever is there is not down. */
   heard(endpoint: string): void
   /** Stores that the members are still as they were; resolves when that is done. */
@@ -110,6 +115,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   let latest: PollResult | null = null
   let lastClusterId: string | null = null
   let view: MembersView | null = null
+  let quickestReadMs = Number.POSITIVE_INFINITY
 
   async function pollLoop(): Promise<void> {
     const answerMs = settings.answerTimeoutMs ?? null
@@ -167,6 +173,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     }
     lastClusterId = clusterId ?? lastClusterId
     latest = result
+    if (result.read?.ok) quickestReadMs = Math.min(quickestReadMs, result.read.latencyMs)
     for (const member of result.census.members) if (member.sight === 'answered') seenMs.set(member.id, result.atMs)
     recorder.take(result.lanes, result.changes)
     const alarms = clusterAlarms(result.census.members, scraper.alarms)
@@ -247,6 +254,18 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     })
   }
 
+  async function readLatency(): Promise<ReadLatency | null> {
+    const route = latest?.read ? routes.of(latest.read.memberId) : null
+    if (route === null) return null
+    const before = performance.eventLoopUtilization()
+    const read = await readThrough(route, timedReadMs, timing)
+    if (read === null) return null
+    if (read.ok) quickestReadMs = Math.min(quickestReadMs, read.latencyMs)
+    // While this process worked on something else the answer may have waited for it.
+    const latencyMs = Math.round(read.latencyMs - performance.eventLoopUtilization(before).active)
+    return Number.isFinite(quickestReadMs) ? { latencyMs, usualMs: Math.ceil(quickestReadMs) } : null
+  }
+
   function hashTargets(): HashTarget[] {
     return (latest?.census.members ?? []).flatMap(({ id, status, isLearner }) => {
       const route = routes.of(id)
@@ -289,6 +308,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       const memberId = routes.behind(endpoint)
       return view?.members.some(({ id, agrees }) => id === memberId && agrees === false) ?? false
     },
+    readLatency,
     heard: (endpoint) => poller?.heard(endpoint),
     grow: () => recorder.grow(),
     stop() {

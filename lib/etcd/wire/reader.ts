@@ -1,3 +1,5 @@
+import { hexOfId } from '../../core/int64'
+
 /**
  * Reads protobuf's wire format from a byte array. Bytes are slices of the input, never copies: whoever keeps one keeps
  * the message. Written for the watch stream, where it runs once per field of every event: numbers stay numbers up to
@@ -20,6 +22,8 @@ const textDecoder = new TextDecoder()
 /** Leases are mostly 0 and versions mostly small: these need no conversion at all. */
 const smallBigInts = Array.from({ length: 1024 }, (_, i) => BigInt(i))
 const emptyBytes = new Uint8Array(0)
+/** Ids that were read lately, by their first byte: every message of a watch begins with the same two. */
+const lateIds: ({ readonly wire: Uint8Array; readonly hex: string } | undefined)[] = new Array(256)
 
 export class Reader {
   readonly #bytes: Uint8Array
@@ -81,6 +85,25 @@ export class Reader {
       if (byte < 0x80) return BigInt.asUintN(64, value)
     }
     throw new WireError('a varint is longer than ten bytes')
+  }
+
+  /** uint64 as `hexOfId` writes it. */
+  id(): string {
+    const start = this.pos
+    const slot = this.#bytes[start] ?? 0
+    const known = lateIds[slot]
+    if (known !== undefined && this.#isNext(known.wire)) {
+      this.pos += known.wire.length
+      return known.hex
+    }
+    const hex = hexOfId(this.uint64())
+    lateIds[slot] = { wire: this.#bytes.slice(start, this.pos), hex }
+    return hex
+  }
+
+  #isNext(wire: Uint8Array): boolean {
+    for (let at = 0; at < wire.length; at++) if (this.#bytes[this.pos + at] !== wire[at]) return false
+    return true
   }
 
   /** int64 as bigint; negative numbers are ten bytes on the wire. */

@@ -10,7 +10,7 @@ export interface RecordedSnapshot {
   readonly fresh: boolean
 }
 
-/** The collector writes each second; five seconds of silence is more than a slow write. */
+/** The collector writes every two seconds; five seconds of silence is more than a slow write. */
 export const staleAfterMs = 5_000
 
 export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | null {

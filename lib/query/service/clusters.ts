@@ -75,8 +75,8 @@ async function explained({ reader }: Scope, silence: string | null): Promise<str
 
 function collectorState(snapshot: RecordedSnapshot | null, silence: string | null, epoch: EpochRow | undefined) {
   if (snapshot && silence === null) {
-    const { state, error, since } = snapshot.document
-    return { state, error, since }
+    const { state, error, since, backfill } = snapshot.document
+    return { state, error, since, ...(backfill && { backfill }) }
   }
   return { state: 'stopped' as const, error: silence, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }

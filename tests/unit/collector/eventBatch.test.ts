@@ -50,17 +50,20 @@ describe('transactionsOf', () => {
 
 describe('joined', () => {
   it('joins neighbours of one kind and takes the later end', () => {
-    const both = joined(delivery([event(1)], 1), delivery([event(2)], 5))
+    const [both] = joined([delivery([event(1)], 1), delivery([event(2)], 5)])
     expect(both?.events.length).toBe(2)
     expect(both?.through).toBe(5n)
   })
 
   it('does not mix back-filled with observed events, whose times mean different things', () => {
-    expect(joined(delivery([event(1)], 1, true), delivery([event(2)], 2))).toBeNull()
+    expect([...joined([delivery([event(1)], 1, true), delivery([event(2)], 2)])]).toMatchObject([
+      { through: 1n, catchingUp: true },
+      { through: 2n, catchingUp: false },
+    ])
   })
 
   it('lets a progress ride on the events before it without touching their time', () => {
-    expect(joined(delivery([event(1)], 1, true), { ...delivery([], 4), receivedAtMs: 0 })).toMatchObject({
+    expect([...joined([delivery([event(1)], 1, true), { ...delivery([], 4), receivedAtMs: 0 }])][0]).toMatchObject({
       through: 4n,
       receivedAtMs: 1,
       catchingUp: true,
@@ -69,7 +72,7 @@ describe('joined', () => {
 
   it('stays within one transaction', () => {
     const many = Array.from({ length: batchLimits.changes }, (_, i) => event(i + 1))
-    expect(joined(delivery(many, 1), delivery([event(9_999)], 9_999))).toBeNull()
+    expect([...joined([delivery(many, 1), delivery([event(9_999)], 9_999)])]).toHaveLength(2)
   })
 })
 
