@@ -1,4 +1,5 @@
 import { maxBigInt } from '../core/int64'
+import { wholeBytes, wholeWithinRevisions } from './fragments'
 import type { WatchLimits } from './watchLimits'
 import { type Run, WatchSegment } from './watchSegment'
 import { wholeKeyspace } from './wholeKeyspace'
@@ -43,8 +44,11 @@ export class WatchAssembly {
   #ended = false
   /** Null before the first answer. */
   #isProxied: boolean | null = null
+  /** See `FragmentPlan`. */
+  #fragment: boolean | null
 
-  constructor(afterRevision: bigint, limits: WatchLimits, out: AssemblyOutput) {
+  constructor(afterRevision: bigint, limits: WatchLimits, out: AssemblyOutput, fragment: boolean | null = null) {
+    this.#fragment = fragment
     this.#frontier = afterRevision + 1n
     this.#limits = limits
     this.#out = out
@@ -80,6 +84,8 @@ export class WatchAssembly {
     else if (segment && response.events.length > 0) this.#acceptData(response, segment)
     if (this.#ended) return
     this.#releaseInOrder()
+    if (this.#ended) return
+    this.#replaceLive()
     this.#shedBeyondLimit()
     this.#openSegments()
   }
@@ -95,7 +101,7 @@ export class WatchAssembly {
     }
     const segment = this.#byId.get(response.watchId)
     // A proxy's answer may carry the asked revision instead of the head.
-    if (segment) segment.createdAtHead = this.#head
+    if (segment) segment.createdAtHead ??= this.#head
   }
 
   #acceptCanceled(response: WatchResponse, segment: WatchSegment | undefined): void {
@@ -116,17 +122,30 @@ export class WatchAssembly {
       if (segment === this.#segments[0]) this.#deliver(run, segment)
       else segment.hold(run)
     }
-    this.#staggerAgainWhenFarBehind(segment, response)
+    if (response.sizeBytes > wholeBytes) this.#fragment = null
+    if (segment.end !== null || this.#isProxied) return
+    const behind = response.header.revision - segment.next
+    // A live watcher that fell far behind (the consumer was slow) catches up sooner as a row of short ones.
+    if (behind >= this.#limits.relapseRevisions) this.#endHere(segment)
+    else if (behind < 0n) segment.needsFragments = false
+    else if (behind >= wholeWithinRevisions && response.sizeBytes > wholeBytes) segment.needsFragments = true
   }
 
-  /** A live watcher that fell far behind (the consumer was slow) catches up sooner as a row of short ones. */
-  #staggerAgainWhenFarBehind(segment: WatchSegment, response: WatchResponse): void {
-    if (segment.end !== null || this.#isProxied) return
-    if (response.header.revision - segment.next < this.#limits.relapseRevisions) return
+  #endHere(segment: WatchSegment): void {
     segment.end = segment.next
     segment.done = true
     this.#frontier = segment.next
+    this.#fragment = null
     this.#cancel(segment)
+  }
+
+  /** A watcher keeps what it asked for, so another takes over. What is written meanwhile is seen live all the same. */
+  #replaceLive(): void {
+    const live = this.#segments[0]
+    if (live?.end !== null || live.needsFragments === live.hasFragments) return
+    this.#endHere(live)
+    this.#segments.shift()
+    this.#open(live.next, null, live.needsFragments).createdAtHead = live.createdAtHead
   }
 
   #deliver(run: Run, segment: WatchSegment): void {
@@ -173,19 +192,21 @@ export class WatchAssembly {
     while (this.#segments.length < width && this.#segments.at(-1)?.end !== null) {
       const from = this.#frontier
       const farBehind = this.#head - from + 1n > staggerAboveRevisions
-      this.#open(from, farBehind ? from + segmentRevisions : null)
+      const fragment = this.#fragment ?? this.#head - from >= wholeWithinRevisions
+      this.#open(from, farBehind ? from + segmentRevisions : null, fragment)
     }
   }
 
-  #open(from: bigint, end: bigint | null): void {
+  #open(from: bigint, end: bigint | null, fragment: boolean): WatchSegment {
     const watchId = this.#nextWatchId++
-    const segment = new WatchSegment(watchId, from, end)
+    const segment = new WatchSegment(watchId, from, end, fragment)
     this.#segments.push(segment)
     this.#byId.set(watchId, segment)
     if (end !== null) this.#frontier = end
     this.#out.send({
-      create: { ...wholeKeyspace, startRevision: from, progressNotify: false, fragment: true, watchId },
+      create: { ...wholeKeyspace, startRevision: from, progressNotify: false, fragment, watchId },
     })
+    return segment
   }
 
   #cancel(segment: WatchSegment): void {

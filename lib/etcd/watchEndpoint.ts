@@ -5,11 +5,12 @@ import { ScopeError } from '../core/errors'
 import { maxBigInt } from '../core/int64'
 import { explainAnswer, isStaleToken } from './callFailure'
 import { parseEndpoint } from './endpoint'
+import type { FragmentPlan } from './fragments'
 import { heldAlone, type Others } from './heldByMost'
 import { watchOpenDeadlineMs } from './limits'
 import { linearizableRead } from './linearizableRead'
 import type { MemberConnection } from './memberConnection'
-import { WatchAssembly } from './watchAssembly'
+import { type AssemblyOutput, WatchAssembly } from './watchAssembly'
 import type { WatchLimits } from './watchLimits'
 import type { Run } from './watchSegment'
 import type { WatchStream } from './watchStream'
@@ -28,6 +29,7 @@ export interface Stay {
   readonly afterRevision: bigint
   readonly settings: ClusterSettings
   readonly limits: WatchLimits
+  readonly fragments: FragmentPlan
   readonly clock: Clock
   readonly signal: AbortSignal
   /** What the other members say; most of them are gone on with. */
@@ -91,7 +93,7 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
     silence.sinceMs = clock.nowMs()
     stream.resume()
   }
-  const assembly = new WatchAssembly(maxBigInt(stay.afterRevision, emptyRevision), limits, {
+  const output: AssemblyOutput = {
     send: (request) => stream?.send(request),
     deliver: (run, liveFrom) => stay.deliver(run, liveFrom),
     compacted: (compactRevision) => settle({ kind: 'compacted', compactRevision }),
@@ -101,7 +103,9 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
       settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', sentence) })
     },
     refused: (reason) => failed(refusal(stay, reason)),
-  })
+  }
+  const after = maxBigInt(stay.afterRevision, emptyRevision)
+  const assembly = new WatchAssembly(after, limits, output, stay.fragments.fragment)
   stream = await connection.openWatch({
     onResponse: (response) => {
       try {
@@ -176,7 +180,8 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
         `${authority} did not open the watch within ${watchOpenDeadlineMs / 1000} s.`,
       )
     }
-    const isQuiet = !stream.paused && silentMs >= limits.stallMs
+    const patience = assembly.through < parts.header.revision ? stay.fragments.patience : 1
+    const isQuiet = !stream.paused && silentMs >= limits.stallMs * patience
     // While much is written, what the others reported last is always behind.
     if (nowMs - comparedMs >= limits.idleMs && (isQuiet || others.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
@@ -193,7 +198,7 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
     if (askedMsAgo < (isSuspicious ? limits.stallMs : limits.idleMs)) continue
     if (applied !== null && applied.revision > assembly.through) {
       const sentence = `The watch at ${authority} stands still at revision ${assembly.through} while the cluster is at ${applied.revision}.`
-      return new ScopeError('UNREACHABLE', sentence)
+      return new ScopeError('UNREACHABLE', sentence, { detail: { standsStill: true } })
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {

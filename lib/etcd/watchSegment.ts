@@ -22,6 +22,9 @@ export class WatchSegment {
   watchId: bigint
   readonly from: bigint
   end: bigint | null
+  /** What it asked for, and what would be right by now: see `fragments.ts`. */
+  readonly hasFragments: boolean
+  needsFragments: boolean
   done = false
   /** Set when the member has compacted what this stretch needs. */
   compactRevision: bigint | null = null
@@ -37,7 +40,9 @@ export class WatchSegment {
   #unfinished: KeyEvent[] = []
   #unfinishedBytes = 0
 
-  constructor(watchId: bigint, from: bigint, end: bigint | null) {
+  constructor(watchId: bigint, from: bigint, end: bigint | null, hasFragments: boolean) {
+    this.hasFragments = hasFragments
+    this.needsFragments = hasFragments
     this.watchId = watchId
     this.from = from
     this.end = end
@@ -48,7 +53,7 @@ export class WatchSegment {
   accept(response: WatchResponse): Run | null {
     if (response.events.length === 0 || this.missingThrough !== null) return null
     const pending = this.#unfinished
-    const events = pending.length === 0 ? response.events : [...pending, ...response.events]
+    const events = pending.length === 0 ? response.events : pending.concat(response.events)
     const bytes = this.#unfinishedBytes + response.sizeBytes
     const wholeUpTo = response.fragment ? startOfLastRevision(events) : events.length
     this.#unfinished = wholeUpTo === events.length ? [] : events.slice(wholeUpTo)

@@ -3,6 +3,7 @@ import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { parseEndpoint } from './endpoint'
+import { fragmentsAfter, usualFragments } from './fragments'
 import { heldAlone, isHeldAlone, type Others } from './heldByMost'
 import { ItemQueue } from './itemQueue'
 import { linearizableRead } from './linearizableRead'
@@ -75,6 +76,7 @@ class WatchSession {
   /** Revision of the last delivered event, or a genuine progress: the only resume point. */
   #cursor: bigint
   #clusterId: string | null
+  #fragments = usualFragments
   #missing: { readonly from: bigint; readonly stays: number } | null = null
 
   constructor(options: WatchKeyspaceOptions) {
@@ -114,6 +116,7 @@ class WatchSession {
       })
       if (end.kind === 'aborted') return
       if (end.kind === 'compacted' || end.kind === 'restored') return this.#finish(end)
+      this.#fragments = fragmentsAfter(this.#fragments, end.error)
       this.#connection('lost', endpoint, end.error)
       if (end.kind === 'missing' && this.#isMissingForGood(end)) return this.#finish(end)
       // A refusal on a watch that had been open is most often an expired token: the next stay logs in anew.
@@ -134,6 +137,7 @@ class WatchSession {
       afterRevision: this.#cursor,
       settings,
       limits: this.#limits,
+      fragments: this.#fragments,
       clock,
       signal,
       others: this.#others,
@@ -245,6 +249,7 @@ class WatchSession {
     if (!last) return
     const through = last.modRevision
     this.#cursor = through
+    this.#fragments = usualFragments
     const item = { kind: 'events', events, through, receivedAtMs: this.#options.clock.nowMs(), catchingUp } as const
     this.queue.push(item, run.bytes * (events.length / run.events.length), events.length)
   }

@@ -56,7 +56,7 @@ export function watching(options: WatchingOptions): Watching {
       for await (const item of session) {
         items.push(item)
         if (item.kind === 'events') {
-          events.push(...item.events)
+          for (const event of item.events) events.push(event)
           delivered = item.through
         }
         await consume?.(item)

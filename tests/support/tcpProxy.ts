@@ -31,18 +31,24 @@ interface Pair {
 }
 
 /** What comes is passed on so much later, in its order. */
-function later(delayMs: number): Transform {
+function later(delayMs: () => number): Transform {
+  const waiting: Buffer[] = []
   return new Transform({
     highWaterMark: 64 * 1024 * 1024,
     transform(chunk: Buffer, _, done) {
-      setTimeout(() => this.push(chunk), delayMs)
+      waiting.push(chunk)
+      setTimeout(() => this.push(waiting.shift()), delayMs())
       done()
     },
   })
 }
 
 /** A server that is farther away: each answer comes later by this time. */
-export async function startDistantServer(port: number, roundTripMs: number): Promise<{ port: number; stop(): void }> {
+export async function startDistantServer(
+  port: number,
+  roundTripMs: number,
+): Promise<{ port: number; move(roundTripMs: number): void; stop(): void }> {
+  let oneWayMs = roundTripMs / 2
   const listener = createServer((client) => {
     const server = connect(port, '127.0.0.1')
     const end = () => {
@@ -50,11 +56,17 @@ export async function startDistantServer(port: number, roundTripMs: number): Pro
       server.destroy()
     }
     for (const socket of [client, server]) socket.setNoDelay(true).on('error', end).on('close', end)
-    client.pipe(later(roundTripMs / 2)).pipe(server)
-    server.pipe(later(roundTripMs / 2)).pipe(client)
+    client.pipe(later(() => oneWayMs)).pipe(server)
+    server.pipe(later(() => oneWayMs)).pipe(client)
   })
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve))
-  return { port: (listener.address() as AddressInfo).port, stop: () => void listener.close() }
+  return {
+    port: (listener.address() as AddressInfo).port,
+    move(ms) {
+      oneWayMs = ms / 2
+    },
+    stop: () => void listener.close(),
+  }
 }
 
 export async function startTcpProxy(

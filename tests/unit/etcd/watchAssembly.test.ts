@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { ScopeError } from '@/lib/core/errors'
+import { fragmentsAfter, usualFragments } from '@/lib/etcd/fragments'
 import { WatchAssembly } from '@/lib/etcd/watchAssembly'
 import { defaultWatchLimits, type WatchLimits } from '@/lib/etcd/watchLimits'
 import type { KeyEvent } from '@/lib/etcd/wire/keyValue'
@@ -275,5 +277,68 @@ describe('a canceled watcher', () => {
     const refused = { watchId, created: true, canceled: true, cancelReason: 'etcdserver: permission denied' }
     assembly.accept(response(refused))
     expect(told.refused).toBe('etcdserver: permission denied')
+  })
+})
+
+describe('fragments, which cost etcd the square of their events', () => {
+  function opened(after: bigint, fragment: boolean | null = null) {
+    const asked: [bigint, boolean][] = []
+    const live: (bigint | null)[] = []
+    const assembly = new WatchAssembly(
+      after,
+      defaultWatchLimits,
+      {
+        send: (request) => 'create' in request && asked.push([request.create.startRevision, request.create.fragment]),
+        deliver: (_, liveFrom) => live.push(liveFrom),
+        compacted: () => expect.unreachable(),
+        missing: () => expect.unreachable(),
+        refused: () => expect.unreachable(),
+      },
+      fragment,
+    )
+    const at = (revision: bigint, parts: Partial<WatchResponse>) =>
+      assembly.accept(response({ header: { ...header, revision }, ...parts }))
+    assembly.start(100n)
+    at(100n, { created: true })
+    return { asked, live, at }
+  }
+
+  it('are asked for until the head is reached, and what is written during the change of watchers is live', () => {
+    const { asked, live, at } = opened(0n)
+    at(100n, { events: Array.from({ length: 100 }, (_, i) => event(BigInt(i + 1))) })
+    expect(asked).toEqual([
+      [1n, true],
+      [101n, false],
+    ])
+    at(101n, { events: [event(101n)] })
+    at(101n, { watchId: 2n, created: true })
+    at(101n, { watchId: 2n, events: [event(101n)] })
+    expect(live).toEqual([101n, 101n])
+  })
+
+  it('are asked for again by a watcher that fell behind with large batches', () => {
+    const { asked, at } = opened(100n)
+    at(101n, { events: [event(101n)], sizeBytes: 9e6 })
+    at(900n, { events: [event(102n)] })
+    at(900n, { events: [event(103n)], sizeBytes: 9e6 })
+    expect(asked).toEqual([
+      [101n, false],
+      [104n, true],
+    ])
+  })
+
+  it('are left out after a standstill, and waited for ever longer where the whole is too large', () => {
+    let plan = usualFragments
+    const plans = ['other', 'standsStill', 'tooLarge', 'standsStill', 'other'].map((cause) => {
+      plan = fragmentsAfter(plan, new ScopeError('UNREACHABLE', '', { detail: { [cause]: true } }))
+      return [opened(0n, plan.fragment).asked[0]?.[1], plan.patience]
+    })
+    expect(plans).toEqual([
+      [true, 1],
+      [false, 1],
+      [true, 4],
+      [true, 16],
+      [true, 16],
+    ])
   })
 })

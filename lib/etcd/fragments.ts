@@ -1,0 +1,30 @@
+import type { ScopeError } from '../core/errors'
+
+/**
+ * When a watch asks etcd to cut its batches into fragments. They keep messages of large values small, but etcd measures
+ * a fragment anew with each event that it adds: one deletion of 100,000 keys takes it half a minute of a core, where the
+ * whole message takes milliseconds. So a watcher that is behind asks for them, and the live one does not.
+ */
+export interface FragmentPlan {
+  /** What the watchers of a stay begin with; null: by how far behind they are. */
+  readonly fragment: boolean | null
+  /** How many times as long as usual silence is borne. */
+  readonly patience: number
+}
+
+export const usualFragments: FragmentPlan = { fragment: null, patience: 1 }
+
+/** So many revisions of the largest values fit into one answer. */
+export const wholeWithinRevisions = 32n
+/** A live watcher that brings a larger batch has fallen behind. */
+export const wholeBytes = 4 * 1024 * 1024
+
+const mostPatience = 64
+
+/** After a stay that failed: the other way where this one was the cause, and more patience where only fragments are left. */
+export function fragmentsAfter(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
+  if (detail?.tooLarge === true) return { fragment: true, patience: 4 }
+  if (detail?.standsStill !== true) return plan
+  if (plan.fragment !== true) return { fragment: false, patience: 1 }
+  return { fragment: true, patience: Math.min(mostPatience, 4 * plan.patience) }
+}

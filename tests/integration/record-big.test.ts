@@ -1,0 +1,76 @@
+import { Etcd3 } from 'etcd3'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { clusterSnapshot } from '@/lib/contract'
+import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
+import type { EtcdVersion } from '../support/etcdBinaries'
+import { headRevision } from '../support/etcdOracle'
+import { startEtcd } from '../support/etcdServer'
+import { clusterSettings } from '../support/etcdSettings'
+import { watching } from '../support/etcdWatching'
+import { startDistantServer } from '../support/tcpProxy'
+import { until } from '../support/until'
+
+/** An etcd with so many thousand keys under `many/`. */
+async function filled(version: EtcdVersion, thousands: number, valueBytes: number) {
+  const etcd = await startEtcd({ version, args: ['--max-txn-ops=1000', '--max-request-bytes=4000000'] })
+  const client = new Etcd3({ hosts: [...etcd.endpoints] })
+  onTestFinished(() => etcd.stop())
+  const value = Buffer.alloc(valueBytes, 'v')
+  for (let turn = 0; turn < thousands; turn++) {
+    const keys = Array.from({ length: 1_000 }, (_, i) => Buffer.from(`many/of/one/kind/and/namespace/${turn}/${i}`))
+    await client.kv.txn({ success: keys.map((key) => ({ request_put: { key, value } })) })
+  }
+  client.close()
+  return { etcd, head: await headRevision(etcd), settings: clusterSettings(etcd.endpoints) }
+}
+
+describe.each<EtcdVersion>(['3.4', '3.5'])('a big etcd %s', (version) => {
+  it('tells one deletion of 100,000 keys on the watch that is open', async () => {
+    const { etcd, head, settings } = await filled(version, 100, 0)
+    // From behind, so that it begins with fragments.
+    const watch = watching({ settings, after: head - 40n })
+    onTestFinished(watch.stop)
+    await watch.through(head)
+    await etcd.etcdctl('del', 'many/', '--prefix')
+    await watch.through(head + 1n)
+    expect(watch.events.filter(({ type }) => type === 'delete')).toHaveLength(100_000)
+    expect(watch.items.filter((item) => item.kind === 'connection' && item.state === 'lost')).toEqual([])
+  })
+
+  it('tells in fragments what is too large for one answer', async () => {
+    const { head, settings } = await filled(version, 20, 3_500)
+    const watch = watching({ settings })
+    onTestFinished(watch.stop)
+    await watch.through(head)
+    expect(watch.events).toHaveLength(20_000)
+    expect(watch.items).toContainEqual(expect.objectContaining({ state: 'lost' }))
+  })
+})
+
+it('a first read holds back while etcd is slow, says so with how far it has come, and ends', async () => {
+  const { etcd, head } = await filled('3.5', 30, 2_000)
+  await etcd.etcdctl('compact', String(head))
+  const proxy = await startDistantServer(Number(new URL(etcd.endpoints[0] ?? '').port), 0)
+  const harness = await createCollectorHarness({ endpoints: [`http://127.0.0.1:${proxy.port}`] })
+  onTestFinished(() => proxy.stop())
+  onTestFinished(harness.dispose)
+  await harness.start()
+  const reader = await harness.reader()
+  const said = async () => clusterSnapshot.safeParse((await reader.cluster(testClusterName))?.snapshot?.document).data
+  await until('a prompt read', async () => (await said())?.healthy)
+  proxy.move(1_500)
+  const { backfill } = await until(
+    'it to hold back',
+    async () => {
+      const now = await said()
+      return now?.backfill?.heldBack && now
+    },
+    60_000,
+  )
+  proxy.move(0)
+  expect(backfill?.keys?.total).toBe(30_000)
+  expect(harness.log.join()).toMatch(/back-filling holds back: etcd takes \d+ ms/)
+  await harness.recorded(head, 60_000)
+  await until('it to be live', async () => (await said())?.state === 'live')
+  expect((await said())?.backfill).toBeUndefined()
+})
