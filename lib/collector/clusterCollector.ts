@@ -115,8 +115,16 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
       return own.abort()
     }
     const renewed = await writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
-    if (renewed === null) own.abort()
-    else ownership = renewed
+    if (renewed === null) return own.abort()
+    ownership = renewed
+    // The next change would show it too, but of a quiet cluster none may come.
+    const { state, storedRevision } = status.view(members.headRevision())
+    if (state !== 'live' || storedRevision === null) return
+    const { revision } = await writer.cursor(cluster)
+    // A new epoch begins with nothing.
+    if (revision === 0n || revision >= storedRevision) return
+    log(`${settings.name}: the database has lost its newest transactions, etcd is read again from ${revision}`, 'warn')
+    own.abort()
   }
   const lease = () => troubles.during('the lease is not renewed', renew)
   const moments = createWriteMoments(clock, [write, sample, lease, members.grow])

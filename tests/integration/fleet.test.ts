@@ -7,7 +7,7 @@ import postgres from 'postgres'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '../../lib/core/clock'
 import { openReader, openWriter } from '../../lib/store'
-import { databasePath, openForReading } from '../../lib/store/sql/engine/openDatabase'
+import { databasePath, openForReading, openForWriting } from '../../lib/store/sql/engine/openDatabase'
 import { bundleCollector } from '../support/collectorBundle'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
@@ -117,6 +117,22 @@ describe('collectors over one PostgreSQL', () => {
     }
   })
 
+  it('keep nothing of a transaction whose connection ended between two statements', () => {
+    const [db, other] = [openForWriting(fleet.databaseUrl), openForWriting(fleet.databaseUrl)]
+    onTestFinished(() => db.close())
+    onTestFinished(() => other.close())
+    const insert = db.prepare('INSERT INTO upkeep (name, value) VALUES (?, -7)')
+    const cut = () => {
+      insert.run('before')
+      const [pid] = db.prepare('SELECT pg_backend_pid()').get() ?? []
+      other.exec(`SELECT pg_terminate_backend(${pid}), pg_sleep(0.3)`)
+      insert.run('behind')
+    }
+    expect(() => db.immediately(cut)).toThrow()
+    db.immediately(() => insert.run('next'))
+    expect(other.prepare('SELECT name FROM upkeep WHERE value = -7').all()).toEqual([['next']])
+  })
+
   it('refuse a server whose locks hold nothing', async () => {
     const url = await createDatabase(fleet.server.url)
     const sql = postgres(url, { max: 1, onnotice: () => undefined })
@@ -201,6 +217,8 @@ describe('a standby that takes over without the newest transactions', () => {
     await server.kill()
     await standby.promote()
     proxy.switch()
+    // Also while nothing is written.
+    if (hasBothHosts) await reached()
     await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 200, leases: false })
     const head = await reached()
     const cluster = await recordedCluster(reader, 'one')

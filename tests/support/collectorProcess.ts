@@ -6,7 +6,9 @@ import { clusterSettings, testClusterName } from './collectorHarness'
 /** A collector as a process of its own, for tests that kill it: `node <bundle> <databaseUrl> [name=]<endpoint,…> …`. */
 const [databaseUrl, ...clusters] = process.argv.slice(2)
 if (databaseUrl === undefined || clusters.length === 0) throw new Error('usage: databaseUrl endpoints')
-const writer = await openWriter({ databaseUrl, clock: systemClock })
+const aheadMs = Number(process.env.CLOCK_AHEAD_MS ?? 0)
+const clock = { ...systemClock, nowMs: () => Date.now() + aheadMs }
+const writer = await openWriter({ databaseUrl, clock })
 startCollector({
   clusters: clusters.map((cluster) => {
     const [endpoints = '', name = testClusterName] = cluster.split('=').toReversed()
@@ -14,6 +16,6 @@ startCollector({
   }),
   writer,
   fingerprintKey: Buffer.alloc(32, 7),
-  clock: systemClock,
+  clock,
   log: (message) => process.stderr.write(`${message}\n`),
 })

@@ -16,8 +16,8 @@ export interface Fleet {
   readonly clusters: ReadonlyMap<string, EtcdCluster>
   /** Those that run, the oldest first. */
   readonly collectors: ReadonlySet<ChildProcess>
-  /** `through`: another way to the same database. */
-  collect(through?: string): ChildProcess
+  /** `through`: another way to the same database; `aheadMs`: of its machine's clock. */
+  collect(through?: string, aheadMs?: number): ChildProcess
   /** As when its machine fails. */
   end(collector: ChildProcess): Promise<void>
   /** Waits until each cluster is recorded as far as it is written now. */
@@ -38,9 +38,12 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const bundle = await bundleCollector()
   const collectors = new Set<ChildProcess>()
 
-  const collect = (through = databaseUrl) => {
+  const collect = (through = databaseUrl, aheadMs = 0) => {
     const args = [...clusters].map(([name, { endpoints }]) => `${name}=${endpoints.join(',')}`)
-    const child = spawn(process.execPath, [bundle.file, through, ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
+    const child = spawn(process.execPath, [bundle.file, through, ...args], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      env: { ...process.env, CLOCK_AHEAD_MS: String(aheadMs) },
+    })
     // What nobody reads would stop it once the pipe is full.
     child.stderr.resume()
     collectors.add(child)

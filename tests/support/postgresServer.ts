@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { closeSync, existsSync, openSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { chmod, chown, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -18,11 +18,15 @@ const debianPrograms = '/usr/lib/postgresql'
 export interface PostgresServer {
   readonly port: number
   /** Another server that follows this one, some moments behind; `promote` makes it take over. */
-  standby(): Promise<PostgresServer & { promote(): Promise<void>; lagBehind(): Promise<void> }>
+  standby(): Promise<
+    PostgresServer & { promote(): Promise<void>; lagBehind(): Promise<void>; following(): Promise<unknown> }
+  >
   /** As DATABASE_URL has it, with the database that every server has. */
   readonly url: string
   /** Everybody's connections end at once, as with a server that dies; what was committed stays. */
   kill(): Promise<void>
+  /** One of its processes dies, and it starts anew from its log; returns when it has. */
+  crash(): void
   start(): Promise<void>
   dispose(): Promise<void>
 }
@@ -71,6 +75,11 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
           await sql.unsafe("ALTER SYSTEM SET primary_conninfo = ''")
           await sql`SELECT pg_reload_conf()`
         },
+        following: () =>
+          until(
+            'the standby to follow',
+            async () => (await sql`SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'`).length > 0,
+          ),
         async promote() {
           await sql`SELECT pg_promote()`
           await sql.end({ timeout: 0 })
@@ -79,6 +88,18 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
     },
     // "Immediate": as after a loss of power, it recovers from its log at the next start.
     kill: () => end('SIGQUIT'),
+    crash() {
+      const starts = () => readFileSync(path.join(folder, 'log'), 'utf8').split('ready to accept connections').length
+      const before = starts()
+      process.kill(
+        Number.parseInt(readFileSync(`/proc/${child?.pid}/task/${child?.pid}/children`, 'utf8'), 10),
+        'SIGKILL',
+      )
+      for (let looks = 0; starts() === before; looks++) {
+        if (looks > 600) throw new Error('PostgreSQL has not started anew.')
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+      }
+    },
     async start() {
       const logFile = path.join(folder, 'log')
       const log = openSync(logFile, 'a')

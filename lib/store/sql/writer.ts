@@ -18,7 +18,7 @@ import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createPulseWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
-import type { Database } from './engine/database'
+import { type Database, NO_CLUSTER } from './engine/database'
 import { madeAnew } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
@@ -112,7 +112,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
    * What the caches learned in a transaction that was rolled back is not true: they start anew. With `cluster`, see
    * `immediately`.
    */
-  function write<T>(work: () => T, cluster?: ClusterRef): T {
+  function write<T>(work: () => T, cluster?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.immediately(() => {
         keys.begin()
@@ -174,15 +174,18 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     },
     async presentCollectors(owner, ttlMs, nowMs) {
       if (db.engine === 'sqlite') return 1
-      return write(() => {
-        const now = agreed(nowMs)
-        statements
-          .run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value')
-          .run(`${presence}${owner}`, now + ttlMs)
-        const ours = `substr(name, 1, ${presence.length}) = '${presence}'`
-        statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
-        return numberOf(statements.raw(`SELECT count(*) FROM upkeep WHERE ${ours}`).get()?.[0])
-      })
+      return write(
+        () => {
+          const now = agreed(nowMs)
+          statements
+            .run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value')
+            .run(`${presence}${owner}`, now + ttlMs)
+          const ours = `substr(name, 1, ${presence.length}) = '${presence}'`
+          statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
+          return numberOf(statements.raw(`SELECT count(*) FROM upkeep WHERE ${ours}`).get()?.[0])
+        },
+        { id: NO_CLUSTER },
+      )
     },
     release: async (cluster, ownership) => write(() => owners.release(cluster.id, ownership), cluster),
     cursor: async (cluster) => cursorOf(epochs.newest(cluster.id)),

@@ -19,6 +19,8 @@ export interface SummaryPage {
 
 /** A page of a damaged database must not fill the memory. */
 const largestPageBytes = 64 * 1024 * 1024
+/** With room for so much a page is inflated in one piece. */
+const usualGrowth = 10
 const newline = 0x0a
 
 /** `texts` by ascending id. */
@@ -37,7 +39,10 @@ export function packSummaries(texts: readonly (readonly [id: number, text: strin
 
 /** Throws when the bytes are damaged. */
 export function unpackSummaries(packed: Uint8Array): SummaryPage {
-  const bytes = inflateRawSync(packed, { maxOutputLength: largestPageBytes })
+  const bytes = inflateRawSync(packed, {
+    maxOutputLength: largestPageBytes,
+    chunkSize: 64 + usualGrowth * packed.length,
+  })
   const count = readVarint(bytes, 0)
   const ids: number[] = []
   /** Starts of the texts, and where the last one ends. */

@@ -76,9 +76,9 @@ const recordedWithinMs = 60_000
 /** In memory where the system has such a folder: what fsync costs is no part of these tests. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 
-export async function openShelf(): Promise<Shelf> {
+export async function openShelf(server?: string): Promise<Shelf> {
   const folder = mkdtempSync(path.join(scratch, 'etcdscope-worlds-'))
-  const databaseUrl = `file:${path.join(folder, 'record.db')}`
+  const databaseUrl = server ?? `file:${path.join(folder, 'record.db')}`
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   return {
@@ -188,17 +188,22 @@ function troubled(writer: RecordWriter, trouble: StoreTrouble): RecordWriter {
     if (trouble.slowMs > 0) await systemClock.sleep(trouble.slowMs)
     if (trouble.isFull) throw new ScopeError('STORE_UNWRITABLE', 'The disk of the record is full.')
   }
-  return {
-    ...writer,
+  return beforeWrites(writer, suffer)
+}
+
+/** The writer itself, not a copy: it is made anew in place when another server answers. */
+export function beforeWrites(writer: RecordWriter, before: () => Promise<void> | void): RecordWriter {
+  const own: Pick<RecordWriter, 'append' | 'appendResync'> = {
     async append(batch) {
-      await suffer()
+      await before()
       return await writer.append(batch)
     },
     async appendResync(batch) {
-      await suffer()
+      await before()
       return await writer.appendResync(batch)
     },
   }
+  return new Proxy(writer, { get: (_, name) => Reflect.get(own, name) ?? Reflect.get(writer, name) })
 }
 
 /** Root, and a user who may read everything and no more, as the README asks for. */

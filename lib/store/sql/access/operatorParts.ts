@@ -13,8 +13,8 @@ export interface OperatorParts {
   readonly clock: Clock
   /** The moment by which leases go: machines' clocks differ. */
   leaseMs(): number
-  /** Runs `work` as one transaction; rejects with UNREACHABLE when the database stays busy. */
-  write<T>(work: () => T): T
+  /** Runs `work` as `Database.immediately` does; rejects with UNREACHABLE when the database stays busy. */
+  write<T>(work: () => T, cluster?: number): T
 }
 
 export function operatorParts(db: Database, path: string, clock: Clock): OperatorParts {
@@ -24,9 +24,9 @@ export function operatorParts(db: Database, path: string, clock: Clock): Operato
     pulses: createPulseWriter(statements),
     clock,
     leaseMs: () => db.serverMs() ?? clock.nowMs(),
-    write<T>(work: () => T): T {
+    write<T>(work: () => T, cluster?: number): T {
       try {
-        return db.immediately(work)
+        return db.immediately(work, cluster)
       } catch (error) {
         if (isBusy(error)) throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
         throw storeError(path, error)

@@ -2,6 +2,7 @@ import { ScopeError } from '@/lib/core/errors'
 import type { AlertWriter } from '../../alerts'
 import type { OperatorParts } from '../access/operatorParts'
 import type { PulseWriter } from '../clusters/pulses'
+import { NO_CLUSTER } from '../engine/database'
 import { bigOf, numberOf, type Statements, textOf } from '../engine/statements'
 import { cellsOf, openAlertOfRow, selectOpen, upsertAlert } from './alertRows'
 
@@ -33,7 +34,7 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         const token = mine ? last.token : last.token + 1n
         statements.run('UPDATE alert_engine SET owner = ?, token = ?, expires_ms = ?').run(owner, token, nowMs + ttlMs)
         return { owner, token }
-      }),
+      }, NO_CLUSTER),
     releaseAlerts: async (ownership) =>
       void write(() =>
         statements
@@ -67,7 +68,7 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         statements
           .run('UPDATE alert_engine SET evaluated_ms = ?, error = ?, expires_ms = coalesce(?, expires_ms)')
           .run(evaluatedMs, error, expiresMs)
-      }),
+      }, NO_CLUSTER),
 
     replaceSettingsRules: async (ownership, rules) =>
       write(() => {

@@ -78,10 +78,21 @@ export function createChainRows(statements: Statements): ChainRows {
   /** A word that is gone reads as none, which the checksum then tells. */
   const word = (cell: Cell | undefined) => labels.textOf(numberOrNull(cell))
 
+  /** A cell that is not of its kind is left to `read`, which says so of its row. */
+  function prepared(epochId: number, rows: Row[]): Row[] {
+    const idIn = (cell: Cell | undefined) => (typeof cell === 'bigint' ? Number(cell) : null)
+    values.fetch(rows.map((row) => idIn(row[11])).filter((id) => id !== null))
+    summaries.fetch(
+      epochId,
+      rows.map((row) => ({ revision: BigInt(idIn(row[0]) ?? 0), id: idIn(row[14]) })),
+    )
+    return rows
+  }
+
   return {
     inOrder: ({ epochId, seq }, after, through) =>
-      inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal),
-    late: ({ epochId, seq }, after) => late.all(seq, epochId, seq, after.revision, after.ordinal),
+      prepared(epochId, inOrder.all(seq, epochId, after.revision, after.ordinal, through.revision, through.ordinal)),
+    late: ({ epochId, seq }, after) => prepared(epochId, late.all(seq, epochId, seq, after.revision, after.ordinal)),
     read(row, clusterId) {
       if (row[15] === null || numberOf(row[15]) !== clusterId) throw damaged('its key is missing')
       const key = bytesOf(row[16])

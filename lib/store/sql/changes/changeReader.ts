@@ -22,6 +22,17 @@ export interface RowWords {
   readonly summaries: SummaryReader
 }
 
+/** Before rows of one epoch become changes; answers them. */
+export function withSummaries(rows: readonly Row[], { summaries }: RowWords): readonly Row[] {
+  const [first] = rows
+  if (first === undefined) return rows
+  summaries.fetch(
+    numberOf(first[20]),
+    rows.map((row) => ({ revision: bigOf(row[0]), id: numberOrNull(row[13]) })),
+  )
+  return rows
+}
+
 export function changeOfRow(row: Row, epoch: number, { labels, summaries }: RowWords): ChangeRow {
   const key = bytesOf(row[14])
   const revision = bigOf(row[0])

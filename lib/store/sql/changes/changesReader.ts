@@ -2,7 +2,7 @@ import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef } from '../../
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import { bigOf, numberOf, type Row, type Statements } from '../engine/statements'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
-import { changeColumns, changeOfRow, type RowWords } from './changeReader'
+import { changeColumns, changeOfRow, type RowWords, withSummaries } from './changeReader'
 import { keyStep, NO_END } from './keyRange'
 import { searched } from './textSearch'
 import { createTurns } from './turns'
@@ -110,7 +110,7 @@ export function createChangesReader(parts: {
     keyIds: readonly number[] | null,
     order: 'asc' | 'desc',
     limit: number,
-  ): Iterable<Row> | AsyncIterable<Row> {
+  ): Iterable<Row[]> | AsyncIterable<Row[]> {
     const { text } = sql
     // What is found is looked at for the text, so there is no knowing how many rows make a page.
     if (keyIds !== null) return mergedHistories(statements, span, sql, keyIds, order, text === null ? limit : Infinity)
@@ -132,11 +132,12 @@ export function createChangesReader(parts: {
       const keyIds = await fewKeys(cluster, filter, sql)
       const turns = createTurns()
       for (const span of spansOf(cluster, filter, order, after)) {
-        for await (const row of rowsOf(span, sql, keyIds, order, limit - found.length)) {
-          const change = changeOfRow(row, span.epoch.epoch, words)
-          if (sql.text === null || hasText(change, sql.text)) found.push(change)
-          else await turns.next()
-          if (found.length >= limit) return found
+        for await (const rows of rowsOf(span, sql, keyIds, order, limit - found.length)) {
+          for (const change of withSummaries(rows, words).map((row) => changeOfRow(row, span.epoch.epoch, words))) {
+            if (sql.text === null || hasText(change, sql.text)) found.push(change)
+            if (found.length >= limit) return found
+          }
+          await turns.next()
         }
       }
       return found
@@ -174,7 +175,7 @@ async function* scanned(statements: Statements, span: Span, sql: FilterSql, orde
     const startedMs = performance.now()
     const rows = select.all(span.epoch.id, low, high, ...after.values, ...sql.change.values, ...sql.key.values, left)
     const tookMs = performance.now() - startedMs
-    yield* rows
+    yield rows
     left -= rows.length
     if (order === 'desc') to = low - 1n
     else from = high + 1n
@@ -192,7 +193,7 @@ function* mergedHistories(
   keyIds: readonly number[],
   order: 'asc' | 'desc',
   limit: number,
-): Generator<Row> {
+): Generator<Row[]> {
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
   const select = statements.big(
@@ -210,37 +211,44 @@ function* mergedHistories(
     ended: false,
   }))
 
-  const head = (history: (typeof histories)[number]): Row | undefined => {
-    const row = history.rows[history.at]
-    if (row !== undefined || history.ended) return row
-    history.rows = select.all(
-      history.keyId,
-      span.epoch.id,
-      history.from,
-      history.to,
-      ...after.values,
-      ...sql.change.values,
-      step,
-    )
+  type History = (typeof histories)[number]
+  const stepOf = ({ keyId, from, to }: History) => [
+    keyId,
+    span.epoch.id,
+    from,
+    to,
+    ...after.values,
+    ...sql.change.values,
+    step,
+  ]
+  const take = (history: History, rows: Row[]) => {
+    history.rows = rows
     history.at = 0
-    history.ended = history.rows.length < step
-    const last = history.rows.at(-1)
+    history.ended = rows.length < step
+    const last = rows.at(-1)
     // A key changes at most once a revision, so the next step starts one further.
     if (last !== undefined && order === 'desc') history.to = bigOf(last[0]) - 1n
     if (last !== undefined && order === 'asc') history.from = bigOf(last[0]) + 1n
-    return history.rows[0]
+  }
+  const head = (history: History): Row | undefined => {
+    if (history.at === history.rows.length && !history.ended) take(history, select.all(...stepOf(history)))
+    return history.rows[history.at]
   }
 
+  const firstSteps = [...statements.together(histories.map((history) => [select, ...stepOf(history)]))]
+  for (const [at, history] of histories.entries()) take(history, firstSteps[at] ?? [])
+  const merged: Row[] = []
   for (let left = limit; left > 0; left--) {
     let best: { row: Row; history: (typeof histories)[number] } | null = null
     for (const history of histories) {
       const row = head(history)
       if (row !== undefined && (best === null || precedes(row, best.row, order))) best = { row, history }
     }
-    if (best === null) return
+    if (best === null) break
     best.history.at++
-    yield best.row
+    if (merged.push(best.row) === longestStep) yield merged.splice(0)
   }
+  yield merged
 }
 
 function precedes(a: Row, b: Row, order: 'asc' | 'desc'): boolean {

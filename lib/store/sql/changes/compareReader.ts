@@ -4,7 +4,7 @@ import type { EpochReader } from '../clusters/epochReader'
 import { bytesOf, numberOf, type Row, type Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import type { ValueReader } from '../values/valueReader'
-import { changeColumns, changeOfRow, columnsOfChange, type RowWords, valueIdOfRow } from './changeReader'
+import { changeColumns, changeOfRow, columnsOfChange, type RowWords, valueIdOfRow, withSummaries } from './changeReader'
 import { keyStep } from './keyRange'
 
 /**
@@ -95,7 +95,7 @@ export function createCompareReader(parts: {
   /** The newest change of each key on one side. `behind`: where the changes between begin. */
   function findAll(keyIds: string, side: Side, behind: bigint): Map<number, Found> {
     const found = new Map<number, Found>()
-    for (const row of newest.all(behind, side.epochId, side.epochId, side.revision, keyIds)) {
+    for (const row of withSummaries(newest.all(behind, side.epochId, side.epochId, side.revision, keyIds), words)) {
       const change = changeOfRow(row, side.epoch, words)
       const valueId = valueIdOfRow(row)
       valueIds.set(change, valueId)

@@ -1,10 +1,17 @@
 import { ScopeError } from '@/lib/core/errors'
 import { type SummaryPage, unpackSummaries } from '../../summary/page'
-import { bigOf, bytesOf, type Statements, textOrNull } from '../engine/statements'
+import { bigOf, bytesOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
 
 /** Reads what changes are said to be: from the page that covers the revision, or from the fresh ones. */
 export interface SummaryReader {
+  /** Of many changes with one way to the database, before their texts are asked for. */
+  fetch(epochId: number, wanted: readonly WantedSummary[]): void
   textOf(epochId: number, revision: bigint, id: number | null): string | null
+}
+
+interface WantedSummary {
+  readonly revision: bigint
+  readonly id: number | null
 }
 
 interface Covering {
@@ -20,15 +27,19 @@ const keptPages = 48
 export function createSummaryReader(statements: Statements): SummaryReader {
   /** The one used last stands first. */
   let kept: Covering[] = []
-  // One statement, so that a page that is being made is seen with what it takes in or not at all.
-  const find = statements.big(
+  /** Of the last that were fetched together. */
+  let fetched = new Map<string, string | null>()
+  const freshTexts = statements.raw(
+    'SELECT id, text FROM summary_fresh WHERE epoch_id = ? AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
+  )
+  const coveringPages = statements.big(
     `SELECT p.texts, p.through_revision,
-       (SELECT max(through_revision) FROM summary_page WHERE epoch_id = p.epoch_id AND through_revision < p.through_revision),
-       f.text
-     FROM (SELECT CAST(? AS INTEGER) AS epoch_id, CAST(? AS INTEGER) AS revision, CAST(? AS INTEGER) AS id) AS w
-     LEFT JOIN summary_page AS p ON p.epoch_id = w.epoch_id AND p.through_revision =
-       (SELECT min(through_revision) FROM summary_page WHERE epoch_id = w.epoch_id AND through_revision >= w.revision)
-     LEFT JOIN summary_fresh AS f ON f.epoch_id = w.epoch_id AND f.id = w.id`,
+       (SELECT max(through_revision) FROM summary_page WHERE epoch_id = p.epoch_id AND through_revision < p.through_revision)
+     FROM (SELECT DISTINCT
+             (SELECT min(through_revision) FROM summary_page
+              WHERE epoch_id = ? AND through_revision >= CAST(wanted.value AS INTEGER)) AS through_revision
+           FROM json_each(?) AS wanted) AS w
+     CROSS JOIN summary_page AS p ON p.epoch_id = ? AND p.through_revision = w.through_revision`,
   )
 
   function keptFor(epochId: number, revision: bigint): Covering | null {
@@ -39,20 +50,54 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     return found
   }
 
+  function read(epochId: number, wanted: readonly WantedSummary[]): Map<string, string | null> {
+    const texts = new Map<string, string | null>()
+    const missing: { revision: bigint; id: number }[] = []
+    for (const { revision, id } of wanted) {
+      if (id === null) continue
+      const known = id > 0 ? keptFor(epochId, revision) : null
+      if (known === null) missing.push({ revision, id })
+      else texts.set(nameOf(epochId, revision, id), known.page.textOf(id))
+    }
+    if (missing.length === 0) return texts
+    // The fresh ones first: a page that takes them in meanwhile is seen then, and counts.
+    const [freshRows = [], pageRows = []] = statements.together([
+      [freshTexts, epochId, `[${missing.map(({ id }) => id).join()}]`],
+      [coveringPages, epochId, `[${missing.map(({ revision }) => revision).join()}]`, epochId],
+    ])
+    const fresh = new Map(freshRows.map((row) => [numberOf(row[0]), textOf(row[1])]))
+    const pages = pageRows.map((row) => coveringOf(epochId, row))
+    for (const { revision, id } of missing) {
+      const page =
+        id > 0 ? pages.find(({ after, through }) => after < revision && revision <= through)?.page : undefined
+      texts.set(nameOf(epochId, revision, id), page === undefined ? (fresh.get(id) ?? null) : page.textOf(id))
+    }
+    kept = [...pages, ...kept].slice(0, keptPages)
+    return texts
+  }
+
   return {
+    fetch(epochId, wanted) {
+      try {
+        fetched = read(epochId, wanted)
+      } catch (error) {
+        // A damaged page is told to who asks for one of its texts.
+        if (!(error instanceof ScopeError && error.code === 'INTERNAL')) throw error
+      }
+    },
     textOf(epochId, revision, id) {
       if (id === null) return null
-      const known = id > 0 ? keptFor(epochId, revision) : null
-      if (known !== null) return known.page.textOf(id)
-      const row = find.get(epochId, revision, id)
-      if (row === undefined) return null
-      if (id < 0 || row[0] === null) return textOrNull(row[3])
-      const page = unpacked(bytesOf(row[0]), revision)
-      const after = row[2] === null ? -1n : bigOf(row[2])
-      kept = [{ epochId, after, through: bigOf(row[1]), page }, ...kept.slice(0, keptPages - 1)]
-      return page.textOf(id)
+      const name = nameOf(epochId, revision, id)
+      return fetched.get(name) ?? read(epochId, [{ revision, id }]).get(name) ?? null
     },
   }
+}
+
+const nameOf = (epochId: number, revision: bigint, id: number) => `${epochId} ${revision} ${id}`
+
+function coveringOf(epochId: number, [texts, end, before]: Row): Covering {
+  const through = bigOf(end)
+  return { epochId, after: before === null ? -1n : bigOf(before), through, page: unpacked(bytesOf(texts), through) }
 }
 
 export function unpacked(texts: Buffer, revision: bigint): SummaryPage {

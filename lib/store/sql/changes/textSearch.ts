@@ -1,6 +1,6 @@
 import { minBigInt } from '@/lib/core/int64'
 import { needleOf } from '../../summary/page'
-import { mayHold } from '../../summary/textFilter'
+import { filterBits } from '../../summary/textFilter'
 import { bigOf, bytesOf, type Query, type Row, type Statements } from '../engine/statements'
 import type { FilterSql } from './changeFilters'
 import { changeColumns } from './changeReader'
@@ -19,8 +19,10 @@ export interface SearchedSpan {
   readonly to: bigint
 }
 
-/** Filters read in one statement. */
-const filtersAStep = 256
+/** Of one statement: the filters that it looks at, the bits of each, and the pages that it answers. */
+const filtersAStep = 1_024
+const mostBits = 32
+const pagesAStep = 64
 /** Pages opened together: one at first, since what is common is found there, then twice as many each time. */
 const mostPages = 16
 const revisionsPerStep = 1_024n
@@ -44,15 +46,18 @@ export async function* searched(
   filter: FilterSql & { text: string },
   conditions: RowConditions,
   order: 'asc' | 'desc',
-): AsyncGenerator<Row> {
+): AsyncGenerator<Row[]> {
   const down = order === 'desc'
   const turns = createTurns()
   const needle = needleOf(filter.text)
-  const sealed = bigOf(
-    statements
-      .big('SELECT coalesce(max(through_revision), -1) FROM summary_page WHERE epoch_id = ?')
-      .get(span.epochId)?.[0],
-  )
+  const ends = statements
+    .big(
+      `SELECT (SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?),
+         (SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)`,
+    )
+    .get(span.epochId, span.epochId, span.to)
+  const sealed = bigOf(ends?.[0] ?? -1n)
+  const paged = { ...span, to: bigOf(ends?.[1] ?? sealed) }
 
   const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query => [
     statements.big(
@@ -69,25 +74,21 @@ export async function* searched(
     ...more.values,
   ]
 
-  async function* withoutPages(): AsyncGenerator<Row> {
+  async function* withoutPages(): AsyncGenerator<Row[]> {
     const low = span.from > sealed ? span.from : sealed + 1n
     const fresh = { sql: freshSql, values: [filter.text, filter.text] }
     for (const [from, to] of stepsOf(low, span.to, revisionsPerStep, down)) {
       const [statement, ...values] = rowsOf(from, to, fresh)
-      yield* statement.all(...values)
-      await turns.next()
+      yield statement.all(...values)
     }
   }
 
-  async function* throughPages(): AsyncGenerator<Row> {
-    for await (const opened of pages(statements, span, { needle, ...filter }, down, turns)) {
+  async function* throughPages(): AsyncGenerator<Row[]> {
+    for await (const opened of pages(statements, paged, { needle, ...filter }, down, turns)) {
       const queries = opened.map(({ after, through, hits }) =>
         rowsOf(after >= span.from ? after + 1n : span.from, minBigInt(through, span.to), hits),
       )
-      for (const rows of statements.together(queries)) {
-        yield* rows
-        await turns.next()
-      }
+      yield* statements.together(queries)
     }
   }
 
@@ -109,7 +110,7 @@ interface Wanted {
   readonly meantOnly: boolean
 }
 
-/** Those that may have the text. */
+/** Those that end within the span and may have the text. The database asks the filters: they are megabytes. */
 async function* pages(
   statements: Statements,
   span: SearchedSpan,
@@ -117,35 +118,36 @@ async function* pages(
   down: boolean,
   turns: Turns,
 ): AsyncGenerator<PageRow[]> {
+  const filter = wanted.meantOnly ? 'f.meant' : 'f.every'
+  const bits = filterBits(wanted.needle).slice(0, mostBits)
+  const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
+  const inOrder = `ORDER BY p.through_revision ${down ? 'DESC' : 'ASC'}`
+  const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
+  const stepEnd = statements.big(
+    `SELECT p.through_revision FROM summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`,
+  )
   const select = statements.big(
-    `SELECT p.through_revision, p.late, ${wanted.meantOnly ? 'f.meant' : 'f.every'},
+    `SELECT p.through_revision, p.late,
        (SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
         WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)
      FROM summary_page AS p
      LEFT JOIN summary_filter AS f ON f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision
-     WHERE p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?
-     ORDER BY p.through_revision ${down ? 'DESC' : 'ASC'} LIMIT ?`,
+     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesAStep}`,
   )
-  const last = statements.big(
-    'SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?',
-  )
-  let low = span.from
-  let high = last.get(span.epochId, span.to)?.[0] ?? maxRevision
+  let { from: low, to: high } = span
   let together = 1
-  for (;;) {
-    const rows = select.all(span.epochId, low, high, filtersAStep)
-    const candidates = rows.filter(
-      ([, late, bits]) => late === 1n || bits === null || mayHold(bytesOf(bits), wanted.needle),
-    )
+  while (low <= high) {
+    const far = bigOf(stepEnd.get(span.epochId, low, high)?.[0] ?? (down ? low : high))
+    const step = down ? [far, high] : [low, far]
+    const candidates = select.all(span.epochId, ...step, ...bits.flatMap(({ among, byte }) => [among, byte]))
     for (let from = 0; from < candidates.length; together = Math.min(2 * together, mostPages)) {
       const next = candidates.slice(from, from + together)
       yield opened(statements, span.epochId, next, wanted)
       from += next.length
     }
-    const end = rows.at(-1)
-    if (end === undefined || rows.length < filtersAStep) return
-    if (down) high = bigOf(end[0]) - 1n
-    else low = bigOf(end[0]) + 1n
+    const end = bigOf(candidates[pagesAStep - 1]?.[0] ?? far)
+    if (down) high = end - 1n
+    else low = end + 1n
     await turns.next()
   }
 }
@@ -159,7 +161,7 @@ function opened(statements: Statements, epochId: number, rows: readonly Row[], {
     .all(epochId, `[${rows.map(([through]) => String(through)).join()}]`)
   const textsOf = new Map(texts.map((row) => [bigOf(row[0]), bytesOf(row[1])]))
   return rows.map((row) => {
-    const [through, after] = [bigOf(row[0]), bigOf(row[3])]
+    const [through, after] = [bigOf(row[0]), bigOf(row[2])]
     const packed = textsOf.get(through)
     // Late changes have their texts elsewhere. A page that retention took away meanwhile has nothing any more.
     if (row[1] === 1n || packed === undefined) return { after, through, hits: everything }
@@ -174,8 +176,6 @@ function opened(statements: Statements, epochId: number, rows: readonly Row[], {
     }
   })
 }
-
-const maxRevision = 2n ** 63n - 1n
 
 function* stepsOf(from: bigint, to: bigint, step: bigint, down: boolean): Generator<[from: bigint, to: bigint]> {
   if (down) {

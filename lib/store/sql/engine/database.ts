@@ -3,6 +3,9 @@ import type { StoreUsage } from '../../retention'
 /** What transactions of different clusters have in common: the words that they share, and the order of what moved. */
 export type SharedPart = 'words' | 'pulses'
 
+/** In place of a cluster, for signs of life: they touch nothing of any, and must neither wait for one nor hold it up. */
+export const NO_CLUSTER = 0
+
 /** What a database must do for this store. Every call is synchronous; engine/sqlite.ts and engine/postgresql do it. */
 
 /** A column of a row. Integers are numbers, or all of them bigint where the statement was prepared so. */
@@ -48,6 +51,8 @@ export interface Database {
    * touches rows of that one alone, but for what {@link inTurn} guards: a server then writes those of others meanwhile.
    */
   immediately<T>(work: () => T, cluster?: number): T
+  /** Around many small reads: a file is locked once, which is half of what each costs. */
+  reading<T>(work: () => T): T
   /** From here to the end of the transaction no other one does the same. */
   inTurn(part: SharedPart): void
   hasTable(name: string): boolean

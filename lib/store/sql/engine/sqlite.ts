@@ -46,6 +46,15 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
           throw error
         }
       }),
+    reading(work) {
+      if (db.isTransaction) return work()
+      db.exec('BEGIN')
+      try {
+        return work()
+      } finally {
+        if (db.isTransaction) db.exec('COMMIT')
+      }
+    },
     inTurn: () => undefined,
     hasTable: (name) =>
       new PreparedStatement(db, `SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?`, false).get(name) !==

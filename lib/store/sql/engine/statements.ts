@@ -11,6 +11,7 @@ export interface Statements {
   readonly isRemote: boolean
   readonly inTurn: Database['inTurn']
   readonly inserter: Database['inserter']
+  readonly reading: Database['reading']
   readonly together: Database['together']
   /** For reading rows whose integers are small. */
   raw(sql: string): Statement
@@ -38,6 +39,7 @@ export function createStatements(db: Database): Statements {
     isRemote: db.engine === 'postgresql',
     inTurn: db.inTurn,
     inserter: db.inserter,
+    reading: db.reading,
     together: db.together,
     raw: (sql) => remember(sql, false),
     big: (sql) => remember(sql, true),

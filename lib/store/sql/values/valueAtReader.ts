@@ -37,8 +37,9 @@ export function createValueAt(parts: {
     const change = changeOfRow(row, epoch, words)
     const valueId = valueIdOfRow(row)
     if (valueId === null) return withValue(change, null)
+    values.fetch([valueId])
     try {
-      return withValue(change, values.read(valueId).raw)
+      return withValue(change, statements.reading(() => values.read(valueId)).raw)
     } catch (error) {
       throw new ScopeError(
         'INTERNAL',

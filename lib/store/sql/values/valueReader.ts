@@ -23,6 +23,8 @@ export interface ValueReader {
 const linkLimit = 2_000
 /** Links that are kept before their values are read. */
 const fetchLimit = 10_000
+/** A larger one is worth a way of its own, and thousands of them would fill the memory. */
+const fetchedBytes = 8 * 1024
 
 interface Link {
   readonly id: number
@@ -44,9 +46,9 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
     ? statements.big(
         `WITH RECURSIVE source (id) AS (
            SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
-           SELECT CASE side WHEN 0 THEN base_id ELSE aid_id END FROM source JOIN value USING (id)
-           CROSS JOIN (VALUES (0), (1)) AS sides (side) WHERE CASE side WHEN 0 THEN base_id ELSE aid_id END IS NOT NULL
-         ) SELECT hash, encoding, base_id, aid_id, bytes, id FROM value WHERE id IN (SELECT id FROM source LIMIT ${fetchLimit})`,
+           SELECT unnest(ARRAY[base_id, aid_id]) FROM source JOIN value USING (id)
+         ) SELECT hash, encoding, base_id, aid_id, bytes, id FROM value
+         WHERE id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit})) AND length(bytes) <= ${fetchedBytes}`,
       )
     : null
 
@@ -71,9 +73,7 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
         wanted.push(source)
       }
       // What is not at hand lies some dozens of steps away.
-      if (closure === null) continue
-      const far = wanted.find((each) => !links.has(each) && !fetched.has(each) && cache.get(each) === undefined)
-      if (far !== undefined) fetch([far])
+      if (!fetched.has(next)) fetch(wanted)
     }
     return [...links.values()].sort((a, b) => a.id - b.id)
   }

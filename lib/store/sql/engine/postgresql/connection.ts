@@ -78,8 +78,8 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  */
 export function holdConnection({ url, readOnly, lockTimeoutMs, counters, answers, news }: Settings): void {
   const counts = new Int32Array(counters)
-  // By what it says of itself no server would do for a session that only reads.
-  const wantsLeading = readOnly && `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
+  // For `read-write` the driver goes by the session's default alone: it would take a standby, and nothing for a reader.
+  const wantsLeading = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const sql = postgres(url, {
     ...(wantsLeading && { target_session_attrs: 'primary' as const }),
@@ -152,7 +152,7 @@ export function holdConnection({ url, readOnly, lockTimeoutMs, counters, answers
     } catch (error) {
       const failed = failureOf(error)
       // Five characters are the server's own word: the connection stands.
-      if (!/^[0-9A-Z]{5}$/.test(failed.code) || failed.code.startsWith('57P') || failed.code.startsWith('08')) {
+      if (!/^[0-9A-Z]{5}$/.test(failed.code) || /^(57P|08|25P03)/.test(failed.code)) {
         // Another question of the same connection may have begun the next one.
         if (held === on) held = null
         if (isOpen && !ends) broken = failed

@@ -35,6 +35,11 @@ import { usageOf } from './usage'
 const writersLock = 7_310_579_628
 const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedPart, number>
 const lockOfCluster = (cluster: number) => writersLock + 1_000 + cluster
+/**
+ * The server ends a transaction that says nothing for so long. A process that is paused, or whose machine is gone, would
+ * keep its locks, and nobody could take its clusters over; this is before its lease ends.
+ */
+const silentTransactionMs = 5_000
 /** Above the longest that a statement may take, which the thread ends. */
 const answerTimeoutMs = 90_000
 /** Statements sent together. */
@@ -225,6 +230,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         try {
           // Each statement sees what was committed while the locks were waited for.
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
+          begin(`SET LOCAL idle_in_transaction_session_timeout = ${silentTransactionMs}`)
           if (cluster === undefined) lock(writersLock)
           else {
             begin(`SELECT pg_advisory_xact_lock_shared(${writersLock})`)
@@ -246,6 +252,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           inTransaction = false
         }
       }),
+    reading: (work) => work(),
     inTurn: (part) => void lock(partLocks[part]),
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),

@@ -1,0 +1,78 @@
+import { Etcd3 } from 'etcd3'
+import postgres from 'postgres'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { residentMiB } from '../bench/measure'
+import { type Fleet, startFleet } from '../support/fleet'
+import { recordedCluster } from '../support/recordReading'
+import { until } from '../support/until'
+
+/** One cluster over PostgreSQL, and collectors that meet a slow server, a wrong clock and a pause at the worst moment. */
+
+let fleet: Fleet
+let sql: postgres.Sql
+let client: Etcd3
+
+beforeAll(async () => {
+  fleet = await startFleet(['one'])
+  sql = postgres(fleet.databaseUrl, { max: 2, onnotice: () => undefined })
+  client = new Etcd3({ hosts: [...(fleet.clusters.get('one')?.endpoints ?? [])] })
+  await fleet.reached(30_000)
+})
+afterAll(async () => {
+  client?.close()
+  await sql?.end({ timeout: 0 })
+  await fleet?.dispose()
+})
+
+const token = async () => (await sql`SELECT token FROM lease`)[0]?.token
+
+it('leaves in etcd what a slow server does not take, instead of holding it in memory', async () => {
+  const [{ pid = 0 } = {}] = fleet.collectors
+  await sql.unsafe(`CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
+    CREATE TRIGGER slowly AFTER INSERT ON change EXECUTE FUNCTION slowly()`)
+  const [beforeMiB, writtenMiB] = [residentMiB(pid), 400]
+  let mostMiB = 0
+  for (let turn = 0; turn < writtenMiB; turn++) {
+    await client.put('large').value(Buffer.alloc(1024 ** 2, turn))
+    mostMiB = Math.max(mostMiB, residentMiB(pid))
+  }
+  await sql`DROP TRIGGER slowly ON change`
+  expect(mostMiB - beforeMiB).toBeLessThan(writtenMiB / 2)
+  await fleet.reached(60_000)
+})
+
+it('leaves the cluster with its collector, though the clock of another is an hour ahead', async () => {
+  const before = await token()
+  const said: string[] = []
+  fleet.collect(undefined, 3_600_000).stderr?.on('data', (text) => said.push(String(text)))
+  await until('the second to stand by', () => said.join('').includes('standing by'), 30_000)
+  expect(await token()).toBe(before)
+})
+
+it('takes over within ten seconds from one that is paused inside a transaction, which writes nothing when it wakes', async () => {
+  const [first] = fleet.collectors
+  const said: string[] = []
+  first?.stderr?.on('data', (text) => said.push(String(text)))
+  const before = await token()
+  await sql.begin(async (holding) => {
+    await holding`LOCK TABLE value`
+    await client.put('in').value('the middle')
+    await until(
+      'it to wait',
+      async () => (await sql`SELECT FROM pg_locks WHERE NOT granted AND locktype = 'relation'`).length > 0,
+    )
+    first?.kill('SIGSTOP')
+  })
+  await until('the other to take over', async () => (await token()) !== before, 10_000)
+  const taken = await token()
+  await fleet.reached(20_000)
+  first?.kill('SIGCONT')
+  await client.put('after').value('the pause')
+  await until('the first to stand by', () => said.join('').includes('standing by'), 30_000)
+  await fleet.reached(20_000)
+  expect(await token()).toBe(taken)
+  const cluster = await recordedCluster(fleet.reader, 'one')
+  expect(cluster.gaps).toEqual([])
+  expect((await sql`SELECT count(*)::INT AS changes FROM change`)[0]).toEqual({ changes: 402 })
+  expect((await fleet.reader.verify(cluster)).firstBad).toBeNull()
+})

@@ -1,0 +1,68 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { openPostgres } from '@/lib/store/sql/engine/postgresql/openPostgres'
+import { startPostgres } from '../support/postgresServer'
+import { seededRandom } from '../support/seededRandom'
+import { compareRecord } from './support/compareRecord'
+import { beforeWrites, openShelf, runWorld, type Shelf } from './support/runWorld'
+import { playSchedule } from './support/schedule'
+
+/** The played world over a real PostgreSQL that fails. Its mishaps are synchronous, so played time stands meanwhile. */
+
+function ask(url: string, sql: string): void {
+  const db = openPostgres(url, { busyTimeoutMs: 10_000 })
+  try {
+    db.exec(sql)
+  } finally {
+    db.close()
+  }
+}
+
+const troubles = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
+
+/** The mishaps come one after the other, each before a write that the seed chooses. */
+async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promise<void> {
+  const random = seededRandom(seed)
+  let writesLeft = 2
+  const before = () => {
+    if (writesLeft-- > 0) return
+    writesLeft = 1 + Math.floor(random() * 3)
+    mishaps.shift()?.()
+  }
+  const chosen = Array.from({ length: 8 }, () => troubles[Math.floor(random() * troubles.length)] ?? 'movedLeader')
+  const { result, cluster, log } = await runWorld(
+    shelf,
+    seed,
+    { breakWriter: (writer) => beforeWrites(writer, before) },
+    (world) => playSchedule(world, chosen),
+  )
+  // A reader fails once when another server answers, and forgets what it knew.
+  await shelf.reader.clusters().catch((error) => expect(error.message).toBe('another server answers'))
+  expect(mishaps).toEqual([])
+  expect(await compareRecord(shelf.reader, cluster, result), `seed ${seed}\n${log.join('\n')}`).toEqual([])
+}
+
+it('the record is what happened, while its database is cut off, restarted and failed over to a standby that lags', async () => {
+  const server = await startPostgres('fsync=off')
+  onTestFinished(() => server.dispose())
+  const standby = await server.standby()
+  onTestFinished(() => standby.dispose())
+  const both = server.url.replace(`:${server.port}`, `:${server.port},127.0.0.1:${standby.port}`)
+  const shelf = await openShelf(`${both}?target_session_attrs=read-write`)
+  onTestFinished(() => shelf.close())
+  const ours = "FROM pg_stat_activity WHERE application_name = 'etcdscope' AND pid <> pg_backend_pid()"
+  const cut = () => ask(server.url, `SELECT pg_terminate_backend(pid, 5000) ${ours}`)
+
+  for (const seed of [1, 2, 3]) await play(shelf, seed, [cut, cut])
+  for (const seed of [4, 5]) await play(shelf, seed, [server.crash])
+  const lag = () => {
+    ask(standby.url, 'SELECT pg_sleep(0.5)')
+    ask(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")
+    ask(standby.url, 'SELECT pg_reload_conf(), pg_sleep(0.2)')
+  }
+  const failOver = () => {
+    void server.kill()
+    ask(standby.url, 'SELECT pg_promote()')
+  }
+  await standby.following()
+  await play(shelf, 6, [lag, failOver])
+})
