@@ -1,14 +1,15 @@
 import { systemClock } from '../../lib/core/clock'
-import { type KeyEvent, watchKeyspace } from '../../lib/etcd'
+import { connectMember, type KeyEvent, linearizableRead, scrapeMetrics, watchKeyspace } from '../../lib/etcd'
 import { openSqlite } from '../../lib/store/sql/engine/sqlite'
 import { clusterSettings } from '../support/collectorHarness'
 
 /**
- * A process of its own that does the least a recorder must: `bareRecorder <endpoint> <file>` receives every event and
- * writes it into three tables, in transactions as long as the collector's.
+ * A process of its own that does the least a recorder must: `bareRecorder <endpoint> <file> <revision>` receives every
+ * later event and writes it into three tables, in transactions as long as the collector's. It asks the member what the
+ * collector asks, as often, reads nothing of the answers, and commits a sign of life.
  */
 
-const [endpoint = '', file = ''] = process.argv.slice(2)
+const [endpoint = '', file = '', after = '0'] = process.argv.slice(2)
 const gatherMs = 40
 const db = openSqlite(file, { busyTimeoutMs: 1_000 })
 db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
@@ -21,10 +22,9 @@ const insertValue = db.prepare('INSERT INTO value VALUES (?, ?)')
 const insertChange = db.prepare('INSERT INTO change VALUES (?, ?, ?, ?, ?)')
 let waiting: KeyEvent[] = []
 let id = 0
-setInterval(() => {
+function write(): void {
   const events = waiting
   waiting = []
-  if (events.length === 0) return
   db.immediately(() => {
     for (const { key, value, modRevision, version } of events) {
       insertKey.run(++id, key)
@@ -32,12 +32,20 @@ setInterval(() => {
       insertChange.run(modRevision, id, id, version, Date.now())
     }
   })
-}, gatherMs)
+}
+const member = connectMember(endpoint, clusterSettings([endpoint]))
+setInterval(() => Promise.allSettled([member.status(), linearizableRead(member)]), 1_000)
+setInterval(() => Promise.allSettled([scrapeMetrics(endpoint, null, { wanted: new Set() })]), 5_000)
+setInterval(() => insertValue.run(++id, null), 2_000)
 const watched = watchKeyspace({
   settings: clusterSettings([endpoint]),
-  afterRevision: 0n,
+  afterRevision: BigInt(after),
   expectedClusterId: null,
   clock: systemClock,
   signal: new AbortController().signal,
 })
-for await (const item of watched) if (item.kind === 'events') waiting.push(...item.events)
+for await (const item of watched) {
+  if (item.kind !== 'events') continue
+  if (waiting.length === 0) setTimeout(write, gatherMs)
+  waiting.push(...item.events)
+}

@@ -1,8 +1,8 @@
 /**
- * Where the processor time of a change goes: the shares of each room of ARCHITECTURE.md, in the collector and in the
- * process of the alert rules, while a recorded Kubernetes goes on. It judges nothing.
+ * Where the processor time of a change goes: microseconds for each step, in the collector and in the process of the
+ * alert rules, under plain puts of 1 KiB and while a recorded Kubernetes goes on. It judges nothing.
  *
- *   npm run bench budget     a minute; nothing else should run meanwhile
+ *   npm run bench budget     two minutes; nothing else should run meanwhile
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -10,16 +10,17 @@ import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
+import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
 import { startProduct } from '../support/product'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { until } from '../support/until'
-import { processesUnder, processorSeconds } from './measure'
+import { discardLoad, prepareLoad, runLoad } from './benchProcess'
+import { processesUnder, processorSeconds, programOf } from './measure'
 import { replicate } from './replicatedHistory'
 
 const profiledSeconds = 15
 const warmSeconds = 20
-const programs = ['collector.js', 'alerts.js']
 const clients = 8
 
 interface Profile {
@@ -35,58 +36,86 @@ interface ProfileNode {
 
 /** Of the built programs, by file. */
 const maps = new Map<string, SourceMap | null>()
-const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-budget-'))
-const etcd = await startEtcd({ version: '3.5', members: 1 })
-const product = await startProduct({
-  ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '',
-  NODE_OPTIONS: `--require ${path.join(import.meta.dirname, 'profileChildren.cjs')}`,
-  PROFILE_FOLDER: folder,
-  PROFILE_SECONDS: String(profiledSeconds),
-})
-let going = true
-let written = 0
-const history = replicate(readRecordedHistory(), 10_000_000)
-try {
+/** By where their code lies; the first that fits. */
+const steps: readonly (readonly [RegExp, string])[] = [
+  [/lib\/etcd|grpc/, 'receiving'],
+  [/lib\/kubernetes|describeEvents/, 'redacting and describing'],
+  [/lib\/store\/(sql\/)?chain/, 'hash chain'],
+  [/lib\/store\/(sql\/)?value/, 'values as differences'],
+  [/lib\/store\/sql\/engine/, 'SQLite'],
+  [/workloads/, 'workloads'],
+  [/lib\/store/, 'keys, rows and summaries'],
+  [/lib\/collector/, 'gathering and members'],
+  [/lib\/(alerts|query)/, 'rules'],
+]
+
+await prepareLoad()
+await budget('plain puts', (endpoint, seconds) => runLoad(endpoint, 'saturate', seconds, 400, 1024))
+await budget('Kubernetes', writeKubernetes)
+await discardLoad()
+
+function writeKubernetes(endpoint: string, seconds: number): Promise<unknown> {
+  const history = replicate(readRecordedHistory(), 10_000_000)
+  const endMs = Date.now() + seconds * 1000
   const writing = Array.from({ length: clients }, async () => {
-    const client = new Etcd3({ hosts: [...etcd.endpoints] })
-    while (going) {
+    const client = new Etcd3({ hosts: endpoint })
+    while (Date.now() < endMs) {
       const { value: event } = history.next()
       if (event?.op === 'put') await client.put(event.key).value(event.value)
       else if (event !== undefined) await client.delete().key(event.key)
-      written++
     }
     client.close()
   })
-  await new Promise((resolve) => setTimeout(resolve, warmSeconds * 1000))
-  const pids = processesUnder(product.serverPid() ?? 0).slice(1)
-  const [from, writtenFrom] = [processorSeconds(pids), written]
-  await new Promise((resolve) => setTimeout(resolve, profiledSeconds * 1000))
-  const changes = written - writtenFrom
-  const micros = ((processorSeconds(pids) - from) * 1e6) / changes
-  console.log(`      ${Math.round(changes / profiledSeconds)} changes a second, ${Math.round(micros)} µs each`)
-  for (const pid of pids) process.kill(pid, 'SIGUSR2')
-  const files = programs.map((program) => path.join(folder, program))
-  await until('the profiles', () => files.every((file) => existsSync(file)), (profiledSeconds + 20) * 1000)
-  going = false
-  await Promise.all(writing)
-  for (const file of files) print(path.basename(file), roomsOf(JSON.parse(readFileSync(file, 'utf8')) as Profile))
-} finally {
-  going = false
-  await product.dispose()
-  await etcd.stop()
-  await rm(folder, { recursive: true, force: true })
+  return Promise.all(writing)
 }
 
-function print(program: string, rooms: ReadonlyMap<string, number>): void {
+async function budget(name: string, write: (endpoint: string, seconds: number) => Promise<unknown>): Promise<void> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-budget-'))
+  const etcd = await startEtcd({ version: '3.5', members: 1 })
+  const endpoint = etcd.endpoints[0] ?? ''
+  const product = await startProduct({
+    ETCDCTL_ENDPOINTS: endpoint,
+    NODE_OPTIONS: `--require ${path.join(import.meta.dirname, 'profileChildren.cjs')}`,
+    PROFILE_FOLDER: folder,
+    PROFILE_SECONDS: String(profiledSeconds),
+  })
+  try {
+    const writing = write(endpoint, warmSeconds + 2 * profiledSeconds + 2)
+    await new Promise((resolve) => setTimeout(resolve, warmSeconds * 1000))
+    const pids = processesUnder(product.serverPid() ?? 0).slice(1)
+    // The time without the profiler, which takes some itself; the shares with it.
+    const headFrom = await headRevision(etcd)
+    const from = pids.map((pid) => processorSeconds([pid]))
+    await new Promise((resolve) => setTimeout(resolve, profiledSeconds * 1000))
+    const changes = Number((await headRevision(etcd)) - headFrom)
+    const micros = pids.map((pid, at) => ((processorSeconds([pid]) - (from[at] ?? 0)) * 1e6) / changes)
+    console.log(`      ${name}, ${Math.round(changes / profiledSeconds)} changes a second:`)
+    for (const pid of pids) process.kill(pid, 'SIGUSR2')
+    await writing
+    for (const [at, pid] of pids.entries()) {
+      const file = path.join(folder, `${programOf(pid)}.js`)
+      await until('the profile', () => existsSync(file))
+      print(programOf(pid), micros[at] ?? 0, roomsOf(JSON.parse(readFileSync(file, 'utf8')) as Profile))
+    }
+  } finally {
+    await product.dispose()
+    await etcd.stop()
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+function print(program: string, micros: number, rooms: ReadonlyMap<string, number>): void {
   const sum = [...rooms.values()].reduce((a, b) => a + b, 0)
   const shares = [...rooms]
-    .map(([room, micros]) => ({ room, share: Math.round((micros / sum) * 100) }))
+    .map(([room, sampled]) => ({ room, share: Math.round((sampled / sum) * micros) }))
     .filter(({ share }) => share > 0)
     .sort((a, b) => b.share - a.share)
-  console.log(`      ${program}: ${shares.map(({ room, share }) => `${room} ${share} %`).join(', ')}`)
+  console.log(
+    `        ${program} ${Math.round(micros)} µs: ${shares.map(({ room, share }) => `${room} ${share}`).join(', ')}`,
+  )
 }
 
-/** Microseconds by room; what Node and SQLite do counts for the room that asked for it. */
+/** Microseconds by room; what Node does counts for the room that asked for it. */
 function roomsOf({ nodes, samples, timeDeltas }: Profile): Map<string, number> {
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)))
   const byId = new Map(nodes.map((node) => [node.id, node]))
@@ -112,6 +141,6 @@ function sourceRoom({ url, lineNumber, columnNumber }: ProfileNode['callFrame'])
     maps.set(file, existsSync(file) ? new SourceMap(JSON.parse(readFileSync(file, 'utf8'))) : null)
   }
   const entry = maps.get(file)?.findEntry(lineNumber, columnNumber)
-  const source = entry !== undefined && 'originalSource' in entry ? entry.originalSource : ''
-  return /lib\/(?:store\/sql\/)?[^/]+/.exec(source)?.[0] ?? (source.includes('node_modules') ? 'packages' : null)
+  const source = entry !== undefined && 'originalSource' in entry ? entry.originalSource : url
+  return steps.find(([where]) => where.test(source))?.[1] ?? null
 }

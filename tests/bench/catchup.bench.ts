@@ -2,16 +2,22 @@ import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { openReader } from '../../lib/store'
 import { etcdBinary } from '../support/etcdBinaries'
+import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
 import { startProduct } from '../support/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { report, storedRevision, watchMemory } from './measure'
+import { size } from './size'
 
 /** Catch-up of 200,000 events of 1 KiB into the durable store, against `etcdctl watch --rev=1` draining to nowhere. */
 
-const events = 200_000
-const goal = { bound: 4, sense: 'at least' } as const
+const [, events] = size.catchUp
+const goal = {
+  bound: 5,
+  sense: 'at least',
+  why: 'etcdctl waits for etcd, which reads all that is left anew for each thousand revisions. The collector waits for its own core: a chain is written in order. The fewer revisions hold the same bytes, the less etcdctl waits.',
+} as const
 
 await prepareLoad()
 const version = '3.5'
@@ -19,7 +25,8 @@ const { etcdctl } = await etcdBinary(version)
 const etcd = await startEtcd({ version, members: 1, args: ['--quota-backend-bytes=4294967296'] })
 try {
   const endpoint = etcd.endpoints[0] ?? ''
-  await runLoad(endpoint, 'count', events, 400, 1024)
+  await runLoad(endpoint, ...size.catchUp)
+  const head = Number(await headRevision(etcd))
 
   const peerSeconds = await drainWithEtcdctl(endpoint)
   const startedMs = performance.now()
@@ -32,7 +39,7 @@ try {
     async () => ((await storedRevision(reader)) > 0 ? performance.now() : null),
     60_000,
   )
-  await until('the whole record', async () => (await storedRevision(reader)) >= events + 1, 300_000)
+  await until('the whole record', async () => (await storedRevision(reader)) >= head, 600_000)
   const endMs = performance.now()
   const peak = memory()
   await reader.close()

@@ -1,15 +1,13 @@
 import { spawn } from 'node:child_process'
-import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
-import { startEtcd } from '../support/etcdServer'
+import { etcdBinary } from '../support/etcdBinaries'
+import { startSizedEtcd } from './size'
 
 /** The peer of live recording: a fresh etcd of one member with `etcdctl watch` on all its keys. */
 export async function besideEtcdctl<T>(
-  version: EtcdVersion,
   use: (watched: { readonly endpoint: string; readonly pid: number }) => Promise<T>,
 ): Promise<T> {
-  const { etcdctl } = await etcdBinary(version)
-  const etcd = await startEtcd({ version, members: 1 })
-  const endpoint = etcd.endpoints[0] ?? ''
+  const { etcdctl } = await etcdBinary('3.5')
+  const { etcd, endpoint } = await startSizedEtcd()
   const watch = spawn(etcdctl, [`--endpoints=${endpoint}`, 'watch', '', '--prefix'], {
     env: { ...process.env, ETCDCTL_API: '3' },
     stdio: 'ignore',

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openReader, type RecordReader } from '../../lib/store'
 import { readRecordedHistory } from '../support/recordedHistory'
+import { openTables } from '../support/recordTables'
 import { seededRandom } from '../support/seededRandom'
 import { packedGitBytes } from './gitPeer'
 import { report } from './measure'
@@ -25,6 +26,11 @@ const wanted = Number(process.env.HISTORY_CHANGES ?? 1_000_000)
  */
 const inGit = Math.min(wanted, 160_000)
 const rounds = 200
+const sizeGoal = {
+  bound: 12,
+  sense: 'at least',
+  why: 'Values alone are a twenty-fifth. The rest is rows and indexes by which any version is found at once: in packed pages each change would be written twice (docs/adr/0004-size-and-search.md).',
+} as const
 const cluster = 'bench'
 
 const recorded = readRecordedHistory()
@@ -37,8 +43,9 @@ try {
   const bytes = statSync(path).size
   const perChange = bytes / wanted
   const rawPerChange = rawBytes / wanted
-  const size = `${perChange.toFixed(1)} bytes a change of ${rawPerChange.toFixed(0)}, indexes included; aim 12`
-  results.push(report('raw values over database', rawPerChange / perChange, '×', { bound: 8, sense: 'at least' }, size))
+  const size = `${perChange.toFixed(1)} bytes a change of ${rawPerChange.toFixed(0)}, indexes included`
+  results.push(report('raw values over database', rawPerChange / perChange, '×', sizeGoal, size))
+  console.log(`      bytes a change by table: ${bytesByTable()}`)
   const gitBytes = await packedGitBytes(join(folder, 'git'), replicate(recorded, inGit))
   const git = `${inGit} changes: git ${(gitBytes / inGit).toFixed(0)} bytes each, database ${(bytesInGit / inGit).toFixed(0)}`
   results.push(report('packed git over database', gitBytes / bytesInGit, '×', { bound: 4, sense: 'at least' }, git))
@@ -52,6 +59,16 @@ try {
   rmSync(folder, { recursive: true, force: true })
 }
 if (results.includes(false)) process.exitCode = 1
+
+function bytesByTable(): string {
+  const tables = openTables(path)
+  const rows = tables.rows<{ name: string; pgsize: number }>(
+    'SELECT name, pgsize FROM dbstat WHERE aggregate = true AND pgsize >= ? ORDER BY pgsize DESC',
+    wanted,
+  )
+  tables.close()
+  return rows.map(({ name, pgsize }) => `${name} ${Math.round(pgsize / wanted)}`).join(', ')
+}
 
 async function build(): Promise<{ rawBytes: number; bytesInGit: number }> {
   const databaseUrl = `file:${path}`

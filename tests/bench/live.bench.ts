@@ -1,11 +1,11 @@
 import { openReader } from '../../lib/store'
 import { headRevision } from '../support/etcdOracle'
-import { startEtcd } from '../support/etcdServer'
 import { startProduct } from '../support/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { besideEtcdctl } from './etcdctlWatch'
 import { quantile, report, storedRevision, watchMemory } from './measure'
+import { size, startSizedEtcd } from './size'
 
 /**
  * etcd's put rate at saturation with etcdscope attached, over the rate with `etcdctl watch --prefix ''` attached.
@@ -15,7 +15,6 @@ import { quantile, report, storedRevision, watchMemory } from './measure'
 const rounds = 3
 const seconds = 8
 const clients = 400
-const version = '3.5'
 
 await prepareLoad()
 const rates = { etcdscope: [] as number[], etcdctl: [] as number[] }
@@ -31,7 +30,7 @@ const met = report(
   'live put rate over etcdctl watch',
   ratio,
   '×',
-  { bound: 0.95, sense: 'at least' },
+  { bound: 0.97, sense: 'at least' },
   `puts/s etcdscope ${rates.etcdscope.map(Math.round)}, etcdctl ${rates.etcdctl.map(Math.round)}`,
 )
 const drained = report(
@@ -51,25 +50,23 @@ const small = report(
 process.exitCode = met && drained && small ? 0 : 1
 
 function withEtcdctl(): Promise<number> {
-  return besideEtcdctl(version, async ({ endpoint }) => {
-    const load = await runLoad(endpoint, 'saturate', seconds, clients, 1024)
+  return besideEtcdctl(async ({ endpoint }) => {
+    const load = await runLoad(endpoint, 'saturate', seconds, clients, size.valueBytes)
     return load.puts / load.seconds
   })
 }
 
 async function withEtcdscope(): Promise<number> {
-  const etcd = await startEtcd({ version, members: 1 })
-  const endpoint = etcd.endpoints[0] ?? ''
-  await etcd.etcdctl('put', 'first', 'one')
+  const { etcd, endpoint, head: first } = await startSizedEtcd()
   const product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
   const reader = await openReader({ databaseUrl: product.databaseUrl })
   try {
-    await until('the record to be live', async () => (await storedRevision(reader)) >= 2, 30_000)
+    await until('the record to be live', async () => (await storedRevision(reader)) >= first, 300_000)
     // The start of the program is not the recording: every process has begun its work.
     await until('the rules to be evaluated', () => isEvaluating(product.address), 30_000)
     const collectorPid = await product.collectorPid()
     const memory = watchMemory({ web: product.serverPid, collector: () => collectorPid })
-    const load = await runLoad(endpoint, 'saturate', seconds, clients, 1024)
+    const load = await runLoad(endpoint, 'saturate', seconds, clients, size.valueBytes)
     const endMs = performance.now()
     const head = await headRevision(etcd)
     await until('the backlog to be stored', async () => (await storedRevision(reader)) >= Number(head), 120_000)

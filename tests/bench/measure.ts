@@ -21,6 +21,10 @@ export function processesUnder(pid: number): number[] {
   return [pid, ...children.flatMap(processesUnder)]
 }
 
+export function programOf(pid: number): string {
+  return /(collector|alerts)\.js/.exec(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.[1] ?? 'web'
+}
+
 /** What the processes have used of all cores since they began, all their threads that live together. */
 export function processorSeconds(pids: readonly number[]): number {
   const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`))
@@ -60,6 +64,8 @@ export async function storedRevision(reader: RecordReader): Promise<number> {
 export interface Goal {
   readonly bound: number
   readonly sense: 'at least' | 'at most'
+  /** Said where it is missed: what it goes into, and what it would cost to meet it. */
+  readonly why?: string
 }
 
 /** Prints one result against its goal and says whether it was met. */
@@ -67,5 +73,6 @@ export function report(name: string, value: number, unit: string, goal: Goal, de
   const met = goal.sense === 'at least' ? value >= goal.bound : value <= goal.bound
   const shown = Number.isInteger(value) ? String(value) : value.toFixed(value < 10 ? 2 : 1)
   console.log(`${met ? 'met ' : 'MISS'}  ${name}: ${shown}${unit} (${goal.sense} ${goal.bound}${unit})  ${detail}`)
+  if (!met && goal.why !== undefined) console.log(`        ${goal.why}`)
   return met
 }

@@ -1,3 +1,4 @@
+import { randomFillSync } from 'node:crypto'
 import { Client, credentials } from '@grpc/grpc-js'
 
 /**
@@ -6,6 +7,8 @@ import { Client, credentials } from '@grpc/grpc-js'
  * - `saturate <seconds> <clients> <valueBytes>`: that many puts in flight at all times.
  * - `paced <seconds> <perSecond> <valueBytes>`: evenly spaced puts; answers each acknowledgement's time by revision.
  * - `transactions <seconds> <perSecond> <valueBytes>`: evenly spaced transactions of ten puts each.
+ * - `bulk <puts> <perSecond> <valueBytes>`: as many under `bulk/`, in transactions of a hundred; 0 a second: as fast as they go.
+ * - `random <puts> <clients> <valueBytes>`: as `count`, with values that nothing makes smaller.
  * - `count <puts> <clients> <valueBytes>`: that many puts, as fast as they go.
  */
 
@@ -60,6 +63,7 @@ for (let i = 0; i < valueBytes; i++) value[i] = 97 + ((i * 7 + (i >> 5)) % 26)
 
 function requestOf(key: string): { key: Buffer; value: Buffer } {
   const request = { key: Buffer.from(key), value: Buffer.from(value) }
+  if (mode === 'random') randomFillSync(request.value)
   request.value.write(key, 0)
   return request
 }
@@ -114,7 +118,7 @@ const startedMs = Date.now()
 if (mode === 'saturate') {
   const endMs = startedMs + first * 1000
   await answer({ puts: await inFlight(second, () => Date.now() < endMs) })
-} else if (mode === 'count') {
+} else if (mode === 'count' || mode === 'random') {
   let left = first
   await answer({ puts: await inFlight(second, () => left-- > 0) })
 } else if (mode === 'paced') {
@@ -129,4 +133,15 @@ if (mode === 'saturate') {
     await putTogether(Array.from({ length: 10 }, (_, i) => `bench/${process.pid}/${turn % 100}/${i}`))
   })
   await answer({ puts: first * second * 10 })
+} else if (mode === 'bulk') {
+  let turn = 0
+  const hundred = async () => {
+    const own = turn++
+    await putTogether(Array.from({ length: 100 }, (_, i) => `bulk/${process.pid}/${own}/${i}`))
+  }
+  const inTurn = async () => {
+    while (turn < first / 100) await hundred()
+  }
+  await (second > 0 ? paced(first / second, second / 100, hundred) : Promise.all(Array.from({ length: 8 }, inTurn)))
+  await answer({ puts: first })
 } else throw new Error(`unknown mode ${mode}`)

@@ -1,0 +1,110 @@
+/**
+ * Big clusters: each load at a tenth of its size and whole, on a real etcd, recorded by the whole product. Time must grow
+ * no faster than the data, memory must stay bounded, and the record must hold every change.
+ *
+ *   npm run bench big                       some minutes
+ *   BIG_ONLY=first BIG_ENGINE=postgresql npm run bench big
+ *   BIG_ONLY=values BIG_VALUES=5400 npm run bench big     an etcd of 8 GiB; 30 GB in the temporary folder
+ */
+import { openReader } from '../../lib/store'
+import { headRevision } from '../support/etcdOracle'
+import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { createDatabase, startPostgres } from '../support/postgresServer'
+import { startProduct } from '../support/product'
+import { openTables } from '../support/recordTables'
+import { until } from '../support/until'
+import { discardLoad, prepareLoad, runLoad } from './benchProcess'
+import { report, storedRevision, watchMemory } from './measure'
+
+type Write = (etcd: EtcdCluster, size: number) => Promise<unknown>
+
+interface Load {
+  readonly name: string
+  readonly size: number
+  /** Written and compacted before etcdscope starts. Its first read is what is timed, unless something is `live`. */
+  readonly before?: Write
+  readonly live?: Write
+}
+
+const puts =
+  (mode: string, pace: number, valueBytes: number): Write =>
+  (etcd, size) =>
+    runLoad(etcd.endpoints[0] ?? '', mode, size, pace, valueBytes)
+
+const loads: readonly Load[] = [
+  { name: 'first read, keys of 1 KiB', size: 1_000_000, before: puts('bulk', 0, 1024) },
+  { name: 'values of 1.5 MiB', size: Number(process.env.BIG_VALUES ?? 600), before: puts('random', 2, 1_570_000) },
+  { name: 'burst of 20,000 a second', size: 200_000, live: puts('bulk', 20_000, 1024) },
+  {
+    name: 'one delete-range',
+    size: 100_000,
+    before: puts('bulk', 0, 1024),
+    live: (etcd) => etcd.etcdctl('del', 'bulk/', '--prefix'),
+  },
+]
+const deadlineMs = 900_000
+
+await prepareLoad()
+const server = process.env.BIG_ENGINE === 'postgresql' ? await startPostgres() : null
+const results: boolean[] = []
+try {
+  for (const load of loads.filter(({ name }) => name.includes(process.env.BIG_ONLY ?? ''))) {
+    const [tenth, whole] = [await recorded(load, load.size / 10), await recorded(load, load.size)]
+    const took = `${load.size} in ${whole.seconds.toFixed(1)} s, a tenth in ${tenth.seconds.toFixed(1)} s`
+    const growth = whole.seconds / tenth.seconds
+    const memory = `of the collector; for a tenth ${Math.round(tenth.peakMiB)} MiB`
+    results.push(
+      // Ten, and what the speed of a machine differs by between two runs.
+      report(`${load.name}: time over a tenth`, growth, '×', { bound: 13, sense: 'at most' }, took),
+      report(`${load.name}: memory`, whole.peakMiB, ' MiB', { bound: 600, sense: 'at most' }, memory),
+    )
+  }
+} finally {
+  await server?.dispose()
+  await discardLoad()
+}
+process.exitCode = results.every(Boolean) ? 0 : 1
+
+async function recorded({ before, live }: Load, size: number): Promise<{ seconds: number; peakMiB: number }> {
+  const ends: (() => Promise<unknown>)[] = []
+  try {
+    const args = [`--quota-backend-bytes=${10 * 1024 ** 3}`, '--snapshot-count=1000']
+    const etcd = await startEtcd({ version: '3.5', members: 1, args })
+    ends.push(() => etcd.stop())
+    await before?.(etcd, size)
+    await etcd.etcdctl('put', 'last', 'one')
+    await etcd.etcdctl('compact', String(await headRevision(etcd)))
+    const elsewhere = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
+    const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...elsewhere })
+    ends.push(product.dispose)
+    const databaseUrl = elsewhere?.DATABASE_URL ?? product.databaseUrl
+    const reader = await openReader({ databaseUrl })
+    const pid = await until('the collector', () => product.collectorPid())
+    const memory = watchMemory({ collector: () => pid })
+    ends.push(
+      () => reader.close(),
+      async () => memory(),
+    )
+    const stored = async () => {
+      const head = Number(await headRevision(etcd))
+      await until('all of it to be stored', async () => (await storedRevision(reader)) >= head, deadlineMs)
+    }
+    await stored()
+    // The start of the program is no part of it.
+    let fromMs = (await reader.clusters())[0]?.epochs[0]?.startedMs ?? Number.NaN
+    if (live !== undefined) {
+      fromMs = Date.now()
+      await live(etcd, size)
+      await stored()
+    }
+    const found = { seconds: (Date.now() - fromMs) / 1000, peakMiB: memory().collector ?? Number.NaN }
+    for (const line of product.output) if (/stood still|holds back|not /.test(line)) console.log(`      ${line}`)
+    const tables = openTables(databaseUrl)
+    const [changes, written] = [tables.cell('SELECT count(*) FROM change'), 1 + size * (before && live ? 2 : 1)]
+    tables.close()
+    if (changes !== written) throw new Error(`${written} changes were written, and ${changes} recorded`)
+    return found
+  } finally {
+    for (const end of ends.reverse()) await end()
+  }
+}
