@@ -1,7 +1,7 @@
 import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
 import type { Described, Describer } from '../kubernetes'
-import type { ChangeInput, ClusterRef, KeyVersion, RecordWriter } from '../store'
+import type { ChangeInput, ClusterRef, RecordWriter } from '../store'
 import { type Bounds, boundTimes, observedTime } from './writeTimes'
 
 /**
@@ -25,7 +25,7 @@ export interface EventTiming extends Bounds {
 }
 
 /**
- * Describes whole revisions in order. Reads the predecessors it needs from the writer in one call, so it must run
+ * Describes whole revisions in order. Reads the predecessors it needs from the writer, so it must run
  * after the batch before it was appended.
  */
 export async function describeEvents(
@@ -36,11 +36,14 @@ export async function describeEvents(
   const events = onceARevision(told)
   const { catchingUp, following = [], receivedAtMs } = timing
   const read = catchingUp ? [...events, ...following] : events
-  const ids = read.map(({ key }) => byteText(key))
-  const previous = await readPrevious(read, ids, context)
-  const described: Described[] = read.map((event, i) =>
-    describeOne(event, ids[i] ?? '', previous, context.describer, catchingUp ? null : receivedAtMs),
-  )
+  const described: Described[] = []
+  const previous = new Map<string, Previous | null>()
+  for (const step of stepsOf(read)) {
+    if (described.length > 0) await new Promise(setImmediate)
+    await readPrevious(step, previous, context)
+    for (const one of step)
+      described.push(describeOne(one, previous, context.describer, catchingUp ? null : receivedAtMs))
+  }
 
   const times = catchingUp
     ? boundTimes(
@@ -121,28 +124,46 @@ export function changeOf(
   }
 }
 
-async function readPrevious(
-  events: readonly KeyEvent[],
-  ids: readonly string[],
-  context: { writer: RecordWriter; cluster: ClusterRef; epoch: number },
-): Promise<Map<string, Previous>> {
-  const wanted = new Map<string, Uint8Array>()
-  const seen = new Set<string>()
-  for (const [i, event] of events.entries()) {
-    const id = ids[i] ?? ''
-    // A first version has no predecessor, and a key's later events in this batch follow its earlier ones.
-    if (!seen.has(id) && (event.type === 'delete' || event.version !== 1n)) wanted.set(id, event.key)
-    seen.add(id)
+interface Named {
+  readonly event: KeyEvent
+  /** Its key by `byteText`. */
+  readonly id: string
+}
+
+/** Each needs the value that it ends, and one revision may end all of a cluster's. */
+const deletesAStep = 200
+
+function* stepsOf(events: readonly KeyEvent[]): Generator<Named[]> {
+  const step: Named[] = []
+  let deletes = 0
+  for (const event of events) {
+    step.push({ event, id: byteText(event.key) })
+    if (event.type === 'delete' && ++deletes % deletesAStep === 0) yield step.splice(0)
   }
-  const found: KeyVersion[] =
-    wanted.size === 0 ? [] : await context.writer.newest(context.cluster, context.epoch, [...wanted.values()])
-  return new Map(found.map((row) => [byteText(row.key), row]))
+  if (step.length > 0) yield step
+}
+
+/** Into `previous`, where null says that a key has none. */
+async function readPrevious(
+  step: readonly Named[],
+  previous: Map<string, Previous | null>,
+  context: { writer: RecordWriter; cluster: ClusterRef; epoch: number },
+): Promise<void> {
+  const wanted: Uint8Array[] = []
+  for (const { event, id } of step) {
+    // A key's later events in this batch follow its earlier ones, and a first version has no predecessor.
+    if (previous.has(id)) continue
+    previous.set(id, null)
+    if (event.type === 'delete' || event.version !== 1n) wanted.push(event.key)
+  }
+  if (wanted.length === 0) return
+  for (const row of await context.writer.newest(context.cluster, context.epoch, wanted))
+    previous.set(byteText(row.key), row)
 }
 
 function describeOne(
-  event: KeyEvent,
-  id: string,
-  previous: Map<string, Previous>,
+  { event, id }: Named,
+  previous: Map<string, Previous | null>,
   describer: Describer,
   observedMs: number | null,
 ): Described {
@@ -158,7 +179,7 @@ function describeOne(
     wasLeased: before?.isLeased ?? false,
     observedMs,
   })
-  if (event.type === 'delete') previous.delete(id)
+  if (event.type === 'delete') previous.set(id, null)
   else previous.set(id, { value: described.value, fingerprint: described.fingerprint, isLeased: event.leaseId !== 0n })
   return described
 }

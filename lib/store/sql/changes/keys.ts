@@ -51,9 +51,11 @@ export function createKeyWriter(
 ): KeyWriter {
   const cache = createBoundedCache<string, KeyRow>(cacheBytes)
   const insert = statements.inserter(keyRows)
+  // Each by itself and in order: a PostgreSQL that knows the table as small reads all keys of the cluster otherwise.
   const among = statements.raw(
-    `SELECT key, id, resource_id, namespace_id, name_tail, name FROM key
-     WHERE cluster_id = ? AND key IN (SELECT unhex(value) FROM json_each(?))`,
+    `SELECT k.key, k.id, k.resource_id, k.namespace_id, k.name_tail, k.name FROM json_each(?) AS wanted
+     CROSS JOIN key AS k ON k.id = (SELECT own.id FROM key AS own
+       WHERE own.cluster_id = ? AND own.key BETWEEN unhex(wanted.value) AND unhex(wanted.value) ORDER BY own.key LIMIT 1)`,
   )
   const describe = statements.run(
     'UPDATE key SET resource_id = ?, namespace_id = ?, name_tail = ?, name = ? WHERE id = ?',
@@ -84,7 +86,7 @@ export function createKeyWriter(
         }
         return { item, key }
       })
-      for (const cells of missing.length === 0 ? [] : among.all(clusterId, hexList(missing))) {
+      for (const cells of missing.length === 0 ? [] : among.all(hexList(missing), clusterId)) {
         const row = rows.get(byteText(bytesOf(cells[0])))
         if (row === undefined) continue
         row.id = numberOf(cells[1])

@@ -22,6 +22,7 @@ const statementSeconds = 60
  */
 const asWritten = {
   // In words: the driver leaves out what is false.
+  enable_seqscan: 'off',
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
   join_collapse_limit: 1,

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { describeEvents } from '@/lib/collector/describeEvents'
+import type { KeyEvent } from '@/lib/etcd'
+import { createDescriber } from '@/lib/kubernetes'
+import { bytes, change, testRecord } from '../store/recordFixture'
+
+it('a revision that deletes many keys reads what they were a few at a time, and knows it of each', async () => {
+  const { append, writer, cluster } = await testRecord()
+  const keys = Array.from({ length: 1_001 }, (_, at) => bytes(`many/${at}`))
+  await append(keys.map((key, ordinal) => change({ revision: 2n, ordinal, key, leaseId: BigInt(ordinal % 2) })))
+  const asked: number[] = []
+  const newest: typeof writer.newest = (...question) => {
+    asked.push(question[2].length)
+    return writer.newest(...question)
+  }
+  const gone = { value: bytes(''), modRevision: 3n, createRevision: 0n, version: 0n, leaseId: 0n }
+  const changes = await describeEvents(
+    keys.map((key): KeyEvent => ({ type: 'delete', key, ...gone })),
+    { receivedAtMs: 1, lastAtMs: null, catchingUp: false },
+    {
+      describer: createDescriber({ prefixes: [], fingerprintKey: Buffer.alloc(32) }),
+      writer: { ...writer, newest },
+      cluster,
+      epoch: 1,
+    },
+  )
+  expect(asked).toEqual([200, 200, 200, 200, 200, 1])
+  expect(changes.map(({ ordinal, significance }) => [ordinal, significance])).toEqual(
+    keys.map((_, at) => [at, at % 2 === 1 ? 'heartbeat' : 'spec']),
+  )
+})
