@@ -18,7 +18,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     id: 'object',
     narrow: 'title',
     head: 'Object',
-    width: 'minmax(190px, 2.2fr)',
+    width: 'minmax(220px, 3fr)',
     cell: (item) => <ObjectName change={item} />,
     text: objectTitle,
     sort: (item) => item.key ?? item.keyBase64 ?? '',
@@ -46,7 +46,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   {
     id: 'from',
     head: 'From',
-    width: '112px',
+    width: '100px',
     align: 'end',
     narrow: 'off',
     cell: (item) => (item.fromRevision === null ? <Absent /> : <Revision value={item.fromRevision} />),
@@ -55,7 +55,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   {
     id: 'to',
     head: 'To',
-    width: '112px',
+    width: '100px',
     align: 'end',
     narrow: 'off',
     cell: (item) => (item.toRevision === null ? <Absent /> : <Revision value={item.toRevision} />),

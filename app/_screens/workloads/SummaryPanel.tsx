@@ -139,7 +139,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
     {
       id: 'outcomes',
       head: 'Rollouts',
-      cell: ({ outcomes }) => <Outcomes outcomes={outcomes} />,
+      cell: ({ outcomes }) => <Outcomes outcomes={outcomes} isBrief />,
       text: ({ outcomes }) =>
         outcomeParts(outcomes)
           .map(({ words }) => words)
@@ -161,15 +161,23 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   )
 }
 
-function Outcomes({ outcomes }: { outcomes: WorkloadGroup['outcomes'] }) {
+/** `isBrief`: in a row, where the words stand above the table. */
+function Outcomes({ outcomes, isBrief = false }: { outcomes: WorkloadGroup['outcomes']; isBrief?: boolean }) {
   const parts = outcomeParts(outcomes)
   if (parts.length === 0) return <span className="dim">no rollouts</span>
   return (
     <span className="outcomes" title={parts.map(({ words }) => words).join(', ')}>
-      {parts.map(({ outcome, words }) => (
+      {parts.map(({ outcome, count, words }) => (
         <span key={outcome}>
           <StatusMark tone={outcomeWords[outcome].tone} size={8} />
-          {words}
+          {isBrief ? (
+            <>
+              <span aria-hidden="true">{formatCount(count)}</span>
+              <span className="visually-hidden">{words}</span>
+            </>
+          ) : (
+            words
+          )}
         </span>
       ))}
     </span>
