@@ -4,7 +4,7 @@ import { runStep, say, seconds } from './runStep.mjs'
 /** The checks that need no program running. The same list is CI's first step. */
 export const staticChecks = [
   { name: 'Biome', args: [bin('@biomejs/biome/bin/biome'), 'ci', '--colors=off', '--no-errors-on-unmatched', '.'] },
-  { name: 'compiler', args: [bin('typescript/bin/tsc'), '--noEmit', '-p', '.'] },
+  { name: 'compiler', args: [bin('typescript/bin/tsc'), '--noEmit', '-p', 'tsconfig.source.json'] },
   {
     name: 'import rules',
     args: [bin('dependency-cruiser/bin/dependency-cruise.mjs'), 'lib', 'app', '--config', '.dependency-cruiser.cjs'],

@@ -204,7 +204,8 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = make()
       const words = wordsOf(document)
-      const isNews = words !== written
+      // Nothing else moves while a keyspace is read.
+      const isNews = words !== written || document.backfill?.keys != null
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), isNews })
       written = words
     },

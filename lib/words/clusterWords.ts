@@ -36,6 +36,7 @@ export function backfillProgress({ backfill, revision, storedRevision }: Cluster
   if (backfill?.keys) {
     const { read, total } = backfill.keys
     if (total === null || total === 0) return `${plural(read, 'key')} read`
+    if (read === total) return `hashing ${plural(total, 'key')}`
     return `${Math.floor((100 * read) / total)} % of ${plural(total, 'key')}`
   }
   if (revision === null || storedRevision === null) return null

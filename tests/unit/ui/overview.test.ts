@@ -245,6 +245,15 @@ it.each<[string, Partial<Cluster>, string, string]>([
 })
 
 it('the record says how complete and how far behind', () => {
+  const reading = (
+    read: number,
+    total: number | null,
+    heldBack: { latencyMs: number; usualMs: number } | null = null,
+  ) => recordWords(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack } }), [])
+  expect(reading(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
+  expect(reading(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
+  expect(reading(500, null)).toBe('back-filling, 500 keys read')
+  expect(reading(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('holding back: etcd takes 0.4 s for a read')
   expect(recordWords(cluster(), [])).toBe('complete, 0.2 s behind')
   expect(recordWords(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
   expect(recordWords(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
