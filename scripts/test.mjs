@@ -12,10 +12,12 @@ await main(async () => {
   const checks = await runChecks()
   let passed = checks.filter((check) => check.passed).length
   let failed = checks.length - passed
-  for (const project of ['unit', 'postgresql', 'simulation', 'integration', 'e2e']) {
-    const suite = await runSuite(project)
-    passed += suite.passed
-    failed += suite.failed
+  // Those two measure no time, and each leaves half a core idle.
+  for (const projects of [['unit'], ['postgresql', 'simulation'], ['integration'], ['e2e']]) {
+    for (const suite of await Promise.all(projects.map(runSuite))) {
+      passed += suite.passed
+      failed += suite.failed
+    }
   }
   say(`test: ${seconds(performance.now())}`)
   process.exitCode = failed === 0 ? 0 : 1

@@ -2,8 +2,8 @@ import type { ScopeError } from '../core/errors'
 
 /**
  * When a watch asks etcd to cut its batches into fragments. They keep messages of large values small, but etcd measures
- * a fragment anew with each event that it adds: one deletion of 100,000 keys takes it half a minute of a core, where the
- * whole message takes milliseconds. So a watcher that is behind asks for them, and the live one does not.
+ * a fragment anew with each event that it adds: one deletion of 100,000 keys takes it longer than a watch waits. So a
+ * watcher that is behind asks for them, and the live one does not.
  */
 export interface FragmentPlan {
   /** What the watchers of a stay begin with; null: by how far behind they are. */

@@ -170,8 +170,10 @@ async function nobody(): Promise<{ uid: number; gid: number }> {
 /** A new, empty database of a running server; gone with the server. */
 export async function createDatabase(server: string, template = 'template1'): Promise<string> {
   const name = `test_${randomUUID().replaceAll('-', '')}`
-  const sql = postgres(server, { max: 1 })
+  const sql = postgres(server, { max: 1, onnotice: () => undefined })
   try {
+    // Citus keeps a worker in each database, and one that is in use cannot be copied.
+    await sql`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${template}`
     await sql.unsafe(`CREATE DATABASE ${name} TEMPLATE ${template}`)
   } finally {
     await sql.end()
