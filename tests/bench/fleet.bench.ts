@@ -47,7 +47,6 @@ const polling = (async () => {
   for (let at = 0; going; at++) {
     await wait(pollMs)
     if (Date.now() < databaseAwayUntilMs) continue
-    polls.asked++
     const asked = [at, at + 1].map(async (which) => {
       const answer = await fetch(`${webs[which % 2]?.address}/api/v1/clusters/one/changes?limit=20`, {
         signal: AbortSignal.timeout(5_000),
@@ -59,6 +58,9 @@ const polling = (async () => {
       () => true,
       () => false,
     )
+    // It was killed while this one was under way.
+    if (Date.now() < databaseAwayUntilMs) continue
+    polls.asked++
     polls.silentMs = isAnswered ? 0 : polls.silentMs + (Date.now() - startedMs) + pollMs
     polls.longestMs = Math.max(polls.longestMs, polls.silentMs)
     if (isAnswered) polls.answered++

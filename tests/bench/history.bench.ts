@@ -52,13 +52,22 @@ try {
 
   const reader = await openReader({ databaseUrl: `file:${path}` })
   for (const { name, goalMs, p95Ms, detail } of await timeReads(reader, cluster, { times: rounds, random })) {
-    results.push(report(name, p95Ms, ' ms', { bound: goalMs, sense: 'at most' }, detail))
+    results.push(report(name, p95Ms, ' ms', { bound: goalMs, sense: 'at most', why: whySlow(name) }, detail))
   }
   await reader.close()
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
 if (results.includes(false)) process.exitCode = 1
+
+function whySlow(read: string): string {
+  if (read.includes('search')) {
+    return 'Pages that have every three letters of the text are opened, in a millisecond each; an index of longer parts would be larger than the changes.'
+  }
+  if (read.includes('keys')) return 'Each key that ever was under the prefix is looked at.'
+  if (read.includes('activity')) return 'Sums of ten minutes are added up.'
+  return 'Hundreds of earlier values, or a page of summaries for each version, are unpacked: the price of the size.'
+}
 
 function bytesByTable(): string {
   const tables = openTables(path)

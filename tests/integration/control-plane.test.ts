@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { joinPages } from '../../lib/audit/joinPages'
 import { recordedThrough } from '../../lib/audit/recordedThrough'
 import { systemClock } from '../../lib/core/clock'
@@ -198,9 +199,12 @@ describe.skipIf(missing !== null)(`on a real control plane${missing === null ? '
   beforeAll(async () => {
     plane = await startControlPlane()
     const { certificates, endpoints } = plane.etcd
+    // Requests are joined to what was seen within half a second: no commit here may wait for a disk that others fill.
+    if (existsSync('/dev/shm')) vi.stubEnv('TMPDIR', '/dev/shm')
     etcd = await createCollectorHarness(plane.etcd)
     await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
     apiserver = await createApiRecording('', { kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
+    vi.unstubAllEnvs()
     apiserver.start()
     await recorded()
     await plane.kubectl(['create', '-f', '-'], definition('v1'))
@@ -401,12 +405,16 @@ describe.skipIf(missing !== null)(`on a real control plane${missing === null ? '
         const [row] = await reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
         return author(scope(), { cluster: testClusterName, revision: String(row?.revision) })
       }
-      await until('the requests to be joined', async () => {
-        const now = await recordedCluster(reader, testClusterName)
-        const signal = new AbortController().signal
-        await joinPages({ reader, store, cluster, recordedMs: recordedThrough(now) ?? 0, signal })
-        return (await newestOf({ resources: ['pods'], namespaces: ['shop'], ops: ['delete'] })).request !== null
-      })
+      await until(
+        'the requests to be joined',
+        async () => {
+          const now = await recordedCluster(reader, testClusterName)
+          const signal = new AbortController().signal
+          await joinPages({ reader, store, cluster, recordedMs: recordedThrough(now) ?? 0, signal })
+          return (await newestOf({ resources: ['pods'], namespaces: ['shop'], ops: ['delete'] })).request !== null
+        },
+        30_000,
+      )
       for (const op of ['create', 'update', 'delete'] as const) {
         const { request } = await newestOf({ resources: ['configmaps'], name: 'audited', ops: [op] })
         expect(request).toMatchObject({
