@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
@@ -44,6 +45,8 @@ export interface Collector {
 export function startCollector(options: CollectorOptions): Collector {
   const { writer, clock, log } = options
   const abort = new AbortController()
+  // Each cluster waits on it several times over: Node would warn of a leak.
+  setMaxListeners(0, abort.signal)
   const owner = ownerName()
 
   const upkeep = new Troubles(log)

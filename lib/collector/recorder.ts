@@ -1,5 +1,6 @@
 import { traced } from '../core/tracing'
 import type { KeyEvent, WatchItem } from '../etcd'
+import { decodedEventBytes } from '../etcd/limits'
 import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
 import { describeEvents, type EventTiming, isOfKubernetes } from './describeEvents'
@@ -182,5 +183,8 @@ async function writeBatch(
 
 function weightOf(item: SessionItem): number {
   if (item.kind !== 'events' && item.kind !== 'late') return 1
-  return item.events.reduce((bytes: number, e: KeyEvent) => bytes + e.key.length + e.value.length, 0)
+  return item.events.reduce(
+    (bytes: number, e: KeyEvent) => bytes + Math.max(decodedEventBytes, e.key.length + e.value.length),
+    0,
+  )
 }

@@ -1,4 +1,5 @@
 import type { ScopeError } from '../core/errors'
+import type { WatchResponse } from './wire/watch'
 
 /**
  * When a watch asks etcd to cut its batches into fragments. They keep messages of large values small, but etcd measures
@@ -13,6 +14,7 @@ export interface FragmentPlan {
 }
 
 export const usualFragments: FragmentPlan = { fragment: null, patience: 1 }
+export const noFragments: FragmentPlan = { fragment: false, patience: 1 }
 
 /** So many revisions of the largest values fit into one answer. */
 export const wholeWithinRevisions = 32n
@@ -20,11 +22,17 @@ export const wholeWithinRevisions = 32n
 export const wholeBytes = 4 * 1024 * 1024
 
 const mostPatience = 64
+/** A fragment of so many events takes etcd a tenth of a second; it holds that many when they are so small. */
+const [crowdedEvents, crowdedEventBytes] = [4_000, 512]
+
+/** Many small events, as large transactions leave them: such batches are better not cut. */
+export const isCrowded = ({ events, sizeBytes }: WatchResponse): boolean =>
+  events.length >= crowdedEvents && sizeBytes < events.length * crowdedEventBytes
 
 /** After a stay that failed: the other way where this one was the cause, and more patience where only fragments are left. */
 export function fragmentsAfter(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
   if (detail?.tooLarge === true) return { fragment: true, patience: 4 }
   if (detail?.standsStill !== true) return plan
-  if (plan.fragment !== true) return { fragment: false, patience: 1 }
+  if (plan.fragment !== true) return noFragments
   return { fragment: true, patience: Math.min(mostPatience, 4 * plan.patience) }
 }

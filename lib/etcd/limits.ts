@@ -30,3 +30,6 @@ export const pageBytes = 4 * 1024 * 1024
 
 /** The largest `/metrics` text taken; etcd's own is 150 to 300 KB. */
 export const metricsTextLimitBytes = 16 * 1024 * 1024
+
+/** What an event takes in memory, however small its key and value are. */
+export const decodedEventBytes = 512

@@ -7,8 +7,8 @@ export interface LeaseSurvey {
   readonly leases: readonly LeaseTimeToLive[]
 }
 
-/** How many are asked at once: enough to be quick, too few to be felt by the member. */
-const together = 16
+/** How many are asked at once: enough to be quick, too few to be felt by the member, or to make Node warn of a leak. */
+const together = 8
 
 /** The leases of a cluster with their keys, as they are now. */
 export async function surveyLeases(

@@ -1,5 +1,6 @@
 import { maxBigInt } from '../core/int64'
-import { wholeBytes, wholeWithinRevisions } from './fragments'
+import { isCrowded, wholeBytes, wholeWithinRevisions } from './fragments'
+import { decodedEventBytes } from './limits'
 import type { WatchLimits } from './watchLimits'
 import { type Run, WatchSegment } from './watchSegment'
 import { wholeKeyspace } from './wholeKeyspace'
@@ -25,6 +26,8 @@ export interface AssemblyOutput {
   compacted(compactRevision: bigint): void
   /** Later revisions came, and these did not. */
   missing(fromRevision: bigint, throughRevision: bigint): void
+  /** etcd goes on cutting what was asked for until the stream ends: another is to be opened, without fragments. */
+  crowded(): void
   /** The member refuses a watcher for another reason. */
   refused(reason: string): void
 }
@@ -52,7 +55,8 @@ export class WatchAssembly {
     this.#frontier = afterRevision + 1n
     this.#limits = limits
     this.#out = out
-    this.#width = limits.firstWatchers
+    // Whole batches are large.
+    this.#width = fragment === false ? 1 : limits.firstWatchers
   }
 
   start(headRevision: bigint): void {
@@ -122,13 +126,19 @@ export class WatchAssembly {
       if (segment === this.#segments[0]) this.#deliver(run, segment)
       else segment.hold(run)
     }
-    if (response.sizeBytes > wholeBytes) this.#fragment = null
+    if (response.fragment && this.#fragment !== true && isCrowded(response)) {
+      this.#ended = true
+      this.#out.crowded()
+      return
+    }
+    const isLarge = response.sizeBytes > wholeBytes && !isCrowded(response)
+    if (isLarge) this.#fragment = null
     if (segment.end !== null || this.#isProxied) return
     const behind = response.header.revision - segment.next
     // A live watcher that fell far behind (the consumer was slow) catches up sooner as a row of short ones.
     if (behind >= this.#limits.relapseRevisions) this.#endHere(segment)
     else if (behind < 0n) segment.needsFragments = false
-    else if (behind >= wholeWithinRevisions && response.sizeBytes > wholeBytes) segment.needsFragments = true
+    else if (behind >= wholeWithinRevisions && isLarge) segment.needsFragments = true
   }
 
   #endHere(segment: WatchSegment): void {
@@ -219,7 +229,7 @@ export class WatchAssembly {
     const last = run.events.at(-1)
     if (!first || !last) return
     const revisions = Number(last.modRevision - first.modRevision) + 1
-    const mean = run.bytes / revisions
+    const mean = Math.max(run.bytes, run.events.length * decodedEventBytes) / revisions
     this.#meanRevisionBytes = this.#meanRevisionBytes === null ? mean : this.#meanRevisionBytes * 0.8 + mean * 0.2
     const stretchBytes = this.#meanRevisionBytes * Number(this.#limits.segmentRevisions)
     const fitting = Math.floor(this.#limits.reorderBytes / 2 / Math.max(1, stretchBytes))

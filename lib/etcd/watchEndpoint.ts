@@ -52,6 +52,8 @@ export type Contradiction =
 
 export type StayEnd =
   | { readonly kind: 'aborted' }
+  /** Nothing is wrong with the member: see `AssemblyOutput`. */
+  | { readonly kind: 'crowded' }
   /** `opened`: the watch had been running, so the refusal may be a token that expired meanwhile. */
   | { readonly kind: 'failed'; readonly error: ScopeError; readonly opened: boolean }
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }
@@ -102,6 +104,7 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
       const sentence = `${authority} left out revisions ${from} to ${through}, though it went on behind them.`
       settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', sentence) })
     },
+    crowded: () => settle({ kind: 'crowded' }),
     refused: (reason) => failed(refusal(stay, reason)),
   }
   const after = maxBigInt(stay.afterRevision, emptyRevision)

@@ -3,7 +3,7 @@ import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { parseEndpoint } from './endpoint'
-import { fragmentsAfter, usualFragments } from './fragments'
+import { fragmentsAfter, noFragments, usualFragments } from './fragments'
 import { heldAlone, isHeldAlone, type Others } from './heldByMost'
 import { ItemQueue } from './itemQueue'
 import { linearizableRead } from './linearizableRead'
@@ -13,7 +13,6 @@ import type { WatchItem } from './watchItem'
 import { defaultWatchLimits, type WatchLimits } from './watchLimits'
 import type { Run } from './watchSegment'
 import type { ResponseHeader } from './wire/header'
-import type { KeyEvent } from './wire/keyValue'
 
 /**
  * The watch over the whole keyspace, from one revision on, for as long as the signal allows: every event once, in
@@ -57,6 +56,9 @@ export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenera
     await running
   }
 }
+
+/** And the rest of the last revision. */
+const eventsAnItem = 4_000
 
 const permanent: ReadonlySet<string> = new Set([
   'UNAUTHENTICATED',
@@ -115,6 +117,12 @@ class WatchSession {
         backoff.reset()
       })
       if (end.kind === 'aborted') return
+      if (end.kind === 'crowded') {
+        this.#fragments = noFragments
+        // The same member once more.
+        turn--
+        continue
+      }
       if (end.kind === 'compacted' || end.kind === 'restored') return this.#finish(end)
       this.#fragments = fragmentsAfter(this.#fragments, end.error)
       this.#connection('lost', endpoint, end.error)
@@ -240,18 +248,22 @@ class WatchSession {
   #deliver(run: Run, liveFrom: bigint | null): void {
     const split = liveFrom === null ? run.events.length : run.events.findIndex((event) => event.modRevision >= liveFrom)
     const old = split === -1 ? run.events.length : split
-    this.#push(old === run.events.length ? run.events : run.events.slice(0, old), true, run)
-    this.#push(old === 0 ? run.events : run.events.slice(old), false, run)
+    this.#push(run, 0, old, true)
+    this.#push(run, old, run.events.length, false)
   }
 
-  #push(events: readonly KeyEvent[], catchingUp: boolean, run: Run): void {
-    const last = events.at(-1)
-    if (!last) return
-    const through = last.modRevision
-    this.#cursor = through
-    this.#fragments = usualFragments
-    const item = { kind: 'events', events, through, receivedAtMs: this.#options.clock.nowMs(), catchingUp } as const
-    this.queue.push(item, run.bytes * (events.length / run.events.length), events.length)
+  /** In pieces: each step behind the queue holds an item or two, however large. */
+  #push({ events: all, bytes }: Run, from: number, to: number, catchingUp: boolean): void {
+    for (let start = from, end = from; start < to; start = end) {
+      end = Math.min(to, start + eventsAnItem)
+      const through = all[end - 1]?.modRevision ?? this.#cursor
+      while (end < to && all[end]?.modRevision === through) end++
+      const events = end - start === all.length ? all : all.slice(start, end)
+      this.#cursor = through
+      this.#fragments = usualFragments
+      const item = { kind: 'events', events, through, receivedAtMs: this.#options.clock.nowMs(), catchingUp } as const
+      this.queue.push(item, bytes * (events.length / all.length), events.length)
+    }
   }
 
   #finish(end: Extract<StayEnd, { kind: 'missing' | 'compacted' | 'restored' }>): void {

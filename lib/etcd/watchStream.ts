@@ -1,3 +1,4 @@
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream'
 import type { Client, Metadata, ServiceError } from '@grpc/grpc-js'
 import { status as grpcStatus } from '@grpc/grpc-js'
 import { ScopeError } from '../core/errors'
@@ -24,14 +25,22 @@ interface StreamParts extends WatchHandlers {
   explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
 }
 
+/** A paused stream would take sixteen more messages of up to 64 MiB each, and grpc-js has no option for it. */
+function readingOneAhead<T>(open: () => T): T {
+  const usual = getDefaultHighWaterMark(true)
+  setDefaultHighWaterMark(true, 1)
+  try {
+    return open()
+  } finally {
+    setDefaultHighWaterMark(true, usual)
+  }
+}
+
 export function openWatchStream(client: Client, metadata: Metadata, parts: StreamParts): WatchStream {
   // Without it a member that is cut off from the cluster keeps the stream open and silent.
   metadata.set('hasleader', 'true')
-  const call = client.makeBidiStreamRequest(
-    '/etcdserverpb.Watch/Watch',
-    encodeWatchRequest,
-    decodeWatchResponse,
-    metadata,
+  const call = readingOneAhead(() =>
+    client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decodeWatchResponse, metadata),
   )
   let ended = false
   const end = (error: Pick<ServiceError, 'code' | 'details'>) => {

@@ -4,7 +4,7 @@ import { openReader } from '../../lib/store'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
-import { startProduct } from '../support/product'
+import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { report, storedRevision, watchMemory } from './measure'
@@ -23,6 +23,7 @@ await prepareLoad()
 const version = '3.5'
 const { etcdctl } = await etcdBinary(version)
 const etcd = await startEtcd({ version, members: 1, args: ['--quota-backend-bytes=4294967296'] })
+let product: Product | undefined
 try {
   const endpoint = etcd.endpoints[0] ?? ''
   await runLoad(endpoint, ...size.catchUp)
@@ -30,8 +31,8 @@ try {
 
   const peerSeconds = await drainWithEtcdctl(endpoint)
   const startedMs = performance.now()
-  const product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
-  const collectorPid = await until('the collector process', () => product.collectorPid())
+  product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
+  const collectorPid = await until('the collector process', product.collectorPid)
   const memory = watchMemory({ web: product.serverPid, collector: () => collectorPid })
   const reader = await openReader({ databaseUrl: product.databaseUrl })
   const firstMs = await until(
@@ -43,7 +44,6 @@ try {
   const endMs = performance.now()
   const peak = memory()
   await reader.close()
-  await product.dispose()
   const seconds = (endMs - firstMs) / 1000
   const withStart = (endMs - startedMs) / 1000
   const met = report(
@@ -62,6 +62,7 @@ try {
   )
   process.exitCode = met && small ? 0 : 1
 } finally {
+  await product?.dispose()
   await etcd.stop()
   await discardLoad()
 }

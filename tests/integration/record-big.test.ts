@@ -37,6 +37,17 @@ describe.each<EtcdVersion>(['3.4', '3.5'])('a big etcd %s', (version) => {
     expect(watch.items.filter((item) => item.kind === 'connection' && item.state === 'lost')).toEqual([])
   })
 
+  it('tells a history of large transactions in whole batches, each event once', async () => {
+    const { head, settings } = await filled(version, 40, 200)
+    const watch = watching({ settings })
+    onTestFinished(watch.stop)
+    await watch.through(head)
+    expect(watch.events).toHaveLength(40_000)
+    expect(new Set(watch.events.map(({ key }) => Buffer.from(key).toString())).size).toBe(40_000)
+    const states = watch.items.flatMap((item) => (item.kind === 'connection' ? item.state : []))
+    expect(states).toEqual(['connecting', 'open', 'connecting', 'open'])
+  })
+
   it('tells in fragments what is too large for one answer', async () => {
     const { head, settings } = await filled(version, 20, 3_500)
     const watch = watching({ settings })

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
 import { fragmentsAfter, usualFragments } from '@/lib/etcd/fragments'
 import { WatchAssembly } from '@/lib/etcd/watchAssembly'
@@ -284,6 +284,7 @@ describe('fragments, which cost etcd the square of their events', () => {
   function opened(after: bigint, fragment: boolean | null = null) {
     const asked: [bigint, boolean][] = []
     const live: (bigint | null)[] = []
+    const crowded = vi.fn()
     const assembly = new WatchAssembly(
       after,
       defaultWatchLimits,
@@ -293,6 +294,7 @@ describe('fragments, which cost etcd the square of their events', () => {
         compacted: () => expect.unreachable(),
         missing: () => expect.unreachable(),
         refused: () => expect.unreachable(),
+        crowded,
       },
       fragment,
     )
@@ -300,7 +302,7 @@ describe('fragments, which cost etcd the square of their events', () => {
       assembly.accept(response({ header: { ...header, revision }, ...parts }))
     assembly.start(100n)
     at(100n, { created: true })
-    return { asked, live, at }
+    return { asked, live, at, crowded }
   }
 
   it('are asked for until the head is reached, and what is written during the change of watchers is live', () => {
@@ -325,6 +327,22 @@ describe('fragments, which cost etcd the square of their events', () => {
       [101n, false],
       [104n, true],
     ])
+  })
+
+  it.each([
+    ['given up where they hold thousands of small events', null, 10_000, 1],
+    ['kept where they hold few', null, 1_000, 0],
+    ['kept where the whole was too large', true, 10_000, 0],
+  ])('are %s', (_, fragment, length, times) => {
+    const { at, crowded } = opened(0n, fragment)
+    at(100n, { events: Array.from({ length }, () => event(1n)), sizeBytes: 2e6, fragment: true })
+    expect(crowded).toHaveBeenCalledTimes(times)
+  })
+
+  it('are not asked for again for a large batch of small events', () => {
+    const { asked, at } = opened(0n, false)
+    at(900n, { events: Array.from({ length: 50_000 }, () => event(1n)), sizeBytes: 9e6 })
+    expect(asked).toEqual([[1n, false]])
   })
 
   it('are left out after a standstill, and waited for ever longer where the whole is too large', () => {
