@@ -41,7 +41,10 @@ export default defineConfig({
             'samples',
           ]
             .map((name) => `tests/unit/store/${name}.test.ts`)
-            .concat(['asKubernetesMeans', 'derivation'].map((name) => `tests/unit/workloads/${name}.test.ts`)),
+            .concat(
+              ['asKubernetesMeans', 'derivation'].map((name) => `tests/unit/workloads/${name}.test.ts`),
+              'tests/postgresql/*.test.ts',
+            ),
           globalSetup: 'tests/support/postgresqlSetup.ts',
           testTimeout: 60_000,
           maxWorkers: 2,

@@ -15,3 +15,5 @@ export function maxBigInt(a: bigint, b: bigint): bigint {
 export function minBigInt(a: bigint, b: bigint): bigint {
   return a < b ? a : b
 }
+
+export const greatestInt64 = 2n ** 63n - 1n

@@ -242,7 +242,7 @@ export interface RecordReader
   ): Promise<({ prefix: Uint8Array; count: number; valueBytes: number } | KeyAtRow)[]>
   /**
    * The newest change of the key at or below the revision, its value included; null when there is none. Rejects with
-   * NOT_COVERED where retention has removed what it was.
+   * NOT_COVERED where retention has removed what it was. Calls side by side share their ways to the database.
    */
   valueAt(cluster: ClusterRef, epoch: number, key: Uint8Array, revision: bigint): Promise<ValueRow | null>
   /** What a change from `differences` wrote; null for a delete, and where only a fingerprint is kept. */

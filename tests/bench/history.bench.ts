@@ -5,8 +5,9 @@
  *
  *   npm run bench history            some ten minutes, and 600 MB in the temporary folder while it runs
  *   HISTORY_CHANGES=100000 npm run bench history
+ *   HISTORY_FILE=long.db npm run bench history      keeps the record; once it is there, only reads it
  */
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openReader, type RecordReader } from '../../lib/store'
@@ -36,9 +37,21 @@ const cluster = 'bench'
 const recorded = readRecordedHistory()
 const random = seededRandom(4)
 const folder = mkdtempSync(join(tmpdir(), 'etcdscope-history-'))
-const path = join(folder, 'record.db')
+const path = process.env.HISTORY_FILE ?? join(folder, 'record.db')
 const results: boolean[] = []
 try {
+  if (!existsSync(path)) await reportSize()
+  const reader = await openReader({ databaseUrl: `file:${path}` })
+  for (const { name, goalMs, p95Ms, detail } of await timeReads(reader, cluster, { times: rounds, random })) {
+    results.push(report(name, p95Ms, ' ms', { bound: goalMs, sense: 'at most', why: whySlow(name) }, detail))
+  }
+  await reader.close()
+} finally {
+  rmSync(folder, { recursive: true, force: true })
+}
+if (results.includes(false)) process.exitCode = 1
+
+async function reportSize(): Promise<void> {
   const { rawBytes, bytesInGit } = await build()
   const bytes = statSync(path).size
   const perChange = bytes / wanted
@@ -49,16 +62,7 @@ try {
   const gitBytes = await packedGitBytes(join(folder, 'git'), replicate(recorded, inGit))
   const git = `${inGit} changes: git ${(gitBytes / inGit).toFixed(0)} bytes each, database ${(bytesInGit / inGit).toFixed(0)}`
   results.push(report('packed git over database', gitBytes / bytesInGit, '×', { bound: 4, sense: 'at least' }, git))
-
-  const reader = await openReader({ databaseUrl: `file:${path}` })
-  for (const { name, goalMs, p95Ms, detail } of await timeReads(reader, cluster, { times: rounds, random })) {
-    results.push(report(name, p95Ms, ' ms', { bound: goalMs, sense: 'at most', why: whySlow(name) }, detail))
-  }
-  await reader.close()
-} finally {
-  rmSync(folder, { recursive: true, force: true })
 }
-if (results.includes(false)) process.exitCode = 1
 
 function whySlow(read: string): string {
   if (read.includes('search')) {

@@ -5,6 +5,7 @@ import type { ClusterRef, ValueRow } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
 import { coveredMoment } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
+import { sideBySide } from '../common/sideBySide'
 
 /** With which key each object was written last: a key may leave the apiserver's configuration when no object needs it. */
 
@@ -39,6 +40,7 @@ interface Use extends Omit<EncryptionUse, 'newest'> {
 
 /** Keys of custom resources have their group before the resource. */
 const places = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
+const placeOf = (key: Uint8Array = new Uint8Array()) => places.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
 async function* objectsOf(
   { reader, signal }: Scope,
@@ -56,18 +58,24 @@ async function* objectsOf(
     // Reading thousands of values takes a second, in which others ask too.
     await new Promise(setImmediate)
     signal?.throwIfAborted()
-    for (const { key } of page) {
-      afterKey = key
-      const own = places.exec(textOfBytes(key) ?? '')?.[0] ?? ''
-      looked = own === place ? looked + 1 : 1
+    for (let from = 0; from < page.length; ) {
+      const own = placeOf(page[from]?.key)
+      if (own !== place) looked = 0
       place = own
-      if (looked > lookedAt && ![...uses.values()].some((use) => use.place === own && use.state !== 'plain')) {
-        // No text has this byte: it stands behind all keys of the place.
-        afterKey = Buffer.concat([Buffer.from(own), Uint8Array.of(0xff)])
-        break
+      const next = page.findIndex(({ key }, at) => at > from && placeOf(key) !== own)
+      const end = next === -1 ? page.length : next
+      const isPlain =
+        looked >= lookedAt && ![...uses.values()].some((use) => use.place === own && use.state !== 'plain')
+      const some = page.slice(from, looked < lookedAt ? Math.min(end, from + lookedAt - looked) : end)
+      from += some.length
+      looked += some.length
+      // No text has this byte: it stands behind all keys of the place. Keys of no place lie anywhere.
+      afterKey =
+        isPlain && own !== '' ? Buffer.concat([Buffer.from(own), Uint8Array.of(0xff)]) : (some.at(-1)?.key ?? null)
+      if (isPlain) continue
+      for await (const row of sideBySide(some, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {
+        if (row !== null) yield [own, row]
       }
-      const row = await reader.valueAt(cluster, epoch, key, revision)
-      if (row !== null) yield [own, row]
     }
   }
 }

@@ -3,6 +3,7 @@ import type { ClusterRow, ValueRow } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
 import { coveredMoment, type Moment } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
+import { sideBySide } from '../common/sideBySide'
 import { ConfigVersions, configItemsOf } from './configAtStart'
 
 /** Looked at and answered at most; a namespace narrows. */
@@ -64,10 +65,10 @@ async function* podsAt(
       range,
       { limit: podsPerPage, afterKey },
     )
-    for (const { key, unknown } of page) {
-      if (unknown) continue
-      if (pod !== undefined && !Buffer.from(key).toString('utf8').endsWith(`/${pod}`)) continue
-      const row = await scope.reader.valueAt(cluster, epoch, key, revision)
+    const wanted = page.filter(
+      ({ key, unknown }) => !unknown && (pod === undefined || Buffer.from(key).toString('utf8').endsWith(`/${pod}`)),
+    )
+    for await (const row of sideBySide(wanted, ({ key }) => scope.reader.valueAt(cluster, epoch, key, revision))) {
       if (row !== null && row.op !== 'delete') yield row
     }
     afterKey = page.at(-1)?.key ?? null

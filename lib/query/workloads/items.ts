@@ -10,6 +10,7 @@ import type { ClusterRow } from '../../store/store'
 import type { StoredInsight, TrackedRow, WorkloadStepRow } from '../../store/workloadStore'
 import { timeOf, timeOrNull } from '../common/instant'
 import type { Scope } from '../common/scope'
+import { sideBySide } from '../common/sideBySide'
 import { insightItem, insightsAt } from './insightItems'
 import { convergedBy, rolloutsBy, spanOfRollout, usualOf } from './rolloutSpans'
 import type { TimedMoment } from './span'
@@ -36,11 +37,10 @@ export async function workloadItems(
     revision,
   )
   const ofKey = groupedBy(rollouts, ({ keyId }) => keyId)
-  const items: WorkloadItem[] = []
-  for (const row of rows) {
+  const itemOf = async (row: TrackedRow): Promise<WorkloadItem> => {
     const own = rolloutsBy(ofKey.get(row.keyId) ?? [], revision)
     const last = own.at(-1)
-    items.push({
+    return {
       ...identityOf(row),
       ...figuresOf(row.step),
       generation: textOrNull(row.step.generation),
@@ -54,8 +54,10 @@ export async function workloadItems(
       revision: String(row.step.revision),
       lastRollout: last === undefined ? null : spanOfRollout(last),
       steps: stepsFrom === null ? null : await shownSteps(scope, cluster, moment, row.keyId, stepsFrom),
-    })
+    }
   }
+  const items: WorkloadItem[] = []
+  for await (const item of sideBySide(rows, itemOf)) items.push(item)
   return items
 }
 

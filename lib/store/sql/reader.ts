@@ -118,7 +118,7 @@ function createQueries(db: Database): Queries {
   const words = { labels, summaries: createSummaryReader(statements) }
   const values = createValueReader(statements, valueCacheBytes)
   const thinned = createThinnedState(statements)
-  const valueAt = createValueAt({ statements, epochs, words, values, thinned })
+  const valueAt = createValueAt({ statements, words, values, thinned })
   const { differences, valueIdOf } = createCompareReader({ statements, epochs, words, values, thinned })
   const { changes } = createChangesReader({ statements, epochs, words })
 

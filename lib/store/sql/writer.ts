@@ -98,7 +98,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   const resources = createResourceCursorTable(statements, epochs, owners)
   const members = createMemberWriter(statements, pulses)
   const samples = createSampleWriter(statements, pulses)
-  const upkeep = createSampleUpkeep(statements)
+  const upkeep = createSampleUpkeep(statements, write)
   const derivation = createDerivationReader({
     statements,
     labels: createLabelReader(statements),
@@ -246,18 +246,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       writeInTurn(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
     ...createMetricImporter({ statements, samples, upkeep, pulses, write }),
     writeSnapshot: (cluster, snapshot) => writeInTurn(() => writeSnapshot(cluster, snapshot), cluster),
-    async maintainSamples(nowMs) {
-      let rolledUp = 0
-      for (let more = true; more; ) {
-        const step = write(() => upkeep.rollUp(nowMs))
-        rolledUp += step.written
-        more = step.more
-        if (more) await new Promise(setImmediate)
-      }
-      const dropped = write(() => upkeep.drop(nowMs))
-      while (write(() => upkeep.pack())) await new Promise(setImmediate)
-      return { rolledUp, dropped }
-    },
+    maintainSamples: upkeep.maintain,
     async maintainSummaries() {
       while (write(() => addFilters(statements))) await new Promise(setImmediate)
     },

@@ -61,3 +61,9 @@ it('a cluster that encrypts nothing has no list', async () => {
     complete: true,
   })
 })
+
+it('keys of no resource hide nothing that stands behind them', async () => {
+  const plain = Array.from({ length: 250 }, (_, i) => changeRow(`/app-${i}`, 100 + i, {}))
+  const { items } = await asked([...plain, redacted('old', 10, sealed('key1'))])
+  expect(items).toMatchObject([{ resource: 'secrets', key: 'key1', objects: 1 }])
+})

@@ -16,7 +16,14 @@ describe('the SQL of the store in PostgreSQL', () => {
     ['SELECT 1 FROM t WHERE a = ? AND b = ?', 'SELECT 1 FROM t WHERE a = $1 AND b = $2'],
     ['SELECT \'?\', "a?" FROM t WHERE a = ?', 'SELECT \'?\', "a?" FROM t WHERE a = $1'],
     ['SELECT 1 FROM t INDEXED BY i WHERE a IN ()', 'SELECT 1 FROM t  WHERE a IN (NULL)'],
-    ['a CROSS JOIN b ON a.x = b.x CROSS JOIN (VALUES (1)) AS c', 'a JOIN b ON a.x = b.x CROSS JOIN (VALUES (1)) AS c'],
+    [
+      'a CROSS JOIN b ON a.x = b.x CROSS JOIN (VALUES (1)) AS c',
+      'a JOIN LATERAL (SELECT * FROM b AS b WHERE a.x = b.x  OFFSET 0) AS b ON true CROSS JOIN (VALUES (1)) AS c',
+    ],
+    [
+      '(a LEFT JOIN t AS b ON b.x = (SELECT x FROM t WHERE y = ? LIMIT 1)) LEFT JOIN c ON c.x = ?',
+      '(a LEFT JOIN LATERAL (SELECT * FROM t AS b WHERE b.x = (SELECT x FROM t WHERE y = $1 LIMIT 1) OFFSET 0) AS b ON true ) LEFT JOIN c ON c.x = $2',
+    ],
     [
       'SELECT CAST(k.key AS TEXT), CAST(a AS TEXT)',
       `SELECT (CASE WHEN strpos(encode(k.key, 'escape'), '\\') = 0 THEN encode(k.key, 'escape') ELSE text_of(k.key) END) COLLATE "C", CAST(a AS TEXT)`,

@@ -169,6 +169,21 @@ describe(`summaries of a record (seed ${seed})`, () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   }, 30_000)
 
+  it('of transactions that fill pages by themselves are all in pages, and found', async () => {
+    const record = await testRecord()
+    const changes = randomChanges(seededRandom(seed + 1), 8_000)
+    const cut = changes.findIndex(({ ordinal }, at) => at >= 800 && ordinal === 0)
+    await record.append(changes.slice(0, cut))
+    await record.append(changes.slice(cut))
+    const db = openTables(record.path)
+    onTestFinished(db.close)
+    expect(db.cell('SELECT count(*) FROM summary_fresh')).toBe(0)
+    for (const filter of [{ text: 'of 12' }, { text: '-41', significances: ['spec' as const] }]) {
+      expect(await found(record, filter, 'asc', 700)).toEqual(changes.filter((one) => matches(one, filter)).map(place))
+    }
+    expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
+  })
+
   it('of a change that a re-sync stored below pages is found, and takes no other one over', async () => {
     const record = await testRecord()
     const { writer, cluster, ownership, reader } = record

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type Cutoffs, openWriter } from '@/lib/store'
+import { createMarks } from '@/lib/store/sql/retention/marks'
 import { seededRandom } from '../../support/seededRandom'
 import { bytes, change, noEnd, testRecord, text } from './recordFixture'
 
@@ -160,4 +161,11 @@ describe('a key that another process removed', () => {
     const rows = await reader.changes(cluster, {}, { order: 'asc', limit: 10, after: null })
     expect(rows.map((row) => `${row.revision} ${text(row.key)}`)).toEqual(['4 /app/key-4', '5 /app/a'])
   })
+})
+
+it('values in use are told from others at numbers of more than 32 bits', () => {
+  const marks = createMarks(2 ** 40)
+  const used = [7, 2 ** 31 + 1, 2 ** 32 + 900_000, 2 ** 40]
+  for (const id of used) marks.set(id)
+  expect([0, 1, 900_000, 2 ** 32 + 7, ...used].filter(marks.has)).toEqual(used)
 })

@@ -23,21 +23,16 @@ export function createAuditReader(statements: Statements): AuditReader {
       return requests === null ? null : { requests, firstMs: numberOf(row?.[1]), lastMs: numberOf(row?.[2]) }
     },
     async authorsOf(cluster, revisions) {
-      const epochs = new Map(
-        statements
-          .raw('SELECT epoch, id FROM epoch WHERE cluster_id = ?')
-          .all(cluster.id)
-          .map((row) => [numberOf(row[0]), numberOf(row[1])]),
-      )
       const find = statements.raw(
         `SELECT revision, page_id, place, certainty FROM audit_match
-         WHERE epoch_id = ? AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+         WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
+           AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
       )
       // Together: each question is a way to a server.
       const matches = new Map(
         [...new Set(revisions.map(({ epoch }) => epoch))].flatMap((epoch) => {
           const wanted = revisions.filter((one) => one.epoch === epoch).map(({ revision }) => String(revision))
-          const rows = find.all(epochs.get(epoch) ?? -1, JSON.stringify(wanted))
+          const rows = find.all(cluster.id, epoch, JSON.stringify(wanted))
           return rows.map((row) => [`${epoch} ${row[0]}`, row] as const)
         }),
       )

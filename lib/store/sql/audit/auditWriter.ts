@@ -121,8 +121,8 @@ export function createAuditWriter({ statements, write }: Pick<OperatorParts, 'st
     async taken(cluster, epoch, { from, to }) {
       const rows = statements
         .big(
-          `SELECT m.revision FROM audit_match AS m JOIN epoch AS e ON e.id = m.epoch_id
-           WHERE e.cluster_id = ? AND e.epoch = ? AND m.revision >= ? AND m.revision <= ?`,
+          `SELECT revision FROM audit_match
+           WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?) AND revision >= ? AND revision <= ?`,
         )
         .all(cluster.id, epoch, from, to)
       return new Set(rows.map((row) => bigOf(row[0])))
@@ -158,21 +158,14 @@ export function createAuditWriter({ statements, write }: Pick<OperatorParts, 'st
     match: AuditMatch,
     request: AuditRequest | undefined,
   ): void {
-    const epoch = statements.raw('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, match.epoch)
-    if (epoch === undefined || request === undefined) return
+    if (request === undefined) return
+    const [certainty, whoId] = [codeOf(certaintyCodes, match.certainty), wordId(whoText(request))]
     statements
       .run(
-        `INSERT INTO audit_match (epoch_id, revision, page_id, place, certainty, who_id) VALUES (?, ?, ?, ?, ?, ?)
-         ON CONFLICT DO NOTHING`,
+        `INSERT INTO audit_match (epoch_id, revision, page_id, place, certainty, who_id)
+         SELECT id, ?, ?, ?, ?, ? FROM epoch WHERE cluster_id = ? AND epoch = ? ON CONFLICT DO NOTHING`,
       )
-      .run(
-        epoch[0],
-        match.revision,
-        pageId,
-        match.place,
-        codeOf(certaintyCodes, match.certainty),
-        wordId(whoText(request)),
-      )
+      .run(match.revision, pageId, match.place, certainty, whoId, cluster.id, match.epoch)
   }
 }
 

@@ -1,4 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
+import { greatestInt64 } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
 import { nameFrom } from '../changes/keys'
 import { createSummaryReader } from '../changes/summaryReader'
@@ -51,7 +52,7 @@ export const keyOfRow = (row: Row): Buffer | null => (row[16] instanceof Uint8Ar
 const columns = `c.revision, c.ordinal, c.op, c.significance, c.origin, c.at_source, c.at_ms, c.create_revision,
   c.version, c.value_bytes, c.lease_id, c.value_id, c.manager_id, c.fingerprint, c.summary_id,
   k.cluster_id, k.key, k.resource_id, k.namespace_id, k.name_tail, k.name,
-  b.key_id, b.resource_id, b.namespace_id, b.name_tail, b.name, c.epoch_id`
+  b.key_id, b.resource_id, b.namespace_id, b.name_tail, b.name, c.epoch_id, b.seq`
 const described = `LEFT JOIN key AS k ON k.id = c.key_id
   LEFT JOIN key_before AS b ON b.key_id = c.key_id
     AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
@@ -70,7 +71,7 @@ export function createChainRows(statements: Statements): ChainRows {
   )
   const late = statements.big(
     `SELECT ${columns} FROM late_change AS l
-     JOIN change AS c ON c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal ${described}
+     CROSS JOIN change AS c ON c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal ${described}
      WHERE l.epoch_id = ? AND l.seq = ? AND (l.revision, l.ordinal) > (?, ?)
      ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`,
   )
@@ -129,6 +130,24 @@ export function createChainRows(statements: Statements): ChainRows {
     },
   }
 }
+
+/** For who goes from link to link while their rows stay as they are: those of a quiet cluster have a change or two each. */
+export function readingAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
+  let read: { link: LinkOfRows; after: ChainPosition; rows: readonly Row[] } | null = null
+  return (link, after, through) => {
+    const last = read?.rows.at(-1)
+    const reaches = last !== undefined && isBehind(positionOf(last), through)
+    const goesOn = read?.link.epochId === link.epochId && read.link.seq <= link.seq && !isBehind(read.after, after)
+    const isDescribedAnew = read?.rows.some((row) => row[27] !== null && Number(row[27]) <= link.seq)
+    if (read === null || !reaches || !goesOn || isDescribedAnew) {
+      read = { link, after, rows: inOrder(link, after, wholeOf(greatestInt64)) }
+    }
+    return read.rows.filter((row) => isBehind(positionOf(row), after) && !isBehind(positionOf(row), through))
+  }
+}
+
+const isBehind = (a: ChainPosition, b: ChainPosition) =>
+  a.revision === b.revision ? a.ordinal > b.ordinal : a.revision > b.revision
 
 function damaged(why: string): ScopeError {
   return new ScopeError('INTERNAL', `The change is damaged: ${why}.`)

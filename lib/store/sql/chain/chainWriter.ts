@@ -1,7 +1,7 @@
 import { type ChainedChange, createLinkHasher, firstPrevious, type LinkHasher } from '../../chain/linkHasher'
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
-import { bytesOf, numberOf, type Statements } from '../engine/statements'
+import { bytesOf, numberOf, type Query, type Row, type Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
 
 /**
@@ -9,8 +9,10 @@ import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, 
  * anew in each, so that a rolled-back link leaves no trace and any process can go on.
  */
 export interface ChainWriter {
+  /** What `open` reads, for who asks for more with it. */
+  query(clusterId: number): Query
   /** Starts a link over changes of this epoch; what an earlier, failed transaction left open is forgotten. */
-  open(clusterId: number, epoch: LinkEpoch, kind: RowsKind): void
+  open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, head?: readonly Row[]): void
   /** The next change in order. */
   add(change: ChainedChange): void
   /** Ends the link: it covers everything up to the revision. */
@@ -69,6 +71,7 @@ interface OpenLink {
   readonly clusterId: number
   readonly epoch: LinkEpoch
   readonly kind: LinkKind
+  readonly seq: number
   readonly checksums: number[]
   last: ChainPosition | null
 }
@@ -90,27 +93,30 @@ export function createChainWriter(statements: Statements): ChainWriter {
   const lastSeq = (clusterId: number): number => numberOf(head.get(clusterId)?.[0] ?? 0)
   const nextSeq = (clusterId: number): number => lastSeq(clusterId) + 1
 
-  function begin(clusterId: number, epoch: LinkEpoch, kind: LinkKind): OpenLink {
-    const newest = head.get(clusterId)
+  function begin(
+    clusterId: number,
+    epoch: LinkEpoch,
+    kind: LinkKind,
+    [newest]: readonly Row[] = head.all(clusterId),
+  ): OpenLink {
     hasher.begin(newest === undefined ? firstPrevious : bytesOf(newest[1]))
-    return { clusterId, epoch, kind, checksums: [], last: null }
+    return { clusterId, epoch, kind, seq: numberOf(newest?.[0] ?? 0) + 1, checksums: [], last: null }
   }
 
-  function put({ clusterId, epoch, kind }: LinkPlace, { to, hash, body, checksums }: SealedLink): void {
-    const code = codeOf(linkCodes, kind)
-    insert.run(clusterId, nextSeq(clusterId), code, epoch.id, to.revision, to.ordinal, hash, body, checksums)
+  function put({ clusterId, epoch, kind, seq }: LinkPlace, { to, hash, body, checksums }: SealedLink): void {
+    insert.run(clusterId, seq, codeOf(linkCodes, kind), epoch.id, to.revision, to.ordinal, hash, body, checksums)
   }
 
-  function seal(open: OpenLink, to: LinkTo, body: string | null): void {
-    put(open, sealed(hasher, open, to, body))
+  function seal(open: OpenLink, to: LinkTo, body: string | null): Buffer {
+    const made = sealed(hasher, open, to, body)
+    put(open, made)
+    return made.hash
   }
 
   function add(change: ChainedChange): void {
     if (link === null) throw new TypeError('a change was added to no link')
-    const { last, clusterId, epoch, kind } = link
-    if (last !== null && isFull(link, change)) {
-      seal(link, { revision: last.revision, ordinal: null }, null)
-      link = begin(clusterId, epoch, kind)
+    if (link.last !== null && isFull(link, change)) {
+      link = following(hasher, link, seal(link, { revision: link.last.revision, ordinal: null }, null))
     }
     take(hasher, link, change)
   }
@@ -122,15 +128,16 @@ export function createChainWriter(statements: Statements): ChainWriter {
   }
 
   return {
-    open(clusterId, epoch, kind) {
-      link = begin(clusterId, epoch, kind)
+    query: (clusterId) => [head, clusterId],
+    open(clusterId, epoch, kind, rows) {
+      link = begin(clusterId, epoch, kind, rows)
     },
     add,
     close,
     act(clusterId, epoch, kind, body) {
-      const seq = nextSeq(clusterId)
-      seal(begin(clusterId, epoch, kind), { revision: 0n, ordinal: null }, JSON.stringify(body))
-      return seq
+      const own = begin(clusterId, epoch, kind)
+      seal(own, { revision: 0n, ordinal: null }, JSON.stringify(body))
+      return own.seq
     },
     *linksOver(clusterId, epoch, kind, after, through, timeAt) {
       const rows = createChainRows(statements)
@@ -140,12 +147,11 @@ export function createChainWriter(statements: Statements): ChainWriter {
       const behind = numberOf(newest?.[0] ?? 0)
       own.begin(newest === undefined ? firstPrevious : bytesOf(newest[1]))
       const links: SealedLink[] = []
-      let open: OpenLink = { clusterId, epoch, kind, checksums: [], last: null }
+      let open: OpenLink = { clusterId, epoch, kind, seq: behind + 1, checksums: [], last: null }
       const end = (revision: bigint) => {
         const made = sealed(own, open, { revision, ordinal: null }, null)
         links.push(made)
-        own.begin(made.hash)
-        open = { clusterId, epoch, kind, checksums: [], last: null }
+        open = following(own, open, made.hash)
       }
       // Descriptions as they are now: nothing is described anew without a link.
       const now = { epochId: epoch.id, seq: behind + 1 }
@@ -168,7 +174,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     },
     write(made) {
       if (lastSeq(made.clusterId) !== made.behind) return false
-      for (const one of made.links) put(made, one)
+      for (const [at, one] of made.links.entries()) put({ ...made, seq: made.behind + 1 + at }, one)
       return true
     },
     markLate(clusterId, epoch, { revision, ordinal }) {
@@ -177,7 +183,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     coverLate(clusterId, epoch) {
       const rows = createChainRows(statements)
       const own = begin(clusterId, epoch, 'late')
-      const here = { epochId: epoch.id, seq: nextSeq(clusterId) }
+      const here = { epochId: epoch.id, seq: own.seq }
       for (let after = beforeAll; ; ) {
         const page = rows.late(here, after)
         for (const row of page) own.checksums.push(hasher.add(rows.read(row, clusterId)))
@@ -188,11 +194,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
       seal(own, { revision: 0n, ordinal: null }, null)
     },
     keepDescription(clusterId, keyId) {
-      if (link?.last !== undefined && link.last !== null) {
-        const { last, epoch, kind } = link
-        seal(link, last, null)
-        link = begin(clusterId, epoch, kind)
-      }
+      if (link?.last) link = following(hasher, link, seal(link, link.last, null))
       keep.run(nextSeq(clusterId), keyId)
     },
     isEmpty: (clusterId) => head.get(clusterId) === undefined,
@@ -207,7 +209,12 @@ interface LinkTo {
   readonly ordinal: number | null
 }
 
-type LinkPlace = Pick<OpenLink, 'clusterId' | 'epoch' | 'kind'>
+type LinkPlace = Pick<OpenLink, 'clusterId' | 'epoch' | 'kind' | 'seq'>
+
+function following(hasher: LinkHasher, ended: OpenLink, hash: Buffer): OpenLink {
+  hasher.begin(hash)
+  return { ...ended, seq: ended.seq + 1, checksums: [], last: null }
+}
 
 /** A link ends with a whole revision. */
 function isFull({ checksums, last }: OpenLink, next: ChainedChange): boolean {

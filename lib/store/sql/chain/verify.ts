@@ -75,8 +75,9 @@ async function otherFault(
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
     .big(
-      `SELECT c.revision, e.cursor_revision FROM change AS c JOIN epoch AS e ON e.id = c.epoch_id
-       WHERE c.epoch_id = ? AND c.revision > e.cursor_revision AND NOT (e.resync_open AND c.origin = ${ORIGIN_RESYNC})
+      `SELECT c.revision, e.cursor_revision FROM epoch AS e
+       CROSS JOIN change AS c ON c.epoch_id = e.id AND c.revision > e.cursor_revision
+       WHERE e.id = ? AND NOT (e.resync_open AND c.origin = ${ORIGIN_RESYNC})
        ORDER BY c.revision LIMIT 1`,
     )
     .get(epoch.id)

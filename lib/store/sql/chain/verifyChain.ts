@@ -7,7 +7,16 @@ import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements, text
 import { readThinned } from '../retention/statement'
 import { statementFor, takeThinning } from '../retention/verifyThinning'
 import { type EpochTrail, epochFault, type Finding, findingAt, takeAction, trailOf } from './chainFaults'
-import { beforeAll, type ChainPosition, createChainRows, keyOfRow, positionOf, rowsAPage, wholeOf } from './chainRows'
+import {
+  beforeAll,
+  type ChainPosition,
+  createChainRows,
+  keyOfRow,
+  positionOf,
+  readingAhead,
+  rowsAPage,
+  wholeOf,
+} from './chainRows'
 import type { RecordHead } from './recordHead'
 
 /** Between as many links the event loop gets a turn, and after each page of changes. */
@@ -81,6 +90,7 @@ interface LinkWalker {
 function createLinkWalker(statements: Statements, { cluster, signal, onChange, onLink }: ChainWalk): LinkWalker {
   const hasher = createLinkHasher()
   const rows = createChainRows(statements)
+  const inOrder = readingAhead(rows)
   let previous: Uint8Array = firstPrevious
   /** Where the epoch's links over changes have come to; an epoch's own link sets it back. */
   let position: ChainPosition = beforeAll
@@ -162,7 +172,7 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
     let disorder: Finding | null = null
     let last = kind === 'late' ? beforeAll : position
     for (;;) {
-      const page = kind === 'late' ? rows.late(here, last) : rows.inOrder(here, last, through)
+      const page = kind === 'late' ? rows.late(here, last) : inOrder(here, last, through)
       for (const row of page) {
         const before = last
         last = positionOf(row)

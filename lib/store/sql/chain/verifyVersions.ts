@@ -4,6 +4,9 @@ import { bigOf, bytesOf, numberOf, type Row, type Statements } from '../engine/s
 import type { Finding } from './chainFaults'
 import type { EpochFacts } from './recordHead'
 
+/** Of one key in one statement: a lease of Kubernetes has millions. */
+const versionsAStep = 500
+
 /** The versions of each key count up by one from each creation, outside gaps and beside what retention removed. */
 export async function verifyVersions(
   statements: Statements,
@@ -18,18 +21,26 @@ export async function verifyVersions(
   const keys = statements.raw('SELECT id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT 200')
   const history = statements.big(
     `SELECT revision, op, version, create_revision, origin FROM change INDEXED BY change_key
-     WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision`,
+     WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsAStep}`,
   )
+  function* versionsOf(id: number, first: readonly Row[]): Generator<Row> {
+    for (let rows = first; ; rows = history.all(id, epoch.id, rows.at(-1)?.[0], epoch.cursor)) {
+      yield* rows
+      if (rows.length < versionsAStep) return
+    }
+  }
   const removed = statements.big(
     'SELECT before_revision, first_revision, last_revision, changes FROM removed WHERE key_id = ? AND epoch_id = ?',
   )
   const inGap = (after: bigint, until: bigint) => gaps.some((gap) => gap.from <= until && gap.to > after)
   for (let lastKey = 0; ; ) {
     const ids = keys.all(cluster.id, lastKey).map((row) => numberOf(row[0]))
-    for (const id of ids) {
+    const thinned = statements.each(ids, (id) => [removed, id, epoch.id])
+    const firsts = statements.each(ids, (id) => [history, id, epoch.id, -1n, epoch.cursor])
+    for (const [at, id] of ids.entries()) {
       let previous: Row | null = null
-      const stretches = new Map(removed.all(id, epoch.id).map((row) => [bigOf(row[0]), row]))
-      for (const row of history.iterate(id, epoch.id, epoch.cursor)) {
+      const stretches = new Map(thinned[at]?.map((row) => [bigOf(row[0]), row]))
+      for (const row of versionsOf(id, firsts[at] ?? [])) {
         const revision = bigOf(row[0])
         const reason = versionFault(previous, row, stretches.get(revision))
         if (reason !== null && !inGap(previous === null ? revision - 1n : bigOf(previous[0]), revision)) {

@@ -52,7 +52,7 @@ export function createActivityReader(parts: {
        FROM activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ? GROUP BY 1, 2`,
     )
     const end = Math.ceil(range.toMs / widthMs)
-    const bounds = await rollupBounds(cluster, width, dimension)
+    const bounds = rollupBounds(cluster, width, dimension)
     if (bounds === null) return
     for (let at = Math.max(bounds.first, Math.floor(range.fromMs / widthMs)); at < Math.min(end, bounds.last + 1); ) {
       const next = Math.min(end, at + bucketsPerStep)
@@ -62,16 +62,13 @@ export function createActivityReader(parts: {
     }
   }
 
-  async function rollupBounds(cluster: ClusterRef, width: number, dimension: number) {
+  function rollupBounds(cluster: ClusterRef, width: number, dimension: number) {
     const edge = (direction: 'ASC' | 'DESC') =>
-      statements
-        .raw(
-          `SELECT bucket FROM activity WHERE cluster_id = ? AND width = ? AND dimension = ?
-           ORDER BY bucket ${direction} LIMIT 1`,
-        )
-        .get(cluster.id, width, dimension)
-    const [first, last] = [edge('ASC'), edge('DESC')]
-    return first === undefined || last === undefined ? null : { first: numberOf(first[0]), last: numberOf(last[0]) }
+      `(SELECT bucket FROM activity WHERE cluster_id = @id AND width = @width AND dimension = @dimension
+        ORDER BY bucket ${direction} LIMIT 1)`
+    const [first = null, last] =
+      statements.raw(`SELECT ${edge('ASC')}, ${edge('DESC')}`).get({ id: cluster.id, width, dimension }) ?? []
+    return first === null ? null : { first: numberOf(first), last: numberOf(last) }
   }
 
   async function* counted(
@@ -97,12 +94,14 @@ export function createActivityReader(parts: {
     }
   }
 
-  function nameOf(by: ActivityBy, id: number): string {
-    if (by === 'op') return wordOf(opCodes, id)
-    if (by === 'significance') return wordOf(significanceCodes, id)
-    if (by !== 'key') return id === NO_LABEL ? '' : (labels.textOf(id) ?? '')
-    const row = statements.raw('SELECT key FROM key WHERE id = ?').get(id)
-    return row === undefined ? '' : keyText(bytesOf(row[0]))
+  function namesOf(by: ActivityBy, ids: readonly number[]): string[] {
+    if (by === 'op') return ids.map((id) => wordOf(opCodes, id))
+    if (by === 'significance') return ids.map((id) => wordOf(significanceCodes, id))
+    if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
+    const select = statements.raw('SELECT key FROM key WHERE id = ?')
+    return statements
+      .each(ids, (id) => [select, id])
+      .map(([row]) => (row === undefined ? '' : keyText(bytesOf(row[0]))))
   }
 
   return {
@@ -126,7 +125,8 @@ export function createActivityReader(parts: {
         addTo(points.get(numberOf(row[0])) ?? rest, numberOf(row[1]), numberOf(row[amount]))
       }
       const series: { label: string | null; points: [number, number][] }[] = []
-      for (const [id, buckets] of points) series.push({ label: nameOf(by, id), points: sorted(buckets) })
+      const names = namesOf(by, [...points.keys()])
+      for (const buckets of points.values()) series.push({ label: names.shift() ?? '', points: sorted(buckets) })
       if (rest.size > 0) series.push({ label: null, points: sorted(rest) })
       return { series, labels: ranked.length }
     },
@@ -144,10 +144,14 @@ export function createActivityReader(parts: {
         sum.meaningless += numberOf(row[4])
         sums.set(numberOf(row[0]), sum)
       }
-      return [...sums]
+      const most = [...sums]
         .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)
         .slice(0, limit)
-        .map(([label, sum]) => ({ label: nameOf(by, label), ...sum }))
+      const names = namesOf(
+        by,
+        most.map(([id]) => id),
+      )
+      return most.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
     },
   }
 }

@@ -24,16 +24,17 @@ export interface WriteParts {
 
 /** Appends whole revisions and moves the cursor; runs inside one transaction. Invariant: both or neither. */
 export function appendInTransaction(parts: WriteParts, batch: AppendBatch): AppendResult {
-  const { owners, epochs, rows, summaries, tally, pulses, chain } = parts
+  const { statements, owners, epochs, rows, summaries, tally, pulses, chain } = parts
   const clusterId = batch.cluster.id
-  owners.check(clusterId, batch.ownership)
-  const state = epochs.present(clusterId, batch.epoch)
-  summaries.begin(state.id, state.cursor)
+  const [lease, newest, head] = statements.together([owners, epochs, chain].map((part) => part.query(clusterId)))
+  owners.check(clusterId, batch.ownership, lease)
+  const state = epochs.present(clusterId, batch.epoch, newest)
+  summaries.begin(state.id, state.cursor, batch.changes.length)
   refuseBroken(batch, state)
   if (state.resyncOpen) dropDrafts(parts, state)
 
   const moves = batch.changes.length > 0 || batch.through > state.cursor
-  if (moves) chain.open(clusterId, state, 'append')
+  if (moves) chain.open(clusterId, state, 'append', head)
   const atFloor = state.lastMs ?? Number.NEGATIVE_INFINITY
   let lastMs = atFloor
   let first: { revision: bigint; ms: number } | null = null

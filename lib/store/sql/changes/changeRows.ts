@@ -125,11 +125,10 @@ export function createChangeRowWriter(
         change.valueBytes,
         valueId,
         managerId,
-        summaries.idOf(epochId, change.revision, change.summary),
+        summaries.add(epochId, change, keyId, key.text),
         change.leaseId === 0n ? null : change.leaseId,
         change.fingerprint,
       ])
-      summaries.noteKey(epochId, keyId, key.text)
       if (change.origin === 'watch') {
         const { resourceId, namespaceId } = key
         tally.count({ atMs, resourceId, namespaceId, managerId, op, significance, valueBytes: change.valueBytes })

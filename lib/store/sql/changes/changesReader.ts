@@ -197,8 +197,8 @@ function* mergedHistories(
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
   const select = statements.big(
-    `SELECT ${changeColumns} FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id
-     WHERE k.id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
+    `SELECT ${changeColumns} FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+     WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`,
   )
   const step = keyIds.length === 1 ? Math.min(longestStep, Math.max(historyStep, limit)) : historyStep
@@ -235,7 +235,7 @@ function* mergedHistories(
     return history.rows[history.at]
   }
 
-  const firstSteps = [...statements.together(histories.map((history) => [select, ...stepOf(history)]))]
+  const firstSteps = statements.each(histories, (history) => [select, ...stepOf(history)])
   for (const [at, history] of histories.entries()) take(history, firstSteps[at] ?? [])
   const merged: Row[] = []
   for (let left = limit; left > 0; left--) {

@@ -1,7 +1,7 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeRow, ClusterRef, DifferenceRow, RecordReader, RevisionAt } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
-import { bytesOf, numberOf, type Row, type Statements } from '../engine/statements'
+import { bytesOf, type Cell, numberOf, type Row, type Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import type { ValueReader } from '../values/valueReader'
 import { changeColumns, changeOfRow, columnsOfChange, type RowWords, valueIdOfRow, withSummaries } from './changeReader'
@@ -36,12 +36,13 @@ interface Candidate {
 interface Found {
   readonly change: ChangeRow | null
   readonly valueId: number | null
+  readonly hash: Cell
   readonly exists: boolean
   /** Whether no other change of the key lies between the two revisions. */
   readonly isOnlyOne: boolean
 }
 
-const nowhere: Found = { change: null, valueId: null, exists: false, isOnlyOne: false }
+const nowhere: Found = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
 interface Range {
   readonly clusterId: number
@@ -58,7 +59,7 @@ export function createCompareReader(parts: {
 }): Pick<RecordReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
   const { statements, epochs, words, values, thinned } = parts
   const newest = statements.big(
-    `SELECT ${changeColumns}, k.id,
+    `SELECT ${changeColumns}, k.id, (SELECT hash FROM value WHERE id = c.value_id),
        (SELECT count(*) FROM (SELECT 1 FROM change INDEXED BY change_key
           WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)
      FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ?
@@ -67,7 +68,6 @@ export function createCompareReader(parts: {
      WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
   )
   const valueIds = new WeakMap<ChangeRow, number | null>()
-  const identity = statements.big('SELECT hash FROM value WHERE id = ?')
 
   const sideOf = (cluster: ClusterRef, at: RevisionAt): Side | null => {
     const bounds = epochs.find(cluster.id, at.epoch)
@@ -77,17 +77,14 @@ export function createCompareReader(parts: {
     return { epochId: bounds.id, epoch: at.epoch, revision, isThinned }
   }
 
-  function isSameValue(a: number, b: number): boolean {
-    if (a === b) return true
-    const [one, other] = [identity.get(a), identity.get(b)]
-    if (one === undefined || other === undefined || one[0] !== other[0]) return false
-    // The hash is a length and a CRC: that two values are equal is only certain from their bytes.
-    return Buffer.compare(values.read(a).raw, values.read(b).raw) === 0
-  }
-
   function isSame(before: Found, after: Found): boolean {
     if (!before.exists || !after.exists) return before.exists === after.exists
-    if (before.valueId !== null && after.valueId !== null) return isSameValue(before.valueId, after.valueId)
+    if (before.valueId !== null && after.valueId !== null) {
+      if (before.valueId === after.valueId) return true
+      if (before.hash === null || before.hash !== after.hash) return false
+      // The hash is a length and a CRC: that two values are equal is only certain from their bytes.
+      return Buffer.compare(values.read(before.valueId).raw, values.read(after.valueId).raw) === 0
+    }
     if (before.valueId !== null || after.valueId !== null) return false
     return Buffer.compare(wholeOf(before.change), wholeOf(after.change)) === 0
   }
@@ -99,8 +96,9 @@ export function createCompareReader(parts: {
       const change = changeOfRow(row, side.epoch, words)
       const valueId = valueIdOfRow(row)
       valueIds.set(change, valueId)
-      const isOnlyOne = numberOf(row[columnsOfChange + 1]) === 1
-      found.set(numberOf(row[columnsOfChange]), { change, valueId, exists: change.op !== 'delete', isOnlyOne })
+      const [keyId, hash = null, between] = row.slice(columnsOfChange)
+      const isOnlyOne = numberOf(between) === 1
+      found.set(numberOf(keyId), { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne })
     }
     return found
   }
@@ -140,7 +138,7 @@ export function createCompareReader(parts: {
     return statements
       .raw(
         `SELECT k.id, k.key FROM (SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
-         CROSS JOIN key AS k ON k.id = c.key_id AND ${inRange(range.to)} ORDER BY k.key`,
+         CROSS JOIN key AS k ON k.id = c.key_id WHERE ${inRange(range.to)} ORDER BY k.key`,
       )
       .all(...window, ...bindsOf(range))
       .map(candidateOf)

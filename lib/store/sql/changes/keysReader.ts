@@ -3,7 +3,16 @@ import { OP_DELETE } from '../../codes'
 import type { ClusterRef, FoundKey, KeyAtRow, RecordReader } from '../../store'
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements, textOrNull } from '../engine/statements'
+import {
+  bigOf,
+  bytesOf,
+  numberOf,
+  numberOrNull,
+  type Query,
+  type Row,
+  type Statements,
+  textOrNull,
+} from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import { NO_LABEL } from './activityWriter'
 import { justAfter, keyStep, NO_END, prefixEnd } from './keyRange'
@@ -37,32 +46,28 @@ export function createKeysReader(parts: {
     return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
   }
 
+  /** The first live keys of each range. */
   function liveRows(
     clusterId: number,
-    bounds: EpochBounds,
-    revision: bigint,
-    from: Uint8Array,
-    to: Uint8Array,
+    { bounds, revision }: { bounds: EpochBounds; revision: bigint },
+    ranges: readonly (readonly [from: Uint8Array, to: Uint8Array])[],
     limit: number,
     whose: string,
-  ) {
+  ): Row[][] {
+    if (ranges.length === 0) return []
     const isThinned = revision <= thinned.horizonOf(bounds.id)
-    return statements
-      .big(
-        `SELECT k.key, c.revision, c.create_revision, c.version, c.lease_id, c.value_bytes,
+    return statements.each(
+      ranges,
+      ([from, to]): Query => [
+        statements.big(
+          `SELECT k.key, c.revision, c.create_revision, c.version, c.lease_id, c.value_bytes,
            ${isThinned ? unknownSql : '0'}
          ${newestPerKey(to)} ${whose} ORDER BY k.key LIMIT ?`,
-      )
-      .all(
+        ),
         ...(isThinned ? [bounds.id, revision, revision] : []),
-        bounds.id,
-        bounds.id,
-        revision,
-        clusterId,
-        from,
-        ...boundOf(to),
-        limit,
-      )
+        ...[bounds.id, bounds.id, revision, clusterId, from, ...boundOf(to), limit],
+      ],
+    )
   }
 
   /** Live keys of one step counted by what leads up to the next delimiter; a leaf is a group of its own. */
@@ -95,7 +100,7 @@ export function createKeysReader(parts: {
       let from = afterKey === null ? range.from : justAfter(afterKey)
       for (let last = false; !last && found.length < limit; ) {
         const step = keyStep(statements, cluster.id, from, range.to)
-        const rows = liveRows(cluster.id, at.bounds, at.revision, from, step.end, limit - found.length, whose)
+        const [rows = []] = liveRows(cluster.id, at, [[from, step.end]], limit - found.length, whose)
         for (const row of rows) found.push(keyAtOf(row))
         from = step.end
         last = step.last
@@ -186,7 +191,11 @@ export function createKeysReader(parts: {
       for (let last = from.byteLength === 0 && afterKey !== null; !last; ) {
         const step = keyStep(statements, cluster.id, from, to)
         const range = { from, to: step.end, prefixLength: prefix.byteLength, delimiter }
-        for (const row of groupedRows(cluster.id, at.bounds, at.revision, range, whose)) {
+        const groups = groupedRows(cluster.id, at.bounds, at.revision, range, whose)
+        const leaves = groups.filter((row) => branchOf(row) === null).slice(0, limit - items.length)
+        const ranges = leaves.map(([key]) => [bytesOf(key), justAfter(bytesOf(key))] as const)
+        const leafRows = liveRows(cluster.id, at, ranges, 1, whose)
+        for (const row of groups) {
           const branch = branchOf(row)
           // A branch may go on in the next step.
           if (open !== null && branch !== null && Buffer.compare(open.prefix, branch.prefix) === 0) {
@@ -195,8 +204,7 @@ export function createKeysReader(parts: {
             continue
           }
           if (items.length >= limit) return items
-          const leaf = bytesOf(row[0])
-          const [details] = branch ? [] : liveRows(cluster.id, at.bounds, at.revision, leaf, justAfter(leaf), 1, whose)
+          const details = branch === null ? leafRows.shift()?.[0] : undefined
           if (branch !== null) items.push(branch)
           else if (details !== undefined) items.push(keyAtOf(details))
           open = branch

@@ -62,7 +62,7 @@ export function lastChanged(
       `SELECT k.id, k.key, c.revision, c.create_revision, c.version, c.op, c.value_bytes, c.value_id, c.fingerprint
        FROM (SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
              ORDER BY revision DESC, ordinal DESC LIMIT ${lastChanges}) AS c
-       JOIN key AS k ON k.id = c.key_id ORDER BY c.revision DESC, c.ordinal DESC`,
+       CROSS JOIN key AS k ON k.id = c.key_id ORDER BY c.revision DESC, c.ordinal DESC`,
     )
     .all(epoch.id, minBigInt(through, epoch.cursor))
   const seen = new Set<number>()

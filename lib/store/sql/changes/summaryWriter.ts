@@ -1,3 +1,5 @@
+import { codeOf, significanceCodes } from '../../codes'
+import type { ChangeInput } from '../../store'
 import { packSummaries } from '../../summary/page'
 import { bigOf, type Insert, numberOf, type Row, type Statements, textOf } from '../engine/statements'
 import { type FilteredChange, filteredColumns, filteredOf, putFilter } from './summaryFilters'
@@ -8,12 +10,13 @@ import { type FilteredChange, filteredColumns, filteredOf, putFilter } from './s
  * here runs inside the transaction of the changes.
  */
 export interface SummaryWriter {
-  /** First in each transaction, with the epoch's cursor: another process may have written the epoch since. */
-  begin(epochId: number, cursor: bigint): void
-  /** What the change at this revision is to say; the page that covers it, if one does already, is told. */
-  idOf(epochId: number, revision: bigint, text: string | null): number | null
-  /** Of a change that is stored: its page need not read the key back. By `byteText`. */
-  noteKey(epochId: number, id: number, text: string): void
+  /**
+   * First in each transaction, with the epoch's cursor: another process may have written the epoch since. `appended`: how
+   * many changes will come in their order, and then `advance`.
+   */
+  begin(epochId: number, cursor: bigint, appended?: number): void
+  /** The id of what the change says; the page that covers it, if one does already, is told. `key` by `byteText`. */
+  add(epochId: number, change: ChangeInput, keyId: number, key: string): number | null
   /** Tells of changes that were stored behind all others, up to `through`; makes pages when they are enough. */
   advance(epochId: number, through: bigint, changes: number): void
   /** After a transaction that was rolled back. */
@@ -31,7 +34,10 @@ const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 
 
 interface EpochSummaries {
   readonly ids: Map<string, number>
+  /** So that a page need not read them back. */
   readonly keys: Map<number, string>
+  /** As `unsealed` reads them, of a transaction that fills pages by itself: its texts need never be rows. */
+  held: Row[] | null
   nextId: number
   cursor: bigint
   sealed: bigint
@@ -61,7 +67,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       .get(epochId, sealed, changesAPage)
     const lastId = Math.max(0, numberOf(last?.[0] ?? 0))
     const ids = new Map<string, number>()
-    return { ids, keys: new Map(), nextId: lastId + 1, cursor, sealed, unsealed: numberOf(count?.[0] ?? 0) }
+    return { ids, keys: new Map(), held: null, nextId: lastId + 1, cursor, sealed, unsealed: numberOf(count?.[0] ?? 0) }
   }
 
   function of(epochId: number): EpochSummaries {
@@ -77,7 +83,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const known = epoch.ids.get(text)
     if (known !== undefined) return known
     const id = epoch.nextId++
-    insertFresh([epochId, id, text])
+    if (epoch.held === null) insertFresh([epochId, id, text])
     epoch.ids.set(text, id)
     return id
   }
@@ -98,7 +104,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
 
   /** One page of the oldest changes that have none; false when there are none left. */
   function sealPage(epochId: number, epoch: EpochSummaries, through: bigint): boolean {
-    const rows = unsealed.all(epochId, epoch.sealed, through)
+    const rows = epoch.held?.slice(0, longestPage) ?? unsealed.all(epochId, epoch.sealed, through)
     if (rows.length === 0) return false
     const isRest = rows.length < longestPage
     const page = isRest ? rows : wholeRevisions(epochId, rows)
@@ -108,6 +114,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     insertPage.run(epochId, revision, packSummaries(texts))
     putFilter(statements, epochId, revision, changes, new Map(texts), epoch.keys)
     epoch.sealed = revision
+    epoch.held?.splice(0, page.length)
     return !isRest
   }
 
@@ -115,12 +122,15 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   function wholeRevisions(epochId: number, rows: readonly Row[]): readonly Row[] {
     const cut = bigOf(rows[changesAPage]?.[0])
     const last = rows.findLastIndex((row) => bigOf(row[0]) < cut)
-    return last >= 0 ? rows.slice(0, last + 1) : oneRevision.all(epochId, cut)
+    if (last >= 0) return rows.slice(0, last + 1)
+    return of(epochId).held?.filter(([revision]) => revision === cut) ?? oneRevision.all(epochId, cut)
   }
 
   function textsOf(epochId: number, changes: readonly FilteredChange[]): [id: number, text: string][] {
     const ids = new Set<number>()
     for (const { summaryId } of changes) if (summaryId !== null) ids.add(summaryId)
+    const epoch = of(epochId)
+    if (epoch.held !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
     // Given out one after the other: few between the first and the last are of other changes.
     const between = statements.raw(
       'SELECT id, text FROM summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id',
@@ -134,14 +144,18 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   }
 
   return {
-    begin(epochId, cursor) {
+    begin(epochId, cursor, appended = 0) {
       if (epochs.get(epochId)?.cursor !== cursor) epochs.set(epochId, load(epochId, cursor))
+      const epoch = of(epochId)
+      epoch.held = appended >= changesAPage && epoch.sealed === cursor ? [] : null
     },
-    idOf,
-    noteKey(epochId, id, text) {
-      const { keys } = of(epochId)
+    add(epochId, { revision, summary, significance }, keyId, key) {
+      const { keys, held } = of(epochId)
+      const id = idOf(epochId, revision, summary)
       if (keys.size >= pagesAtOnce * longestPage) keys.clear()
-      keys.set(id, text)
+      keys.set(keyId, key)
+      held?.push([revision, keyId, id, codeOf(significanceCodes, significance)])
+      return id
     },
     advance(epochId, through, changes) {
       const epoch = of(epochId)
@@ -149,11 +163,13 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       epoch.unsealed += changes
       if (epoch.unsealed < changesAPage) return
       let more = true
-      for (let pages = 0; more && pages < pagesAtOnce; pages++) more = sealPage(epochId, epoch, through)
+      const most = epoch.held === null ? pagesAtOnce : Number.POSITIVE_INFINITY
+      for (let pages = 0; more && pages < most; pages++) more = sealPage(epochId, epoch, through)
       if (more) return
       statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0').run(epochId)
       epoch.ids.clear()
       epoch.keys.clear()
+      epoch.held = null
       epoch.nextId = 1
       epoch.unsealed = 0
     },

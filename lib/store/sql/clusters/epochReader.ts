@@ -33,7 +33,17 @@ export function createEpochReader(statements: Statements): EpochReader {
   const above = statements.big(
     'SELECT revision FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1',
   )
-
+  /** Times never decrease with revisions: about 20 index seeks for a million of them, with one way to the database. */
+  const bisected = statements.big(
+    `WITH RECURSIVE half (low, step) AS (
+       SELECT CAST(? AS INTEGER), CAST(? AS INTEGER) UNION ALL
+       SELECT low + CASE WHEN step >= ? - low THEN 0
+         WHEN (SELECT at_ms FROM change WHERE epoch_id = ? AND revision <= low + step
+               ORDER BY revision DESC LIMIT 1) <= ? THEN step ELSE 0 END, step / 2
+       FROM half WHERE step > 0
+     ) SELECT revision FROM change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half)
+     ORDER BY revision DESC LIMIT 1`,
+  )
   const horizon = statements.big('SELECT max(revision) FROM horizon WHERE epoch_id = ?')
   const next = statements.big(
     'SELECT revision FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1',
@@ -60,24 +70,16 @@ export function createEpochReader(statements: Statements): EpochReader {
     return row === undefined ? null : { revision: bigOf(row[0]), atMs: numberOf(row[1]) }
   }
 
-  /** Bisection over revisions: times never decrease with them. About 20 index seeks for a million revisions. */
   function revisionAt(epoch: EpochBounds, atMs: number): bigint | null {
     const newest = newestAtOrBelow(epoch, epoch.cursor)
     if (newest === null) return null
     if (newest.atMs <= atMs) return newest.revision
     const oldest = first.get(epoch.id)
     if (oldest === undefined || numberOf(oldest[1]) > atMs) return null
-    let low = bigOf(oldest[0])
-    let high = newest.revision
-    while (high - low > 1n) {
-      const middle = (low + high) / 2n
-      const probe = newestAtOrBelow(epoch, middle)
-      if (probe === null) return null
-      if (probe.atMs <= atMs) low = middle
-      else high = middle
-    }
-    const found = newestAtOrBelow(epoch, low)
-    return found === null ? null : withRemoved(epoch, found.revision)
+    const [low, high] = [bigOf(oldest[0]), newest.revision]
+    const step = 1n << BigInt((high - low).toString(2).length - 1)
+    const found = bisected.get(low, step, high, epoch.id, Math.floor(atMs), epoch.id)
+    return found === undefined ? null : withRemoved(epoch, bigOf(found[0]))
   }
 
   return {

@@ -1,6 +1,6 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { Cursor } from '../../store'
-import { bigOf, numberOf, numberOrNull, type Statements, textOrNull } from '../engine/statements'
+import { bigOf, numberOf, numberOrNull, type Query, type Row, type Statements, textOrNull } from '../engine/statements'
 
 /** The row that a write moves: where the record of the present epoch stands. */
 export interface EpochState {
@@ -17,7 +17,9 @@ export interface EpochTable {
   /** The newest epoch of a cluster. */
   newest(clusterId: number): EpochState
   /** The newest one, which must be `epoch`: writing into an earlier one would mix two clusters. */
-  present(clusterId: number, epoch: number): EpochState
+  present(clusterId: number, epoch: number, newest?: readonly Row[]): EpochState
+  /** What `present` reads, for who asks for more with it. */
+  query(clusterId: number): Query
   moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
   setResyncOpen(id: number, open: boolean): void
 }
@@ -33,8 +35,7 @@ export function createEpochTable(statements: Statements): EpochTable {
   )
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
-  function newest(clusterId: number): EpochState {
-    const row = select.get(clusterId)
+  function newest(clusterId: number, [row]: readonly Row[] = select.all(clusterId)): EpochState {
     if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the store.`)
     return {
       id: numberOf(row[0]),
@@ -49,8 +50,9 @@ export function createEpochTable(statements: Statements): EpochTable {
 
   return {
     newest,
-    present(clusterId, epoch) {
-      const state = newest(clusterId)
+    query: (clusterId) => [select, clusterId],
+    present(clusterId, epoch, rows) {
+      const state = newest(clusterId, rows)
       if (state.epoch === epoch) return state
       throw new ScopeError('INTERNAL', `A write for epoch ${epoch} came while epoch ${state.epoch} is the present one.`)
     },

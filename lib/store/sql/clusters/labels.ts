@@ -1,4 +1,4 @@
-import { numberOf, numberOrNull, type Row, type Statements, textOf } from '../engine/statements'
+import { numberOf, type Row, type Statements, textOf } from '../engine/statements'
 
 /** Interned words: resources, namespaces, managers. A word's id never changes. */
 export interface LabelWriter {
@@ -16,6 +16,8 @@ export interface LabelReader {
 
 /** Words are few; what a hostile cluster makes up must not fill the memory. */
 const keptLabels = 50_000
+/** Who asks for one word soon asks for others. */
+const labelsAtOnce = 128
 
 export function createLabelWriter(statements: Statements): LabelWriter {
   const ids = new Map<string, number>()
@@ -51,20 +53,22 @@ export function createLabelWriter(statements: Statements): LabelWriter {
 
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
-  const select = statements.raw('SELECT text FROM label WHERE id = ?')
+  const select = statements.raw('SELECT id, text FROM label WHERE id >= ? AND id < ?')
   const byText = statements.raw('SELECT id FROM label WHERE text = ?')
   return {
     textOf(id) {
       if (id === null) return null
       const known = texts.get(id)
       if (known !== undefined) return known
-      const row = select.get(id)
-      if (row === undefined) return null
-      const text = textOf(row[0])
       if (texts.size >= keptLabels) texts.clear()
-      texts.set(id, text)
-      return text
+      const from = id - (id % labelsAtOnce)
+      for (const row of select.all(from, from + labelsAtOnce)) texts.set(numberOf(row[0]), textOf(row[1]))
+      return texts.get(id) ?? null
     },
-    idsOf: (wanted) => wanted.map((text) => numberOrNull(byText.get(text)?.[0] ?? null)).filter((id) => id !== null),
+    idsOf: (wanted) =>
+      statements
+        .each(wanted, (text) => [byText, text])
+        .flat()
+        .map(([id]) => numberOf(id)),
   }
 }

@@ -1,6 +1,6 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
-import { bigOf, numberOf, type Statements, textOf } from '../engine/statements'
+import { bigOf, numberOf, type Query, type Row, type Statements, textOf } from '../engine/statements'
 import { type Sweep, sweepColumns, sweepOf } from '../retention/sweepTurns'
 
 /** Who may write a cluster. Every new owner gets a greater token; a write with an older one is refused. */
@@ -14,7 +14,9 @@ export interface OwnershipTable {
   ): Ownership | null
   release(clusterId: number, ownership: Ownership): void
   /** Throws NOT_OWNER. Called inside the transaction that it guards. */
-  check(clusterId: number, ownership: Ownership): void
+  check(clusterId: number, ownership: Ownership, lease?: readonly Row[]): void
+  /** What `check` reads, for who asks for more with it. */
+  query(clusterId: number): Query
 }
 
 /** Nobody's name: what a released lease is left with, so that its token keeps growing. */
@@ -31,8 +33,7 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
     `UPDATE lease SET owner = '', expires_ms = 0 WHERE cluster_id = ? AND owner = ? AND token = ?`,
   )
 
-  const read = (clusterId: number) => {
-    const row = select.get(clusterId)
+  const read = (clusterId: number, [row]: readonly Row[] = select.all(clusterId)) => {
     return row === undefined
       ? { owner: NOBODY, token: 0n, expiresMs: 0, sweep: sweepOf(0, 0) }
       : {
@@ -54,8 +55,9 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
       return { owner, token }
     },
     release: (clusterId, ownership) => void free.run(clusterId, ownership.owner, ownership.token),
-    check(clusterId, ownership) {
-      const held = read(clusterId)
+    query: (clusterId) => [select, clusterId],
+    check(clusterId, ownership, lease) {
+      const held = read(clusterId, lease)
       if (held.owner === ownership.owner && held.token === ownership.token) return onSweep(held.sweep)
       throw new ScopeError(
         'NOT_OWNER',

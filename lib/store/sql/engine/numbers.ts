@@ -55,8 +55,8 @@ function sharedNumbers(statements: Statements): Numbers {
   return {
     // Who asks in the middle waits until all that was sent before is stored: a great one is likely to follow a great one.
     begin() {
-      wanted = Math.min(most, Math.max(fewest, used))
-      if (used > fewest && taken.length < used) fetch()
+      wanted = Math.min(most, Math.max(fewest, 4 * used))
+      if (used > fewest && taken.length < 2 * used) fetch()
       used = 0
     },
     next(above = 0) {

@@ -1,4 +1,4 @@
-import type { Cell, Database, Statement } from './database'
+import type { Cell, Database, Query, Row, Statement } from './database'
 
 export type { Cell, Insert, Query, Row } from './database'
 
@@ -13,6 +13,8 @@ export interface Statements {
   readonly inserter: Database['inserter']
   readonly reading: Database['reading']
   readonly together: Database['together']
+  /** The rows of a query for each item, with one way to a server and one lock of a file. */
+  each<T>(items: readonly T[], queryOf: (item: T) => Query): Row[][]
   /** For reading rows whose integers are small. */
   raw(sql: string): Statement
   /** The same with every integer as bigint. */
@@ -41,6 +43,7 @@ export function createStatements(db: Database): Statements {
     inserter: db.inserter,
     reading: db.reading,
     together: db.together,
+    each: (items, queryOf) => db.reading(() => [...db.together(items.map(queryOf))]),
     raw: (sql) => remember(sql, false),
     big: (sql) => remember(sql, true),
     run: (sql) => remember(sql, false),

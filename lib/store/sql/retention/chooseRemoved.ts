@@ -29,66 +29,47 @@ export function chooseRemoved(statements: Statements, run: LinkRun, horizons: re
     if (known === undefined) byKey.set(keyId, [row])
     else known.push(row)
   }
-  const chosen: ToRemove[] = []
-  for (const [keyId, own] of byKey) chosen.push(...removable(statements, run.epochId, keyId, own, horizons, events))
-  return chosen
+  /** Null where the row is kept, whatever follows it. */
+  const horizonOf = (row: Row) => {
+    const horizon = horizons[classCodeOf(numberOf(row[4]), numberOrNull(row[5] ?? null) === events)] ?? null
+    return horizon !== null && bigOf(row[0]) <= horizon ? horizon : null
+  }
+  const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row) !== null))
+  const select = statements.big(aroundSql)
+  const around = statements.each(keys, ([keyId, own]) => {
+    const [first, last] = [own[0]?.[0], own.at(-1)?.[0]]
+    return [select, ...[last, first, first].flatMap((revision) => [keyId, run.epochId, revision])]
+  })
+  return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
 }
+
+const neighbour = 'SELECT revision FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ?'
+/** Of a key: its kept changes behind and before those of the run, beside each stretch that was removed since the first. */
+const aroundSql = `SELECT (${neighbour} AND revision > ? ORDER BY revision LIMIT 1),
+    (${neighbour} AND revision < ? ORDER BY revision DESC LIMIT 1), r.before_revision, r.first_revision
+  FROM (SELECT 1) AS one LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?`
 
 function removable(
-  statements: Statements,
-  epochId: number,
   keyId: number,
   rows: readonly Row[],
-  horizons: readonly (bigint | null)[],
-  events: number,
+  around: readonly Row[],
+  horizonOf: (row: Row) => bigint | null,
 ): ToRemove[] {
-  const newest = horizons.reduce<bigint>((a, b) => (b !== null && b > a ? b : a), -1n)
-  const first = bigOf(rows[0]?.[0])
-  if (first > newest) return []
-  const followers = followersOf(statements, epochId, keyId, rows)
+  const [behind = null, before] = around[0] ?? []
+  const firstRemoved = new Map(around.map((row) => [row[2], row[3]]))
   const chosen: ToRemove[] = []
   for (const [at, row] of rows.entries()) {
-    const revision = bigOf(row[0])
-    const horizon = horizons[classCodeOf(numberOf(row[4]), numberOrNull(row[5] ?? null) === events)] ?? null
-    if (horizon === null || revision > horizon) continue
-    const next = followers[at] ?? null
+    const horizon = horizonOf(row)
+    if (horizon === null) continue
+    const kept = rows[at + 1]?.[0] ?? behind
+    // The change that followed it may have been removed since.
     const goes =
-      next !== null
-        ? next <= horizon
-        : numberOf(row[3]) === OP_DELETE && chosen.length === at && !existsBefore(statements, epochId, keyId, first)
-    if (goes) chosen.push({ revision, ordinal: numberOf(row[1]), keyId })
+      kept !== null
+        ? bigOf(firstRemoved.get(kept) ?? kept) <= horizon
+        : numberOf(row[3]) === OP_DELETE && chosen.length === at && before === null
+    if (goes) chosen.push({ revision: bigOf(row[0]), ordinal: numberOf(row[1]), keyId })
   }
   return chosen
-}
-
-/** For each row the revision of the change that followed it, kept or removed since; null behind the key's last. */
-function followersOf(statements: Statements, epochId: number, keyId: number, rows: readonly Row[]): (bigint | null)[] {
-  const first = bigOf(rows[0]?.[0])
-  const last = bigOf(rows.at(-1)?.[0])
-  const behind = statements
-    .big(
-      `SELECT revision FROM change INDEXED BY change_key
-       WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`,
-    )
-    .get(keyId, epochId, last)
-  const stretches = statements
-    .big(
-      'SELECT before_revision, first_revision FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision > ?',
-    )
-    .all(keyId, epochId, first)
-  const firstRemoved = new Map(stretches.map((row) => [bigOf(row[0]), bigOf(row[1])]))
-  return rows.map((_, at) => {
-    const next = rows[at + 1]
-    const kept = next !== undefined ? bigOf(next[0]) : behind === undefined ? null : bigOf(behind[0])
-    return kept === null ? null : (firstRemoved.get(kept) ?? kept)
-  })
-}
-
-function existsBefore(statements: Statements, epochId: number, keyId: number, revision: bigint): boolean {
-  const before = statements.raw(
-    'SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision < ? LIMIT 1',
-  )
-  return before.get(keyId, epochId, revision) !== undefined
 }
 
 function rowsOf(statements: Statements, run: LinkRun): Row[] {
@@ -96,7 +77,7 @@ function rowsOf(statements: Statements, run: LinkRun): Row[] {
   const to = positionAt(run.through.revision, run.through.ordinal)
   return statements
     .big(
-      `SELECT ${columns} FROM change AS c JOIN key AS k ON k.id = c.key_id
+      `SELECT ${columns} FROM change AS c CROSS JOIN key AS k ON k.id = c.key_id
        WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
          AND NOT EXISTS (SELECT 1 FROM late_change AS l
                          WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)

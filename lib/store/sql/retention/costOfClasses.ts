@@ -1,10 +1,18 @@
 import type { RetentionClass } from '@/lib/contract'
-import { CLASS_EVENTS, classCodes, classOfSignificance, OP_DELETE, significanceCodes } from '../../codes'
+import {
+  CLASS_EVENTS,
+  classCodes,
+  classOfSignificance,
+  eventsResource,
+  OP_DELETE,
+  significanceCodes,
+} from '../../codes'
 import type { ClassCost, Cutoffs } from '../../retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { bigOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
-import { eventsLabel } from './horizons'
+import { classCodeOf, eventsLabel } from './horizons'
+import { rowBytes, sampledSizes } from './storedSizes'
 
 /**
  * What each class costs, and what cutoffs would free. Counts are exact, bytes are about: the sizes of a sample of each
@@ -15,14 +23,6 @@ import { eventsLabel } from './horizons'
 /** Revisions a step. */
 const stepRevisions = 20_000n
 const keysAStep = 2_000
-/** Values whose size is looked up for one epoch, spread over it. */
-const sampledChanges = 1_500
-/** A change row with its places in the indexes, and a value's head; measured on recorded Kubernetes histories. */
-const rowBytes = 78
-const valueHeadBytes = 22
-/** What the change `c` takes with its value `v`, which it may have none of. */
-export const storedBytesSql = `${rowBytes} + coalesce(length(v.bytes), 0) + coalesce(length(c.fingerprint), 0)
-  + CASE WHEN c.value_id IS NULL THEN 0 ELSE ${valueHeadBytes} END`
 
 interface Tally {
   changes: number
@@ -52,7 +52,7 @@ export async function costOfClasses(
     await countEvents(statements, cluster, epoch, events, limits, tallies, signal)
     if (limits.some((limit) => limit !== null))
       await keepInForce(statements, cluster, epoch, events, limits, tallies, signal)
-    sampleBytes(statements, epoch, events, tallies)
+    await sampleBytes(statements, epoch, tallies)
   }
   const figures = classCodes.map((name, at) => [name, costOf(tallies[at])] as const)
   return Object.fromEntries(figures) as Record<RetentionClass, ClassCost>
@@ -187,23 +187,13 @@ async function keepInForce(
 }
 
 /** Sizes of stored values at places spread evenly over the epoch. */
-function sampleBytes(statements: Statements, epoch: EpochBounds, events: number, tallies: readonly Tally[]): void {
+async function sampleBytes(statements: Statements, epoch: EpochBounds, tallies: readonly Tally[]): Promise<void> {
   const first = statements.big('SELECT revision FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
   if (first === undefined) return
-  const from = bigOf(first[0])
-  const step = (epoch.cursor - from) / BigInt(sampledChanges) + 1n
-  const select = statements.raw(
-    `SELECT c.significance, k.resource_id, ${storedBytesSql}
-     FROM change AS c JOIN key AS k ON k.id = c.key_id LEFT JOIN value AS v ON v.id = c.value_id
-     WHERE c.epoch_id = ? AND c.revision >= ? ORDER BY c.revision LIMIT 1`,
-  )
-  for (let at = from; at <= epoch.cursor; at += step) {
-    const row = select.get(epoch.id, at)
-    if (row === undefined) return
-    const code = numberOrNull(row[1] ?? null) === events ? CLASS_EVENTS : (classOfSignificance[numberOf(row[0])] ?? 3)
-    const tally = tallies[code]
+  for await (const one of sampledSizes(statements, epoch.id, { from: bigOf(first[0]), to: epoch.cursor })) {
+    const tally = tallies[classCodeOf(one.significance, one.resource === eventsResource)]
     if (tally === undefined) continue
     tally.sampled++
-    tally.sampledBytes += numberOf(row[2])
+    tally.sampledBytes += one.bytes
   }
 }

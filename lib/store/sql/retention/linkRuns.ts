@@ -57,7 +57,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
      WHERE cluster_id = ? AND seq < ? AND (kind IN (${coveringCodes}) OR kind = ${codeOf(linkCodes, 'epoch')})
      ORDER BY seq DESC LIMIT 1`,
   )
-  const describedAnew = statements.raw('SELECT min(seq) FROM key_before WHERE seq > ? AND seq <= ?')
+  const describedAnew = statements.raw('SELECT min(seq) FROM key_before WHERE seq > ?')
   const probe = statements.big(
     `SELECT seq, epoch_id, through_revision FROM chain_link
      WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`,
@@ -69,19 +69,18 @@ export function createLinkRuns(statements: Statements): LinkRuns {
       const rows = page.all(clusterId, from)
       const links: RunLink[] = []
       let changes = 0
+      let endSeq = Number.POSITIVE_INFINITY
       for (const row of rows) {
         const link = linkOf(row)
         const fits = covering.has(link.kind) && numberOf(row[2]) === epochId
-        const first = links[0]
-        const breaks = first !== undefined && isDescribedAnew(first.seq, link.seq)
-        if (!fits || breaks) {
+        if (!fits || link.seq >= endSeq) {
           if (links.length > 0) break
           continue
         }
         // The link in which the limit lies is looked through too: a thinned one may reach far.
         const begins = links.at(-1)?.throughRevision ?? reachedBefore(clusterId, epochId, link.seq)
         if (begins >= limit) break
-        links.push(link)
+        if (links.push(link) === 1) endSeq = nextDescription(link.seq)
         changes += changesOf(link)
         if (changes >= changesARun) break
       }
@@ -110,11 +109,12 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     if (row === undefined || numberOf(row[2]) !== epochId) return null
     const link = linkOf(row)
     if (link.kind !== 'thinned' || changesOf(link) > fewKept) return null
-    return isDescribedAnew(link.seq, first.seq) ? null : link
+    return nextDescription(link.seq) <= first.seq ? null : link
   }
 
-  function isDescribedAnew(from: number, to: number): boolean {
-    return numberOrNull(describedAnew.get(from, to)?.[0] ?? null) !== null
+  /** The first link behind this one with which a key was described anew. */
+  function nextDescription(seq: number): number {
+    return numberOrNull(describedAnew.get(seq)?.[0] ?? null) ?? Number.POSITIVE_INFINITY
   }
 
   function runOf(clusterId: number, epochId: number, links: RunLink[], first: RunLink, last: RunLink): LinkRun | null {

@@ -1,7 +1,7 @@
 import { sentenceOf } from '@/lib/core/errors'
 import { createLinkHasher } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
-import { type ChainPosition, type ChainRows, positionOf, rowsAPage } from '../chain/chainRows'
+import { type ChainPosition, type ChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { numberOf, type Statements } from '../engine/statements'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
@@ -31,6 +31,7 @@ export async function proveRun(
   const { statements, rows } = parts
   const { clusterId, epoch } = place
   const [proof, left] = [createLinkHasher(), createLinkHasher()]
+  const inOrder = readingAhead(rows)
   const checksums: number[] = []
   let firstRevision: bigint | null = null
   let lastMs: number | null = null
@@ -43,7 +44,7 @@ export async function proveRun(
     proof.begin(previous)
     let changes = 0
     for (;;) {
-      const page = rows.inOrder({ epochId: run.epochId, seq: link.seq }, after, to)
+      const page = inOrder({ epochId: run.epochId, seq: link.seq }, after, to)
       for (const row of page) {
         const position = positionOf(row)
         after = position

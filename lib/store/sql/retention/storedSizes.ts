@@ -2,40 +2,58 @@ import type { ResourceSize } from '../../retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
 import { numberOf, type Statements, textOrNull } from '../engine/statements'
-import { storedBytesSql } from './costOfClasses'
 
-/** Places in the range whose changes are looked up, in so many statements. */
-const places = 2_000
-const placesAStatement = 500
+/** What changes take in the record, by a sample. */
 
-/** What a change of each resource takes in the record, from a sample spread evenly over the range. */
+/** Places in the range whose changes are looked up, so many at once. */
+const places = 2_000n
+const placesAStep = 500
+/** A change row with its places in the indexes, and a value's head; measured on recorded Kubernetes histories. */
+export const rowBytes = 78
+const valueHeadBytes = 22
+
+/** Of changes that are spread evenly over the revisions. */
+export async function* sampledSizes(
+  statements: Statements,
+  epochId: number,
+  within: { readonly from: bigint; readonly to: bigint },
+): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
+  // Apart: joined, a PostgreSQL that does not know the epoch yet tries each of its changes at each place.
+  const following = statements.big(
+    `SELECT (SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS INTEGER)
+             ORDER BY revision LIMIT 1) FROM json_each(?) AS place`,
+  )
+  const select = statements.raw(
+    `SELECT l.text, c.significance, ${rowBytes} + coalesce(length(v.bytes) + ${valueHeadBytes}, 0) + coalesce(length(c.fingerprint), 0)
+     FROM change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
+       LEFT JOIN value AS v ON v.id = c.value_id
+     WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+  )
+  const step = (within.to - within.from) / places + 1n
+  for (let from = within.from; from <= within.to; from += step * BigInt(placesAStep)) {
+    const some = Array.from({ length: placesAStep }, (_, at) => from + step * BigInt(at))
+    const found = following.all(epochId, `[${some.filter((revision) => revision <= within.to).join()}]`).flat()
+    for (const [resource, significance, bytes] of select.all(epochId, `[${found.map(String).join()}]`)) {
+      yield { resource: textOrNull(resource) ?? '', significance: numberOf(significance), bytes: numberOf(bytes) }
+    }
+    await new Promise(setImmediate)
+  }
+}
+
+/** What a change of each resource takes. */
 export async function storedSizes(
   statements: Statements,
   cluster: ClusterRef,
   range: { readonly fromMs: number; readonly toMs: number },
 ): Promise<ResourceSize[]> {
   const epochs = createEpochReader(statements)
-  const select = statements.raw(
-    `SELECT l.text, ${storedBytesSql}
-     FROM json_each(?) AS place CROSS JOIN change AS c ON c.epoch_id = ? AND c.ordinal = 0 AND c.revision =
-       (SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS INTEGER) ORDER BY revision LIMIT 1)
-     CROSS JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
-       LEFT JOIN value AS v ON v.id = c.value_id`,
-  )
   const sums = new Map<string, { changes: number; bytes: number }>()
   for (const epoch of epochs.all(cluster.id)) {
     const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs)
     if (within === null) continue
-    const step = (within.to - within.from) / BigInt(places) + 1n
-    for (let from = within.from; from <= within.to; from += step * BigInt(placesAStatement)) {
-      const some = Array.from({ length: placesAStatement }, (_, at) => from + step * BigInt(at))
-      const asked = some.filter((revision) => revision <= within.to).map(String)
-      for (const row of select.all(JSON.stringify(asked), epoch.id, epoch.id)) {
-        const resource = textOrNull(row[0] ?? null) ?? ''
-        const sum = sums.get(resource) ?? { changes: 0, bytes: 0 }
-        sums.set(resource, { changes: sum.changes + 1, bytes: sum.bytes + numberOf(row[1]) })
-      }
-      await new Promise(setImmediate)
+    for await (const { resource, bytes } of sampledSizes(statements, epoch.id, within)) {
+      const sum = sums.get(resource) ?? { changes: 0, bytes: 0 }
+      sums.set(resource, { changes: sum.changes + 1, bytes: sum.bytes + bytes })
     }
   }
   return [...sums].map(([resource, { changes, bytes }]) => ({ resource, bytesEach: bytes / changes }))

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { bigOf, bytesOf, numberOf, type Statements } from '../engine/statements'
+import { greatestInt64, maxBigInt, minBigInt } from '@/lib/core/int64'
+import { bigOf, bytesOf, type Insert, numberOf, type Row, type Statements } from '../engine/statements'
 
 /**
  * What was removed of a key between two kept changes, and the sum over all of it that the chain states: each stretch
@@ -13,60 +14,71 @@ export interface Stretch {
   readonly changes: number
 }
 
-export interface StretchTable {
-  /** Tells of one more removed change of the key, in ascending order; `next` is the kept one behind it. */
-  extend(keyId: number, epochId: number, removed: bigint, next: bigint): void
-  /** The key is gone from the epoch as a whole: the horizon speaks for it. */
-  forgetKey(keyId: number, epochId: number): void
+/** What one step has removed of a key. */
+export interface ThinnedKey {
+  readonly keyId: number
+  readonly key: Uint8Array
+  /** Ascending. */
+  readonly removed: readonly bigint[]
+  /** Those between them and the first one behind; none when the key is gone from the epoch: the horizon speaks for it. */
+  readonly kept: readonly bigint[]
+}
+
+const stretchRows: Insert = {
+  table: 'removed',
+  columns: ['key_id', 'epoch_id', 'before_revision', 'first_revision', 'last_revision', 'changes'],
 }
 
 /** 512 bits. */
 const modulus = 1n << 512n
 export const noStretches = 0n
 
-export function createStretchTable(statements: Statements, sum: { value: bigint }): StretchTable {
-  const select = statements.big(
-    `SELECT before_revision, first_revision, last_revision, changes FROM removed
-     WHERE key_id = ? AND epoch_id = ? AND before_revision = ?`,
+/** Answers the sum as it is afterwards. */
+export function declareStretches(
+  statements: Statements,
+  epochId: number,
+  keys: readonly ThinnedKey[],
+  before: bigint,
+): bigint {
+  const take = statements.big(
+    `DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision >= ? AND before_revision <= ?
+     RETURNING before_revision, first_revision, last_revision, changes`,
   )
-  const all = statements.big(
-    'SELECT before_revision, first_revision, last_revision, changes FROM removed WHERE key_id = ? AND epoch_id = ?',
+  const taken = statements.each(keys, ({ keyId, removed, kept }) =>
+    kept.length === 0 ? [take, keyId, epochId, 0n, greatestInt64] : [take, keyId, epochId, removed[0], kept.at(-1)],
   )
-  const remove = statements.run('DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision = ?')
-  const insert = statements.run(
-    `INSERT INTO removed (key_id, epoch_id, before_revision, first_revision, last_revision, changes)
-     VALUES (?, ?, ?, ?, ?, ?)`,
-  )
-  const keyOf = statements.raw('SELECT key FROM key WHERE id = ?')
-
-  function take(keyId: number, epochId: number, before: bigint): Stretch | null {
-    const row = select.get(keyId, epochId, before)
-    if (row === undefined) return null
-    const found = { before, first: bigOf(row[1]), last: bigOf(row[2]), changes: numberOf(row[3]) }
-    remove.run(keyId, epochId, before)
-    sum.value = withoutStretch(sum.value, bytesOf(keyOf.get(keyId)?.[0]), found)
-    return found
+  const insert = statements.inserter(stretchRows)
+  let sum = before
+  for (const [at, thinned] of keys.entries()) {
+    const earlier = (taken[at] ?? []).map(stretchOf)
+    for (const stretch of earlier) sum = withoutStretch(sum, thinned.key, stretch)
+    for (const stretch of joined(earlier, thinned)) {
+      insert([thinned.keyId, epochId, stretch.before, stretch.first, stretch.last, stretch.changes])
+      sum = withStretch(sum, thinned.key, stretch)
+    }
   }
+  return sum
+}
 
-  return {
-    extend(keyId, epochId, removed, next) {
-      // What was removed before this change stood before it; now both stand before the next.
-      const own = take(keyId, epochId, removed)
-      const known = take(keyId, epochId, next)
-      const first = own?.first ?? removed
-      const stretch = {
-        before: next,
-        first: known !== null && known.first < first ? known.first : first,
-        last: known !== null && known.last > removed ? known.last : removed,
-        changes: 1 + (own?.changes ?? 0) + (known?.changes ?? 0),
-      }
-      insert.run(keyId, epochId, next, stretch.first, stretch.last, stretch.changes)
-      sum.value = withStretch(sum.value, bytesOf(keyOf.get(keyId)?.[0]), stretch)
-    },
-    forgetKey(keyId, epochId) {
-      for (const row of all.all(keyId, epochId)) take(keyId, epochId, bigOf(row[0]))
-    },
+/** What was removed, earlier or now, stands before the next change that is kept. */
+function joined(earlier: readonly Stretch[], { removed, kept }: ThinnedKey): Iterable<Stretch> {
+  const found = new Map<bigint, Stretch>()
+  for (const one of [...earlier, ...removed.map((at) => ({ before: at, first: at, last: at, changes: 1 }))]) {
+    const before = kept.find((revision) => revision >= one.before)
+    if (before === undefined) continue
+    const { first, last, changes } = found.get(before) ?? { ...one, changes: 0 }
+    found.set(before, {
+      before,
+      first: minBigInt(first, one.first),
+      last: maxBigInt(last, one.last),
+      changes: changes + one.changes,
+    })
   }
+  return found.values()
+}
+
+function stretchOf([before, first, last, changes]: Row): Stretch {
+  return { before: bigOf(before), first: bigOf(first), last: bigOf(last), changes: numberOf(changes) }
 }
 
 function withStretch(sum: bigint, key: Uint8Array, stretch: Stretch): bigint {
@@ -103,7 +115,7 @@ export function stretchSums(statements: Statements, clusterId: number): Map<numb
     .iterate(clusterId)
   for (const row of rows) {
     const epochId = numberOf(row[0])
-    const stretch = { before: bigOf(row[2]), first: bigOf(row[3]), last: bigOf(row[4]), changes: numberOf(row[5]) }
+    const stretch = stretchOf(row.slice(2))
     sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, bytesOf(row[1]), stretch))
   }
   return sums

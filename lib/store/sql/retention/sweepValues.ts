@@ -75,7 +75,7 @@ export async function sweepValues(parts: SweepParts, options: SweepOptions): Pro
   // What lies at hand may be what is deleted now: from here on it is read again, and marked with all it is made from.
   values.forgetAll()
   values.ownTurn = turn
-  values.onUse = (id) => markWhole(statements, used, id)
+  values.onUse = createWholeMarker(sweep)
   try {
     await markUsed(sweep)
     await moveOffUnused(sweep)
@@ -89,15 +89,21 @@ export async function sweepValues(parts: SweepParts, options: SweepOptions): Pro
   }
 }
 
-function markWhole(statements: Statements, used: Marks, id: number): void {
-  const sources = statements.raw('SELECT base_id, aid_id FROM value WHERE id = ?')
-  const seen = new Set<number>()
-  const wanted = [id]
-  for (let next = wanted.pop(); next !== undefined; next = wanted.pop()) {
-    if (seen.has(next)) continue
-    seen.add(next)
-    used.set(next)
-    for (const source of sources.get(next) ?? []) if (source !== null) wanted.push(numberOf(source))
+/** Marks a value with all that it is made from, once. The sources of a newer one were told when it was stored. */
+function createWholeMarker({ statements, used, newest }: Sweep): (id: number) => void {
+  const whole = createMarks(newest)
+  const closure = statements.raw(
+    `WITH RECURSIVE source (id) AS (
+       SELECT CAST(? AS INTEGER) UNION SELECT CASE side WHEN 0 THEN v.base_id ELSE v.aid_id END
+       FROM source CROSS JOIN value AS v ON v.id = source.id CROSS JOIN (SELECT 0 AS side UNION ALL SELECT 1) AS sides
+     ) SELECT id FROM source WHERE id IS NOT NULL`,
+  )
+  return (id) => {
+    if (id > newest || whole.has(id)) return
+    for (const [source] of closure.all(id)) {
+      used.set(numberOf(source))
+      whole.set(numberOf(source))
+    }
   }
 }
 
@@ -144,26 +150,44 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
     const moving = rows.filter((row) => used.has(numberOf(row[0])) && (goes(row[1]) || goes(row[2])))
     for (let at = 0; at < moving.length && !signal.aborted; at += movedAPage) {
       write(() => {
-        for (const row of moving.slice(at, at + movedAPage)) storeAnew(sweep, reader, standIns, numberOf(row[0]))
+        const ids = moving.slice(at, at + movedAPage).map(([id]) => numberOf(id))
+        const bases = basesOf(statements, ids)
+        reader.fetch(ids)
+        for (const id of ids) storeAnew(sweep, reader, { bases, standIns }, id)
       })
       await pause()
     }
   })
 }
 
+/** Of these values, of their bases, and so on. */
+function basesOf(statements: Statements, ids: readonly number[]): Map<number, number | null> {
+  const select = statements.raw(
+    `WITH RECURSIVE line (id, base_id) AS (
+       SELECT id, base_id FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
+       UNION SELECT v.id, v.base_id FROM line CROSS JOIN value AS v ON v.id = line.base_id
+     ) SELECT id, base_id FROM line`,
+  )
+  return new Map(select.all(JSON.stringify(ids)).map(([id, base]) => [numberOf(id), numberOrNull(base)]))
+}
+
 /**
  * Back along its bases the first that stays, or what was stored anew over one that goes: of siblings that were made
  * from the same value the oldest takes its place.
  */
-function storeAnew(sweep: Sweep, reader: ValueReader, standIns: Map<number, number>, id: number): void {
+function storeAnew(
+  sweep: Sweep,
+  reader: ValueReader,
+  { bases, standIns }: { bases: ReadonlyMap<number, number | null>; standIns: Map<number, number> },
+  id: number,
+): void {
   const { statements, used } = sweep
-  const baseOf = statements.raw('SELECT base_id FROM value WHERE id = ?')
   const gone: number[] = []
-  let base = numberOrNull(baseOf.get(id)?.[0] ?? null)
+  let base = bases.get(id) ?? null
   while (base !== null && !used.has(base)) {
     const standIn = standIns.get(base)
     if (standIn === undefined) gone.push(base)
-    base = standIn ?? numberOrNull(baseOf.get(base)?.[0] ?? null)
+    base = standIn ?? bases.get(base) ?? null
   }
   if (standIns.size > standInLimit) standIns.clear()
   for (const one of gone) standIns.set(one, id)
@@ -177,19 +201,15 @@ function storeAnew(sweep: Sweep, reader: ValueReader, standIns: Map<number, numb
 
 async function deleteUnused(sweep: Sweep): Promise<{ bytes: number }> {
   const { statements, used, write, newest, pause, signal } = sweep
-  const remove = statements.run('DELETE FROM value WHERE id = ?')
+  const remove = statements.run('DELETE FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
   let bytes = 0
   await eachValue(sweep, 'length(bytes)', async (rows) => {
     const unused = rows.filter((row) => !used.has(numberOf(row[0])) && numberOf(row[0]) < newest)
     for (let at = 0; at < unused.length && !signal.aborted; at += deletedAPage) {
       // Looked at again: the event loop had its turns since the page was read.
-      write(() => {
-        for (const row of unused.slice(at, at + deletedAPage)) {
-          if (used.has(numberOf(row[0]))) continue
-          remove.run(row[0])
-          bytes += numberOf(row[1])
-        }
-      })
+      const some = unused.slice(at, at + deletedAPage).filter(([id]) => !used.has(numberOf(id)))
+      write(() => remove.run(JSON.stringify(some.map(([id]) => id))))
+      for (const [, length] of some) bytes += numberOf(length)
       await pause()
     }
   })

@@ -7,7 +7,7 @@ import type { ToRemove } from './chooseRemoved'
 import type { LinkRun } from './linkRuns'
 import type { LeftOfRun } from './proveRun'
 import { readThinned } from './statement'
-import { createStretchTable, sumText } from './stretches'
+import { declareStretches, sumText, type ThinnedKey } from './stretches'
 import { thinSummaries } from './thinSummaries'
 
 export interface ThinParts {
@@ -34,12 +34,14 @@ export function thinRun(
   const remove = statements.raw(
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ? RETURNING summary_id',
   )
-  const said = removed.map(({ revision, ordinal }) => ({
-    revision,
-    summaryId: numberOrNull(remove.get(run.epochId, revision, ordinal)?.[0] ?? null),
-  }))
+  const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
+  const said = removed.map(({ revision }, at) => ({ revision, summaryId: numberOrNull(deleted[at]?.[0]?.[0] ?? null) }))
   thinSummaries(statements, run.epochId, said)
-  const keys = declareStretches(parts, clusterId, run.epochId, removed, sum)
+  const thinned = thinnedKeys(statements, run.epochId, removed)
+  sum.value = declareStretches(statements, run.epochId, thinned, sum.value)
+  const ended = thinned.filter(({ kept }) => kept.length === 0)
+  forgetKeys(parts, clusterId, ended)
+  const keys = ended.length
 
   const first = run.links[0]
   const last = run.links.at(-1)
@@ -83,52 +85,51 @@ export function thinRun(
   return { keys }
 }
 
-/** The removed ones come ascending within each key. */
-function declareStretches(
-  parts: ThinParts,
-  clusterId: number,
-  epochId: number,
-  removed: readonly ToRemove[],
-  sum: { value: bigint },
-): number {
-  const { statements } = parts
-  const stretches = createStretchTable(statements, sum)
-  const following = statements.big(
-    `SELECT revision FROM change INDEXED BY change_key
-     WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`,
+/** The removed ones come ascending within each key, and are deleted already. */
+function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRemove[]): ThinnedKey[] {
+  const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
+  for (const { keyId, revision } of all) byKey.get(keyId)?.push(revision)
+  const own = 'SELECT revision FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?'
+  const select = statements.big(
+    `SELECT k.key, c.revision, (${own} ORDER BY revision DESC LIMIT 1)
+     FROM key AS k LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
+       AND c.revision <= (${own} AND revision > ? ORDER BY revision LIMIT 1)
+     WHERE k.id = ? ORDER BY c.revision`,
   )
-  const gone = new Set<number>()
-  let [keyId, next] = [-1, null as bigint | null]
-  for (const each of removed) {
-    if (gone.has(each.keyId)) continue
-    if (each.keyId !== keyId || next === null || next <= each.revision) {
-      keyId = each.keyId
-      const row = following.get(keyId, epochId, each.revision)
-      next = row === undefined ? null : bigOf(row[0])
+  const keys = [...byKey]
+  const found = statements.each(keys, ([keyId, removed]) => [
+    select,
+    epochId,
+    epochId,
+    removed[0],
+    epochId,
+    removed.at(-1),
+    keyId,
+  ])
+  return keys.map(([keyId, removed], at) => {
+    const rows = found[at] ?? []
+    const [key, next, newest] = rows[0] ?? []
+    if (next === null && newest !== null) {
+      throw new ScopeError('INTERNAL', 'The last change of a key was to be removed before its others.')
     }
-    if (next !== null) stretches.extend(keyId, epochId, each.revision, next)
-    else {
-      gone.add(keyId)
-      stretches.forgetKey(keyId, epochId)
-      forgetKey(parts, clusterId, epochId, keyId)
-    }
-  }
-  return gone.size
+    return { keyId, key: bytesOf(key), removed, kept: next === null ? [] : rows.map((row) => bigOf(row[1])) }
+  })
 }
 
-/** Nothing of the key is left in the epoch; the key itself goes when no other epoch has it. */
-function forgetKey(parts: ThinParts, clusterId: number, epochId: number, keyId: number): void {
-  const { statements } = parts
-  const own = statements.raw('SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? LIMIT 1')
-  if (own.get(keyId, epochId) !== undefined) {
-    throw new ScopeError('INTERNAL', 'The last change of a key was to be removed before its others.')
-  }
-  const any = statements.raw('SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? LIMIT 1')
+/** Nothing of them is left in the epoch; a key itself goes when no other epoch has it. */
+function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, keys: readonly ThinnedKey[]): void {
+  if (keys.length === 0) return
+  const among = 'IN (SELECT CAST(value AS INTEGER) FROM json_each(?))'
   // Its number must not come back for another key while somebody remembers it: the newest stays.
-  const newest = numberOf(statements.raw('SELECT max(id) FROM key').get()?.[0] ?? 0)
-  const row = statements.raw('SELECT key FROM key WHERE id = ?').get(keyId)
-  if (row === undefined || any.get(keyId) !== undefined || keyId === newest) return
-  statements.run('DELETE FROM key_before WHERE key_id = ?').run(keyId)
-  statements.run('DELETE FROM key WHERE id = ?').run(keyId)
-  parts.forgetKey(clusterId, bytesOf(row[0]))
+  const unused = statements
+    .raw(
+      `SELECT id, key FROM key AS k WHERE id ${among}
+         AND id < (SELECT max(id) FROM key)
+         AND (SELECT min(epoch_id) FROM change INDEXED BY change_key WHERE key_id = k.id) IS NULL`,
+    )
+    .all(JSON.stringify(keys.map(({ keyId }) => keyId)))
+  const ids = JSON.stringify(unused.map(([id]) => id))
+  statements.run(`DELETE FROM key_before WHERE key_id ${among}`).run(ids)
+  statements.run(`DELETE FROM key WHERE id ${among}`).run(ids)
+  for (const [, key] of unused) forgetKey(clusterId, bytesOf(key))
 }

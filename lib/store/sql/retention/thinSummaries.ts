@@ -1,3 +1,4 @@
+import { greatestInt64 } from '@/lib/core/int64'
 import { packSummaries } from '../../summary/page'
 import { dropFilter, filteredColumns, filteredOf, putFilter } from '../changes/summaryFilters'
 import { unpacked } from '../changes/summaryReader'
@@ -22,9 +23,8 @@ export function thinSummaries(statements: Statements, epochId: number, removed: 
     if (revision <= done) continue
     const page = covering.get(epochId, revision)
     // Behind all pages: the first one of these changes takes in only what is left then.
-    if (page === undefined) continue
-    done = bigOf(page[0])
-    thinPage(statements, epochId, page)
+    done = bigOf(page?.[0] ?? greatestInt64)
+    if (page !== undefined) thinPage(statements, epochId, page)
   }
 }
 

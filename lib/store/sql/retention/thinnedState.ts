@@ -1,6 +1,6 @@
 import { ScopeError } from '@/lib/core/errors'
 
-import { bigOf, numberOf, numberOrNull, type Query, type Row, type Statements } from '../engine/statements'
+import { bigOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 
 /**
@@ -10,8 +10,6 @@ import { classCodeOf, eventsLabel } from './horizons'
 export interface ThinnedState {
   /** The greatest revision at which anything of the epoch may be thinned; -1 when nothing is. */
   horizonOf(epochId: number): bigint
-  /** The same as a query, for who asks for more with it, and what its rows say. */
-  readonly horizon: { query(epochId: number): Query; in(rows: readonly Row[] | undefined): bigint }
   /**
    * Throws NOT_COVERED when the state of the key at the revision is not known. `found`: its newest kept change there.
    * The horizon is read after that change, or what retention removes in between goes unnoticed.
@@ -44,11 +42,6 @@ export function createThinnedState(statements: Statements): ThinnedState {
   )
   const horizonOfClass = statements.big('SELECT revision FROM horizon WHERE epoch_id = ? AND class = ?')
 
-  const horizonIn = (rows: readonly Row[] | undefined): bigint => {
-    const cell = rows?.[0]?.[0] ?? null
-    return cell === null ? -1n : bigOf(cell)
-  }
-
   function stretchAt(keyId: number, epochId: number, revision: bigint): Row | null {
     const row = behind.get(keyId, epochId, revision)
     return row !== undefined && bigOf(row[1]) <= revision ? row : null
@@ -64,8 +57,7 @@ export function createThinnedState(statements: Statements): ThinnedState {
   }
 
   return {
-    horizonOf: (epochId) => horizonIn(greatest.all(epochId)),
-    horizon: { query: (epochId) => [greatest, epochId], in: horizonIn },
+    horizonOf: (epochId) => bigOf(greatest.get(epochId)?.[0] ?? -1n),
     isUnknown: (keyId, epochId, revision) => stretchAt(keyId, epochId, revision) !== null,
     refuseUnknown(place, key, revision, found) {
       const { clusterId, epochId } = place

@@ -1,6 +1,6 @@
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
 import type { PulseWriter } from '../clusters/pulses'
-import { bigOf, numberOf, type Statements, textOf } from '../engine/statements'
+import { bigOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
 
 /** Member lanes and changes of leader. Each call runs inside one transaction of its caller. */
 export interface MemberWriter {
@@ -31,9 +31,14 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`,
   )
 
-  /** True when a stretch of this member begins. */
-  function observeOne(clusterId: number, member: MemberStateInput, atMs: number, pausedAfterMs: number): boolean {
-    const row = open.get(clusterId, member.memberId)
+  /** True when a stretch of this member begins. `row`: its newest. */
+  function observeOne(
+    clusterId: number,
+    member: MemberStateInput,
+    row: Row | undefined,
+    atMs: number,
+    pausedAfterMs: number,
+  ): boolean {
     const same =
       row !== undefined &&
       row[1] === member.state &&
@@ -51,7 +56,10 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
   return {
     observe(clusterId, members, atMs, pausedAfterMs) {
       let moved = false
-      for (const member of members) moved = observeOne(clusterId, member, atMs, pausedAfterMs) || moved
+      const newest = statements.each(members, ({ memberId }) => [open, clusterId, memberId])
+      for (const [at, member] of members.entries()) {
+        moved = observeOne(clusterId, member, newest[at]?.[0], atMs, pausedAfterMs) || moved
+      }
       if (moved) pulses.bump(clusterId, 'members')
     },
     recordLeaderChange(clusterId, c) {

@@ -1,6 +1,6 @@
 import { addHistograms, decodeHistogram, encodeHistogram, type HistogramIncrease } from '../../histogram'
-import { bytesOrNull, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
-import { createSamplePages, pageSpanMs } from './samplePages'
+import { bytesOrNull, type Insert, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { createSamplePages, looseRows, pageSpanMs } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
 
@@ -16,8 +16,17 @@ export type SampleLevel = (typeof sampleLevels)[number]
 const settleMs = 15_000
 /** Buckets rolled up in one transaction: bounds the time that ingest waits. */
 const bucketsPerRun = 5
-/** Series packed in one transaction. */
-const seriesPerStep = 4
+/** Series of one transaction, for which all clusters wait. */
+const seriesPerStep = { rolled: 300, packed: 8 } as const
+/** Each collector of a fleet comes once a minute; one of them is enough. */
+const dropEveryMs = 50_000
+
+const figures = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
+const rollupRows: Insert = {
+  table: 'sample_rollup',
+  columns: ['series_id', 'level', 't_ms', ...figures],
+  update: figures.map((name) => `${name} = excluded.${name}`).join(),
+}
 
 interface Bucket {
   min: number
@@ -30,11 +39,8 @@ interface Bucket {
 }
 
 export interface SampleUpkeep {
-  /** One bounded step; call again while `more`. Each call is one transaction of its caller. */
-  rollUp(nowMs: number): { written: number; more: boolean }
-  drop(nowMs: number): number
-  /** One bounded step of what is made smaller once nothing is made of it any more; true while there is more. */
-  pack(): boolean
+  /** Rolls up, drops and packs what is due, in short transactions of its own; the others run inside their caller's. */
+  maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
   /** Of that cluster the raw samples up to then are imported ones, and stay. */
   keepRaw(clusterId: number, throughMs: number): void
   /** Both roll-ups of that time anew, of one cluster: what was imported lies behind the marks of upkeep. */
@@ -44,144 +50,134 @@ export interface SampleUpkeep {
 /** Where the mark of {@link SampleUpkeep.keepRaw} stands. */
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
-export function createSampleUpkeep(statements: Statements): SampleUpkeep {
-  const mark = statements.raw('SELECT value FROM upkeep WHERE name = ?')
-  const setMark = statements.run(
-    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value',
+export function createSampleUpkeep(statements: Statements, write: <T>(work: () => T) => T): SampleUpkeep {
+  const mark = (name: string) =>
+    numberOrNull(statements.raw('SELECT value FROM upkeep WHERE name = ?').get(name)?.[0] ?? null)
+  // Never back: another collector may have come further.
+  const moveMark = statements.run(
+    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )
-  const series = statements.raw('SELECT id, cluster_id FROM series')
-  const write = statements.run(
-    `INSERT OR REPLACE INTO sample_rollup (series_id, level, t_ms, min, max, sum, count, last, span_ms, histogram)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-  )
+  const idsOf = (sql: string, ...values: unknown[]) =>
+    statements
+      .raw(sql)
+      .all(...values)
+      .map(([id]) => numberOf(id))
+  const clusters = () => idsOf('SELECT id FROM cluster')
+  const seriesOf = (clusterId: number) => idsOf('SELECT id FROM series WHERE cluster_id = ?', clusterId)
+  const keptRaw = (clusterId: number) => mark(keptRawMark(clusterId)) ?? -1
+  const insert = statements.inserter(rollupRows)
   const pages = createSamplePages(statements)
-  /** The stretch of time that is being packed, and the series that are not yet. */
-  let packing: { level: number; fromMs: number; toMs: number; left: number[] } | null = null
 
-  function rollUpLevel(level: 60 | 600, readyMs: number): { written: number; more: boolean } {
-    const widthMs = level * 1000
-    const start = numberOrNull(mark.get(`rolled:${level}`)?.[0] ?? null) ?? firstBucket(level)
+  /** Over all series, and sums what `work` answers; null as soon as that is null. */
+  async function inSteps(size: number, work: (ids: readonly number[], clusterId: number) => number | null) {
+    let sum = 0
+    for (const clusterId of clusters()) {
+      const ids = seriesOf(clusterId)
+      for (let from = 0; from < ids.length; from += size) {
+        const done = write(() => work(ids.slice(from, from + size), clusterId))
+        if (done === null) return null
+        sum += done
+        await new Promise(setImmediate)
+      }
+    }
+    return sum
+  }
+
+  async function rollUp(level: 60 | 600, readyMs: number): Promise<number> {
+    const [name, widthMs] = [`rolled:${level}`, level * 1000]
     const ready = Math.floor(readyMs / widthMs) * widthMs
-    if (start === null || start >= ready) return { written: 0, more: false }
-    const end = Math.min(ready, start + bucketsPerRun * widthMs)
-    let written = 0
-    for (const [seriesId] of series.all()) written += rollUpSeries(numberOf(seriesId), level, start, end)
-    setMark.run(`rolled:${level}`, written === 0 ? skipEmpty(level, end, ready) : end)
-    return { written, more: end < ready }
+    // What was imported is rolled up already, and would take hours of small steps.
+    const firstFrom = (fromMs: number) =>
+      firstRow(level === 60 ? 0 : 60, widthMs, (clusterId) => Math.max(fromMs, keptRaw(clusterId) + 1))
+    for (let sum = 0; ; ) {
+      const marked = mark(name)
+      const start = marked ?? firstFrom(0)
+      if (start === null || start >= ready) return sum
+      const end = Math.min(ready, start + bucketsPerRun * widthMs)
+      const written = await inSteps(seriesPerStep.rolled, (ids) =>
+        mark(name) === marked ? rollUpSeries(ids, level, start, end) : null,
+      )
+      if (written === null) return sum
+      sum += written
+      // Across a time without any sample the mark jumps, or a month's pause would take hours too.
+      const next = written > 0 ? end : Math.min(ready, firstFrom(end) ?? ready)
+      write(() => moveMark.run(name, next))
+    }
   }
 
-  /** Across a time without any sample the mark jumps, or a month's pause would take hours of small steps. */
-  function skipEmpty(level: 60 | 600, end: number, ready: number): number {
-    const next = firstFrom(level, end)
-    return next === null ? ready : Math.min(ready, Math.max(end, next))
-  }
-
-  /** Whole buckets of one series and level; returns how many. */
-  function rollUpSeries(seriesId: number, level: 60 | 600, fromMs: number, toMs: number): number {
+  /** Whole buckets; returns how many. */
+  function rollUpSeries(ids: readonly number[], level: 60 | 600, fromMs: number, toMs: number): number {
     let written = 0
-    const rows = pages.rows(seriesId, level === 60 ? 0 : 60, fromMs, toMs)
-    for (const [tMs, bucket] of merged(rows, level * 1000)) {
-      const { min, max, sum, count, last, spanMs, histogram } = bucket
-      const bytes = histogram === null ? null : encodeHistogram(histogram)
-      write.run(seriesId, level, tMs, min, max, sum, count, last, spanMs, bytes)
-      written++
+    const found = pages.rowsOfEach(ids.map((id) => [id, level === 60 ? 0 : 60, fromMs, toMs]))
+    for (const [at, id] of ids.entries()) {
+      for (const [tMs, { min, max, sum, count, last, spanMs, histogram }] of merged(found[at] ?? [], level * 1000)) {
+        insert([id, level, tMs, min, max, sum, count, last, spanMs, histogram && encodeHistogram(histogram)])
+        written++
+      }
     }
     return written
   }
 
-  const firstBucket = (level: 60 | 600) => firstFrom(level, 0)
+  /** Where the stretch of this width begins that has the level's first row outside of pages. */
+  function firstRow(level: number, widthMs: number, fromMsOf: (clusterId: number) => number): number | null {
+    const select = statements.raw(
+      `SELECT min((SELECT t_ms FROM ${looseRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))
+       FROM series AS s WHERE s.cluster_id = ?`,
+    )
+    const firsts = clusters().flatMap((id) => numberOrNull(select.get(fromMsOf(id), id)?.[0] ?? null) ?? [])
+    return firsts.length === 0 ? null : Math.floor(Math.min(...firsts) / widthMs) * widthMs
+  }
 
-  function firstFrom(level: 60 | 600, fromMs: number): number | null {
-    let first: number | null = null
-    const source =
-      level === 60
-        ? statements.raw('SELECT min(t_ms) FROM sample WHERE series_id = ? AND t_ms >= ?')
-        : statements.raw('SELECT min(t_ms) FROM sample_rollup WHERE series_id = ? AND level = 60 AND t_ms >= ?')
-    for (const [seriesId, clusterId] of series.all()) {
-      // What was imported is rolled up already, and would take hours of small steps.
-      const afterMs = Math.max(fromMs, (keptRaw(numberOf(clusterId)) ?? -1) + 1)
-      const at = numberOrNull(source.get(seriesId, afterMs)?.[0] ?? null)
-      if (at !== null && (first === null || at < first)) first = at
+  async function drop({ level, keptMs, next }: SampleLevel, nowMs: number): Promise<number> {
+    // Nothing goes before the next level has it.
+    const rolledMs = next === null ? nowMs : mark(`rolled:${next}`)
+    if (rolledMs === null) return 0
+    const [name, before] = [`dropped:${level}`, Math.min(nowMs - keptMs, rolledMs)]
+    if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
+    // First, so that readers ask the next level. It goes back with a clock that was wrong.
+    write(() => statements.run('INSERT OR REPLACE INTO upkeep (name, value) VALUES (?, ?)').run(name, before))
+    const dropped = await inSteps(seriesPerStep.rolled, (ids, clusterId) =>
+      pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),
+    )
+    return dropped ?? 0
+  }
+
+  /** Stretches that are whole, and rolled up to the next level. */
+  async function pack({ level }: SampleLevel): Promise<void> {
+    const [name, spanMs] = [`packed:${level}`, pageSpanMs(level)]
+    for (const rolledMs = mark(`rolled:${level === 0 ? 60 : 600}`); rolledMs !== null; ) {
+      const marked = mark(name)
+      if (marked !== null && marked + spanMs > rolledMs) return
+      const fromMs = firstRow(level, spanMs, () => marked ?? 0)
+      if (fromMs === null || fromMs + spanMs > rolledMs) return
+      const packed = await inSteps(seriesPerStep.packed, (ids) =>
+        mark(name) === marked ? ids.filter((id) => pages.pack(id, level, fromMs, fromMs + spanMs)).length : null,
+      )
+      if (packed === null) return
+      write(() => moveMark.run(name, fromMs + spanMs))
     }
-    return first === null ? null : Math.floor(first / (level * 1000)) * level * 1000
   }
 
   return {
-    rollUp(nowMs) {
-      const fine = rollUpLevel(60, nowMs - settleMs)
+    async maintain(nowMs) {
       // The coarse level reads the fine one, so it may come only as far.
-      const coarse = rollUpLevel(600, numberOrNull(mark.get('rolled:60')?.[0] ?? null) ?? 0)
-      return { written: fine.written + coarse.written, more: fine.more || coarse.more }
-    },
-    drop(nowMs) {
+      const rolledUp = (await rollUp(60, nowMs - settleMs)) + (await rollUp(600, mark('rolled:60') ?? 0))
       let dropped = 0
-      for (const { level, keptMs, next } of sampleLevels) {
-        // Nothing goes before the next level has it.
-        const rolledMs = next === null ? nowMs : numberOrNull(mark.get(`rolled:${next}`)?.[0] ?? null)
-        if (rolledMs === null) continue
-        const before = Math.min(nowMs - keptMs, rolledMs)
-        const remove =
-          level === 0
-            ? statements.run('DELETE FROM sample WHERE series_id = ? AND t_ms < ? AND t_ms > ?')
-            : statements.run('DELETE FROM sample_rollup WHERE series_id = ? AND level = ? AND t_ms < ?')
-        for (const [seriesId, clusterId] of series.all()) {
-          const keptMs = level === 0 ? (keptRaw(numberOf(clusterId)) ?? -1) : -1
-          const bounds = level === 0 ? [before, keptMs] : [level, before]
-          dropped += remove.run(seriesId, ...bounds).changes + pages.drop(numberOf(seriesId), level, before, keptMs)
-        }
-        setMark.run(`dropped:${level}`, before)
-      }
-      return dropped
+      for (const level of sampleLevels) dropped += await drop(level, nowMs)
+      for (const level of sampleLevels) await pack(level)
+      return { rolledUp, dropped }
     },
-    pack() {
-      packing ??= nextStretch()
-      if (packing === null) return false
-      const { level, fromMs, toMs, left } = packing
-      for (let packed = 0; packed < seriesPerStep && left.length > 0; ) {
-        if (pages.pack(left.pop() ?? 0, level, fromMs, toMs)) packed++
-      }
-      if (left.length > 0) return true
-      setMark.run(`packed:${level}`, toMs)
-      packing = null
-      return true
-    },
-    keepRaw(clusterId, throughMs) {
-      setMark.run(keptRawMark(clusterId), Math.max(throughMs, keptRaw(clusterId) ?? throughMs))
-    },
+    keepRaw: (clusterId, throughMs) => void moveMark.run(keptRawMark(clusterId), throughMs),
     rollUpCluster(clusterId, fromMs, toMs) {
-      const own = statements.raw('SELECT id FROM series WHERE cluster_id = ?').all(clusterId)
       for (const level of [60, 600] as const) {
         const widthMs = level * 1000
         const [start, end] = [Math.floor(fromMs / widthMs) * widthMs, Math.ceil(toMs / widthMs) * widthMs]
-        for (const [seriesId] of own) {
-          rollUpSeries(numberOf(seriesId), level, start, end)
-          pages.pack(numberOf(seriesId), level, start, end)
+        for (const id of seriesOf(clusterId)) {
+          rollUpSeries([id], level, start, end)
+          pages.pack(id, level, start, end)
         }
       }
     },
-  }
-
-  /** Whole, and rolled up to the next level. */
-  function nextStretch(): typeof packing {
-    for (const { level } of sampleLevels) {
-      const spanMs = pageSpanMs(level)
-      const rolledMs = numberOrNull(mark.get(`rolled:${level === 0 ? 60 : 600}`)?.[0] ?? null)
-      const doneMs = numberOrNull(mark.get(`packed:${level}`)?.[0] ?? null) ?? firstOf(level)
-      if (rolledMs === null || doneMs === null) continue
-      const fromMs = Math.floor(doneMs / spanMs) * spanMs
-      if (fromMs + spanMs > rolledMs) continue
-      return { level, fromMs, toMs: fromMs + spanMs, left: series.all().map(([id]) => numberOf(id)) }
-    }
-    return null
-  }
-
-  function firstOf(level: number): number | null {
-    const firsts = series.all().flatMap(([id]) => pages.firstMs(numberOf(id), level) ?? [])
-    return firsts.length === 0 ? null : Math.min(...firsts)
-  }
-
-  function keptRaw(clusterId: number): number | null {
-    return numberOrNull(mark.get(keptRawMark(clusterId))?.[0] ?? null)
   }
 }
 

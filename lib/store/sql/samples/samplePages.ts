@@ -1,5 +1,13 @@
 import { packSamples, unpackSamples } from '../../samplePage'
-import { bytesOf, bytesOrNull, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import {
+  bytesOf,
+  bytesOrNull,
+  numberOf,
+  numberOrNull,
+  type Query,
+  type Row,
+  type Statements,
+} from '../engine/statements'
 
 /**
  * Samples and their roll-ups as they are stored: new ones as rows, and once nothing is made of them any more, all of a
@@ -8,18 +16,26 @@ import { bytesOf, bytesOrNull, numberOf, numberOrNull, type Row, type Statements
 export interface SamplePages {
   /** From `fromMs` up to before `toMs`, ascending: time, min, max, sum, count, last, span, histogram. */
   rows(seriesId: number, level: number, fromMs: number, toMs: number): Row[]
+  /** The same of each, with one way to the database. */
+  rowsOfEach(ranges: readonly SampleRange[]): Row[][]
   firstMs(seriesId: number, level: number): number | null
   /** Raw samples of long ago, ascending: time, value, span, histogram. */
   put(seriesId: number, samples: readonly Row[]): void
   /** Whole stretches that overlap with this time, which may have a page already; false when there was nothing to pack. */
   pack(seriesId: number, level: number, fromMs: number, toMs: number): boolean
-  /** Pages that end before and begin after these moments; returns how many. */
-  drop(seriesId: number, level: number, beforeMs: number, afterMs: number): number
+  /** Rows and pages that lie wholly between these moments; returns how many. */
+  drop(seriesIds: readonly number[], level: number, beforeMs: number, afterMs: number): number
 }
+
+export type SampleRange = Parameters<SamplePages['rows']>
 
 const hourMs = 3_600_000
 /** A page has some thousand samples: it opens in less than a millisecond. */
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
+
+/** SQL of a level's rows outside of pages; a condition follows. */
+export const looseRows = (level: number): string =>
+  level === 0 ? 'sample WHERE' : `sample_rollup WHERE level = ${level} AND`
 
 const stretchOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
@@ -39,42 +55,45 @@ export function createSamplePages(statements: Statements): SamplePages {
     `INSERT INTO sample_page (series_id, level, from_ms, samples) VALUES (?, ?, ?, ?)
      ON CONFLICT DO UPDATE SET samples = excluded.samples`,
   )
-  const removeRaw = statements.run('DELETE FROM sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ?')
-  const removeRolled = statements.run(
-    'DELETE FROM sample_rollup WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ?',
-  )
-  const firstRaw = statements.raw('SELECT min(t_ms) FROM sample WHERE series_id = ?')
-  const firstRolled = statements.raw('SELECT min(t_ms) FROM sample_rollup WHERE series_id = ? AND level = ?')
   const firstPage = statements.raw('SELECT min(from_ms) FROM sample_page WHERE series_id = ? AND level = ?')
-  const dropPages = statements.run(
-    'DELETE FROM sample_page WHERE series_id = ? AND level = ? AND from_ms <= ? AND from_ms > ?',
-  )
 
-  const loose = (seriesId: number, level: number, fromMs: number, toMs: number): Row[] =>
-    level === 0 ? raw.all(seriesId, fromMs, toMs).map(asBucket) : rolled.all(seriesId, level, fromMs, toMs)
+  const loose = ([seriesId, level, fromMs, toMs]: SampleRange): Query =>
+    level === 0 ? [raw, seriesId, fromMs, toMs] : [rolled, seriesId, level, fromMs, toMs]
+  const paged = ([seriesId, level, fromMs, toMs]: SampleRange): Query => [
+    pages,
+    seriesId,
+    level,
+    fromMs - pageSpanMs(level),
+    toMs,
+  ]
 
-  function rows(seriesId: number, level: number, fromMs: number, toMs: number): Row[] {
-    const packed = pages
-      .all(seriesId, level, fromMs - pageSpanMs(level), toMs)
-      .flatMap((page) => rowsOfPage(level, numberOf(page[0]), bytesOf(page[1])))
-      .filter(([tMs]) => numberOf(tMs) >= fromMs && numberOf(tMs) < toMs)
-    return merged(packed, loose(seriesId, level, fromMs, toMs))
+  function rowsOfEach(ranges: readonly SampleRange[]): Row[][] {
+    // The rows first: a page that takes them in meanwhile is seen then.
+    const found = statements.each([...ranges.map(loose), ...ranges.map(paged)], (query) => query)
+    return ranges.map(([, level, fromMs, toMs], at) => {
+      const packed = (found[ranges.length + at] ?? [])
+        .flatMap((page) => rowsOfPage(level, numberOf(page[0]), bytesOf(page[1])))
+        .filter(([tMs]) => numberOf(tMs) >= fromMs && numberOf(tMs) < toMs)
+      const newer = found[at] ?? []
+      return merged(packed, level === 0 ? newer.map(asBucket) : newer)
+    })
   }
+
+  const rows = (...range: SampleRange): Row[] => rowsOfEach([range])[0] ?? []
 
   /** One page of what there is of the stretch and what is given. */
   function store(seriesId: number, level: number, start: number, given: readonly Row[]): void {
     const end = start + pageSpanMs(level)
     write.run(seriesId, level, start, pageOf(level, start, merged(rows(seriesId, level, start, end), given)))
-    if (level === 0) removeRaw.run(seriesId, start, end)
-    else removeRolled.run(seriesId, level, start, end)
+    statements.run(`DELETE FROM ${looseRows(level)} series_id = ? AND t_ms >= ? AND t_ms < ?`).run(seriesId, start, end)
   }
 
   return {
     rows,
+    rowsOfEach,
     firstMs(seriesId, level) {
-      const looseMs = numberOrNull(
-        (level === 0 ? firstRaw.get(seriesId) : firstRolled.get(seriesId, level))?.[0] ?? null,
-      )
+      const first = statements.raw(`SELECT min(t_ms) FROM ${looseRows(level)} series_id = ?`)
+      const looseMs = numberOrNull(first.get(seriesId)?.[0] ?? null)
       const pageMs = numberOrNull(firstPage.get(seriesId, level)?.[0] ?? null)
       const packed = pageMs === null ? undefined : rows(seriesId, level, pageMs, pageMs + pageSpanMs(level))[0]?.[0]
       return packed === undefined || (looseMs !== null && looseMs < numberOf(packed)) ? looseMs : numberOf(packed)
@@ -91,14 +110,24 @@ export function createSamplePages(statements: Statements): SamplePages {
     pack(seriesId, level, fromMs, toMs) {
       let isPacked = false
       for (let start = stretchOf(level, fromMs); start < toMs; start += pageSpanMs(level)) {
-        if (loose(seriesId, level, start, start + pageSpanMs(level)).length === 0) continue
+        const [select, ...values] = loose([seriesId, level, start, start + pageSpanMs(level)])
+        if (select.get(...values) === undefined) continue
         store(seriesId, level, start, [])
         isPacked = true
       }
       return isPacked
     },
-    drop: (seriesId, level, beforeMs, afterMs) =>
-      dropPages.run(seriesId, level, beforeMs - pageSpanMs(level), afterMs).changes,
+    drop(seriesIds, level, beforeMs, afterMs) {
+      const [among, ids] = ['series_id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))', JSON.stringify(seriesIds)]
+      const ofRows = statements.run(`DELETE FROM ${looseRows(level)} ${among} AND t_ms < ? AND t_ms > ?`)
+      const ofPages = statements.run(
+        `DELETE FROM sample_page WHERE ${among} AND level = ? AND from_ms <= ? AND from_ms > ?`,
+      )
+      return (
+        ofRows.run(ids, beforeMs, afterMs).changes +
+        ofPages.run(ids, level, beforeMs - pageSpanMs(level), afterMs).changes
+      )
+    },
   }
 }
 

@@ -2,7 +2,7 @@ import { codeOf, kindCodes } from '../../codes'
 import { encodeHistogram } from '../../histogram'
 import type { SampleInput } from '../../store'
 import type { PulseWriter } from '../clusters/pulses'
-import type { Cell } from '../engine/database'
+import type { Cell, Insert } from '../engine/database'
 import { numberOf, type Statements } from '../engine/statements'
 import { createSamplePages } from './samplePages'
 
@@ -17,6 +17,12 @@ export interface SampleWriter {
 /** Series are bounded by members times metrics; what a hostile /metrics makes up must not fill the memory. */
 const keptSeries = 50_000
 
+const sampleRows: Insert = {
+  table: 'sample',
+  columns: ['series_id', 't_ms', 'value', 'span_ms', 'histogram'],
+  update: 'value = excluded.value, span_ms = excluded.span_ms, histogram = excluded.histogram',
+}
+
 function cellsOf(id: number, atMs: number, { value, spanMs, histogram }: SampleInput): Cell[] {
   return [id, atMs, value, spanMs, histogram === undefined ? null : encodeHistogram(histogram)]
 }
@@ -26,41 +32,41 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
   const select = statements.raw(
     'SELECT id FROM series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?',
   )
-  const insert = statements.run('INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?)')
-  const insertSample = statements.run(
-    `INSERT INTO sample (series_id, t_ms, value, span_ms, histogram) VALUES (?, ?, ?, ?, ?)
-     ON CONFLICT DO UPDATE SET value = excluded.value, span_ms = excluded.span_ms, histogram = excluded.histogram`,
+  const insert = statements.raw(
+    'INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?) RETURNING id',
   )
+  const insertSample = statements.inserter(sampleRows)
   const pages = createSamplePages(statements)
 
-  function seriesId(clusterId: number, sample: SampleInput): number {
-    const labels = labelsText(sample.labels)
-    const bounds = boundsText(sample.histogram?.bounds ?? [])
-    const kind = codeOf(kindCodes, sample.kind)
-    const key = `${clusterId}\n${sample.metric}\n${labels}\n${kind}\n${bounds}`
-    const known = ids.get(key)
-    if (known !== undefined) return known
-    const identity = [clusterId, sample.metric, labels, kind, bounds]
-    const row = select.get(...identity)
-    const id = row === undefined ? Number(insert.run(...identity).lastInsertRowid) : numberOf(row[0])
+  /** Those with a value, by the id of their series; of two of one series the later counts. */
+  function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, SampleInput> {
     if (ids.size >= keptSeries) ids.clear()
-    ids.set(key, id)
-    return id
+    const named = samples
+      .filter(({ value }) => Number.isFinite(value))
+      .map((sample) => {
+        const bounds = boundsText(sample.histogram?.bounds ?? [])
+        const identity = [clusterId, sample.metric, labelsText(sample.labels), codeOf(kindCodes, sample.kind), bounds]
+        return { sample, identity, name: identity.join('\n') }
+      })
+    for (const statement of [select, insert]) {
+      const missing = [...new Map(named.filter(({ name }) => !ids.has(name)).map((one) => [one.name, one.identity]))]
+      const found = statements.each(missing, ([, identity]) => [statement, ...identity])
+      for (const [at, [name]] of missing.entries()) {
+        for (const [id] of found[at] ?? []) ids.set(name, numberOf(id))
+      }
+    }
+    return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), sample]))
   }
 
   return {
     write(clusterId, atMs, samples, isNews = true) {
-      for (const sample of samples) {
-        if (Number.isFinite(sample.value)) insertSample.run(...cellsOf(seriesId(clusterId, sample), atMs, sample))
-      }
+      for (const [id, sample] of bySeriesId(clusterId, samples)) insertSample(cellsOf(id, atMs, sample))
       if (samples.length > 0 && isNews) pulses.bump(clusterId, 'metrics')
     },
     writeAll(clusterId, scrapes) {
       const bySeries = new Map<number, Cell[][]>()
       for (const { atMs, samples } of scrapes) {
-        for (const sample of samples) {
-          if (!Number.isFinite(sample.value)) continue
-          const id = seriesId(clusterId, sample)
+        for (const [id, sample] of bySeriesId(clusterId, samples)) {
           const [, ...cells] = cellsOf(id, atMs, sample)
           const own = bySeries.get(id)
           if (own === undefined) bySeries.set(id, [cells])

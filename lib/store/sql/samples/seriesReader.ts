@@ -3,9 +3,9 @@ import { kindCodes, wordOf } from '../../codes'
 import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
 import type { StoredSample, StoredSeries } from '../../samples'
 import type { RecordReader, SampleInput, SeriesPoints } from '../../store'
-import { bytesOrNull, numberOf, numberOrNull, type Row, type Statements, textOf } from '../engine/statements'
+import { bytesOrNull, numberOf, type Row, type Statements, textOf } from '../engine/statements'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
-import { createSamplePages } from './samplePages'
+import { createSamplePages, type SampleRange } from './samplePages'
 import { boundsOf } from './sampleWriter'
 
 /** Metrics over time, from raw samples or their roll-ups, whichever fits the step and still exists. */
@@ -20,6 +20,8 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
 }
 /** Reading goes on this long before other work of the process gets its turn. */
 const stepBudgetMs = 8
+/** Series that are read together: more while they bring fewer rows than this. */
+const [fewestSeries, mostSeries, rowsAStep] = [3, 48, 1_000]
 const quantiles: Partial<Record<Agg, number>> = { p50: 0.5, p90: 0.9, p99: 0.99 }
 
 interface Bucket {
@@ -40,17 +42,19 @@ interface Segment {
 }
 
 export function createSeriesReader(statements: Statements): SeriesReader {
-  const mark = (name: string): number | null =>
-    numberOrNull(statements.raw('SELECT value FROM upkeep WHERE name = ?').get(name)?.[0] ?? null)
+  const marked = statements.raw('SELECT name, value FROM upkeep WHERE name IN (SELECT value FROM json_each(?))')
+  const ofMetric = statements.raw(
+    'SELECT id, kind, labels, bounds, metric FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id',
+  )
 
   /** What each level holds: [from, to), its start on a whole bucket of the next coarser one. */
-  function heldByLevel(): { fromMs: number; toMs: number }[] {
+  function heldByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
     return sampleLevels.map(({ level }, at) => {
-      const dropped = mark(`dropped:${level}`)
+      const dropped = marks.get(`dropped:${level}`)
       const widthMs = sampleLevels[at + 1]?.widthMs ?? 1
       return {
-        fromMs: dropped === null ? Number.NEGATIVE_INFINITY : Math.ceil(dropped / widthMs) * widthMs,
-        toMs: level === 0 ? Number.POSITIVE_INFINITY : (mark(`rolled:${level}`) ?? Number.NEGATIVE_INFINITY),
+        fromMs: dropped === undefined ? Number.NEGATIVE_INFINITY : Math.ceil(dropped / widthMs) * widthMs,
+        toMs: level === 0 ? Number.POSITIVE_INFINITY : (marks.get(`rolled:${level}`) ?? Number.NEGATIVE_INFINITY),
       }
     })
   }
@@ -60,8 +64,13 @@ export function createSeriesReader(statements: Statements): SeriesReader {
    * coarser ones for what the finer ones have dropped. Oldest first.
    */
   function segmentsOf(clusterId: number, fromMs: number, toMs: number, stepMs: number): Segment[] {
-    const held = heldByLevel()
-    const keptRawMs = mark(keptRawMark(clusterId)) ?? Number.NEGATIVE_INFINITY
+    const names = [
+      keptRawMark(clusterId),
+      ...sampleLevels.flatMap(({ level }) => [`dropped:${level}`, `rolled:${level}`]),
+    ]
+    const marks = new Map(marked.all(JSON.stringify(names)).map((row) => [textOf(row[0]), numberOf(row[1])]))
+    const held = heldByLevel(marks)
+    const keptRawMs = marks.get(keptRawMark(clusterId)) ?? Number.NEGATIVE_INFINITY
     const best = sampleLevels.findLastIndex((level) => level.widthMs === 0 || stepMs % level.widthMs === 0)
     const choice = sampleLevels.map((_, at) => (at <= best ? best - at : at))
     const edges = [fromMs, keptRawMs + 1, ...held.flatMap((span) => [span.fromMs, span.toMs]), toMs]
@@ -83,15 +92,27 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   }
 
   const pages = createSamplePages(statements)
-  const rowsOf = (seriesId: number, { level, fromMs, toMs }: Segment): Row[] =>
-    pages.rows(seriesId, level.level, fromMs, toMs)
 
-  function bucketsOf(seriesId: number, segments: readonly Segment[], stepMs: number): Map<number, Bucket> {
-    const buckets = new Map<number, Bucket>()
-    for (const segment of segments) {
-      for (const row of rowsOf(seriesId, segment)) addRow(buckets, row, stepMs)
+  /** Each series with the rows of its segments. Short ones are asked for together. */
+  async function* withRows(series: readonly Row[], wanted: (id: number) => readonly Segment[]) {
+    let yieldAtMs = performance.now() + stepBudgetMs
+    for (let from = 0, count = fewestSeries; from < series.length; ) {
+      const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(numberOf(row[0])) }))
+      const found = pages.rowsOfEach(
+        some.flatMap(({ row, segments }) =>
+          segments.map(({ level, fromMs, toMs }): SampleRange => [numberOf(row[0]), level.level, fromMs, toMs]),
+        ),
+      )
+      const read = found.reduce((sum, rows) => sum + rows.length, 0)
+      from += count
+      count = read < rowsAStep ? Math.min(mostSeries, 4 * count) : fewestSeries
+      for (const { row, segments } of some) {
+        yield { row, parts: segments.map(({ level }) => ({ level, rows: found.shift() ?? [] })) }
+      }
+      if (performance.now() < yieldAtMs) continue
+      await new Promise(setImmediate)
+      yieldAtMs = performance.now() + stepBudgetMs
     }
-    return buckets
   }
 
   return {
@@ -107,21 +128,19 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       const end = Math.ceil(toMs / stepMs) * stepMs
       const segments = segmentsOf(cluster.id, start, end, stepMs)
       const byLabels = new Map<string, Map<number, number>>()
-      const found = statements
-        .raw('SELECT id, kind, labels, bounds FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id')
-        .all(cluster.id, metric)
-      for (const row of found) {
+      for await (const { row, parts } of withRows(ofMetric.all(cluster.id, metric), () => segments)) {
         const kind = wordOf(kindCodes, numberOf(row[1]))
         refuseUnfit(metric, kind, agg)
         const bounds = boundsOf(textOf(row[3]))
         // Series with the same labels differ in their buckets' bounds: a member's new version followed the old one.
         const points = byLabels.get(textOf(row[2])) ?? new Map<number, number>()
         byLabels.set(textOf(row[2]), points)
-        for (const [tMs, bucket] of bucketsOf(numberOf(row[0]), segments, stepMs)) {
+        const buckets = new Map<number, Bucket>()
+        for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
+        for (const [tMs, bucket] of buckets) {
           const value = aggregated(bucket, kind, agg, bounds)
           if (value !== null) points.set(tMs, value)
         }
-        await new Promise(setImmediate)
       }
       return [...byLabels]
         .map(([labels, points]) => seriesPoints(labels, points))
@@ -132,37 +151,22 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       // A roll-up is told at the end of its bucket, so the one that began before may end within.
       const segments = segmentsOf(cluster.id, afterMs - widestMs, toMs + 1, 1)
       const found: StoredSeries[] = []
-      let yieldAtMs = performance.now() + stepBudgetMs
-      for (const metric of new Set(metrics)) {
-        const rows = statements
-          .raw('SELECT id, kind, labels, bounds FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id')
-          .all(cluster.id, metric)
-        for (const row of rows) {
-          const id = numberOf(row[0])
-          const kind = wordOf(kindCodes, numberOf(row[1]))
-          const beyondMs = Math.max(afterMs, held?.get(id) ?? afterMs)
-          const samples = segments
-            .flatMap((segment) => {
-              const fromMs = Math.max(segment.fromMs, beyondMs + 1 - segment.level.widthMs)
-              if (fromMs >= segment.toMs) return []
-              return rowsOf(id, { ...segment, fromMs }).map((cells) => sampleOf(cells, segment.level, kind))
-            })
-            .filter(({ atMs }) => atMs > beyondMs && atMs <= toMs)
-          if (samples.length > 0) {
-            found.push({
-              id,
-              metric,
-              kind,
-              labels: knownLabels(textOf(row[2])),
-              bounds: knownBounds(textOf(row[3])),
-              samples,
-            })
-          }
-          if (performance.now() < yieldAtMs) continue
-          await new Promise(setImmediate)
-          signal?.throwIfAborted()
-          yieldAtMs = performance.now() + stepBudgetMs
-        }
+      const beyondMs = (id: number) => Math.max(afterMs, held?.get(id) ?? afterMs)
+      const unread = (id: number) =>
+        segments
+          .map((one) => ({ ...one, fromMs: Math.max(one.fromMs, beyondMs(id) + 1 - one.level.widthMs) }))
+          .filter((one) => one.fromMs < one.toMs)
+      const series = statements.each([...new Set(metrics)], (metric) => [ofMetric, cluster.id, metric]).flat()
+      for await (const { row, parts } of withRows(series, unread)) {
+        signal?.throwIfAborted()
+        const id = numberOf(row[0])
+        const kind = wordOf(kindCodes, numberOf(row[1]))
+        const samples = parts
+          .flatMap(({ level, rows }) => rows.map((cells) => sampleOf(cells, level, kind)))
+          .filter(({ atMs }) => atMs > beyondMs(id) && atMs <= toMs)
+        if (samples.length === 0) continue
+        const [labels, bounds] = [knownLabels(textOf(row[2])), knownBounds(textOf(row[3]))]
+        found.push({ id, metric: textOf(row[4]), kind, labels, bounds, samples })
       }
       return found
     },

@@ -1,43 +1,71 @@
 import { ScopeError, sentenceOf } from '@/lib/core/errors'
-import { minBigInt } from '@/lib/core/int64'
-import type { RecordReader } from '../../store'
-import { changeColumns, changeOfRow, type RowWords, valueIdOfRow, withValue } from '../changes/changeReader'
-import type { EpochReader } from '../clusters/epochReader'
-import type { Statements } from '../engine/statements'
+import { greatestInt64, minBigInt } from '@/lib/core/int64'
+import type { RecordReader, ValueRow } from '../../store'
+import {
+  changeColumns,
+  changeOfRow,
+  type RowWords,
+  valueIdOfRow,
+  withSummaries,
+  withValue,
+} from '../changes/changeReader'
+import { gathered } from '../engine/gathered'
+import { bigOf, numberOf, type Query, type Row, type Statements } from '../engine/statements'
 import type { ThinnedState } from '../retention/thinnedState'
 import type { ValueReader } from './valueReader'
+
+const ofEpoch = 'FROM epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 
 /** A key's value at a revision, reconstructed and checked; NOT_COVERED where retention has removed what it was. */
 export function createValueAt(parts: {
   statements: Statements
-  epochs: EpochReader
   words: RowWords
   values: ValueReader
   thinned: ThinnedState
 }): RecordReader['valueAt'] {
-  const { statements, epochs, words, values, thinned } = parts
+  const { statements, words, values, thinned } = parts
   // The key's id first: joined with the key, PostgreSQL reads and sorts all of its changes.
   const select = statements.big(
     `SELECT ${changeColumns} FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
-     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = ? AND c.revision <= ?
+     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id ${ofEpoch})
+       AND c.revision <= (SELECT min(?, cursor_revision) ${ofEpoch})
      ORDER BY c.revision DESC LIMIT 1`,
   )
-  return async (cluster, epoch, key, revision) => {
-    const bounds = epochs.find(cluster.id, epoch)
-    if (bounds === null) return null
-    const at = minBigInt(revision, bounds.cursor)
-    const [rows, horizons] = statements.together([
-      [select, cluster.id, key, bounds.id, at],
-      thinned.horizon.query(bounds.id),
-    ])
-    const row = rows?.[0]
-    const place = { clusterId: cluster.id, epochId: bounds.id, horizon: thinned.horizon.in(horizons) }
-    thinned.refuseUnknown(place, key, at, row !== undefined)
-    if (row === undefined) return null
+  const bounds = statements.big(
+    `SELECT id, cursor_revision, (SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id) ${ofEpoch}`,
+  )
+  return gathered((calls: readonly Parameters<RecordReader['valueAt']>[]) => {
+    const changes = calls.map(
+      ([{ id }, epoch, key, revision]): Query => [
+        select,
+        id,
+        key,
+        id,
+        epoch,
+        minBigInt(revision, greatestInt64),
+        id,
+        epoch,
+      ],
+    )
+    const epochs = new Map(calls.map(([{ id }, epoch]): [string, Query] => [`${id} ${epoch}`, [bounds, id, epoch]]))
+    const found = statements.each([...changes, ...epochs.values()], (query) => query).map(([row]) => row)
+    const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, found[calls.length + at]]))
+    const rows = found.slice(0, calls.length).filter((row) => row !== undefined)
+    if (epochs.size === 1) withSummaries(rows, words)
+    values.fetch(rows.flatMap((row) => valueIdOfRow(row) ?? []))
+    return (at, cluster, epoch, key, revision) => {
+      const [row, own] = [found[at], boundsOf.get(`${cluster.id} ${epoch}`)]
+      if (own === undefined) return null
+      const place = { clusterId: cluster.id, epochId: numberOf(own[0]), horizon: bigOf(own[2]) }
+      thinned.refuseUnknown(place, key, minBigInt(revision, bigOf(own[1])), row !== undefined)
+      return row === undefined ? null : versionOf(row, epoch)
+    }
+  })
+
+  function versionOf(row: Row, epoch: number): ValueRow {
     const change = changeOfRow(row, epoch, words)
     const valueId = valueIdOfRow(row)
     if (valueId === null) return withValue(change, null)
-    values.fetch([valueId])
     try {
       return withValue(change, statements.reading(() => values.read(valueId)).raw)
     } catch (error) {

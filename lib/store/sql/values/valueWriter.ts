@@ -168,6 +168,8 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const encoded = encodeValue(value, { base: sources.base?.raw ?? null, aid: sources.aid?.raw ?? null })
     const base = encoded.usesBase ? sources.base : null
     const aid = encoded.usesAid ? sources.aid : null
+    if (base !== null) writer.onUse?.(base.id)
+    if (aid !== null) writer.onUse?.(aid.id)
     // A source is older than what is made from it: retention counts on that.
     const id = numbers.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
     const isIndexed = mayReturn && (base === null || encoded.bytes.length >= indexedFromBytes)

@@ -66,6 +66,11 @@ export function createDerivationReader(parts: {
     return numberOf(row[0])
   }
 
+  function objectsOf(rows: readonly Row[]): ObjectRow[] {
+    values.fetch(rows.flatMap((row) => numberOrNull(row[4]) ?? []))
+    return statements.reading(() => rows.map(objectOf))
+  }
+
   function objectOf(row: Row): ObjectRow {
     const op = wordOf(opCodes, numberOf(row[1]))
     const key = bytesOf(row[6])
@@ -94,13 +99,22 @@ export function createDerivationReader(parts: {
     }
   }
 
-  function recentSteps(keyId: number, epochId: number, sinceMs: number, insights: Row | undefined): WorkloadStepRow[] {
-    const newestFirst = statements.raw(
-      `SELECT ${stepColumns} FROM workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ?
-       ORDER BY s.revision DESC LIMIT ?`,
-    )
+  const newestSteps = statements.raw(
+    `SELECT ${stepColumns} FROM workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ?
+     ORDER BY s.revision DESC LIMIT ?`,
+  )
+
+  /** `first`: the newest {@link firstSteps}. */
+  function recentSteps(
+    keyId: number,
+    epochId: number,
+    sinceMs: number,
+    first: readonly Row[],
+    insights: Row | undefined,
+  ): WorkloadStepRow[] {
     for (let limit = firstSteps; ; limit *= 4) {
-      const steps = newestFirst.all(keyId, epochId, limit).map((row) => stepOfRow(row, labels))
+      const rows = limit === firstSteps ? first : newestSteps.all(keyId, epochId, limit)
+      const steps = rows.map((row) => stepOfRow(row, labels))
       const outside = steps.findIndex((step) => step.atMs < sinceMs)
       if (outside === -1 && steps.length === limit) continue
       const recent = outside === -1 ? steps : steps.slice(0, outside + 1)
@@ -184,11 +198,8 @@ export function createDerivationReader(parts: {
     )
   }
 
-  function rolloutRest(keyId: number, epochId: number): Pick<TrackedRest, 'open' | 'templates' | 'runs'> {
-    const rows = statements
-      .big(`SELECT ${rolloutColumns} FROM rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision`)
-      .all(keyId, epochId)
-      .map(rolloutOfRow)
+  function rolloutRest(stored: readonly Row[]): Pick<TrackedRest, 'open' | 'templates' | 'runs'> {
+    const rows = stored.map(rolloutOfRow)
     const runs = rows.flatMap((row) => (row.cause === 'run' && row.convergedMs !== null ? [row.convergedMs] : []))
     return {
       open: rows.find((row) => row.endedRevision === null) ?? null,
@@ -301,22 +312,31 @@ export function createDerivationReader(parts: {
       const newestInsights = statements.big(
         'SELECT insights, revision FROM workload_insight WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
       )
+      const allRollouts = statements.big(
+        `SELECT ${rolloutColumns} FROM rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision`,
+      )
       const tracked: TrackedRest[] = []
-      for (const [index, row] of alive.entries()) {
-        const keyId = numberOf(row[0])
-        const insights = newestInsights.get(keyId, epochId)
-        tracked.push({
-          keyId,
-          role: wordOf(roleCodes, numberOf(row[1])),
-          kind: textOf(row[2]),
-          group: textOf(row[3]),
-          firstRevision: bigOf(row[4]),
-          endedRevision: null,
-          recent: recentSteps(keyId, epochId, sinceMs, insights),
-          insightRevision: insights === undefined ? null : bigOf(insights[1]),
-          ...rolloutRest(keyId, epochId),
-        })
-        if (index % keysPerPage === keysPerPage - 1) await new Promise(setImmediate)
+      for (let from = 0; from < alive.length; from += keysPerPage) {
+        if (from > 0) await new Promise(setImmediate)
+        const some = alive.slice(from, from + keysPerPage)
+        const insightRows = statements.each(some, ([keyId]) => [newestInsights, keyId, epochId])
+        const steps = statements.each(some, ([keyId]) => [newestSteps, keyId, epochId, firstSteps])
+        const rollouts = statements.each(some, ([keyId]) => [allRollouts, keyId, epochId])
+        for (const [at, row] of some.entries()) {
+          const keyId = numberOf(row[0])
+          const insights = insightRows[at]?.[0]
+          tracked.push({
+            keyId,
+            role: wordOf(roleCodes, numberOf(row[1])),
+            kind: textOf(row[2]),
+            group: textOf(row[3]),
+            firstRevision: bigOf(row[4]),
+            endedRevision: null,
+            recent: recentSteps(keyId, epochId, sinceMs, steps[at] ?? [], insights),
+            insightRevision: insights === undefined ? null : bigOf(insights[1]),
+            ...rolloutRest(rollouts[at] ?? []),
+          })
+        }
       }
       const owned = statements
         .big(`SELECT ${ownedColumns} FROM owned_object WHERE epoch_id = ? AND to_revision IS NULL`)
@@ -329,18 +349,14 @@ export function createDerivationReader(parts: {
       const epochId = epochIdOf(cluster, epoch)
       const keys = statements.raw('SELECT id FROM key WHERE cluster_id = ? AND resource_id = ?')
       const newest = statements.big(
-        `SELECT ${objectColumns} FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id
-         WHERE k.id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`,
+        `SELECT ${objectColumns} FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+         WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`,
       )
       for (const { id } of resources.of(filter)) {
         const ids = keys.all(cluster.id, id).map((row) => numberOf(row[0]))
         for (let at = 0; at < ids.length; at += keysPerPage) {
-          const page: ObjectRow[] = []
-          for (const keyId of ids.slice(at, at + keysPerPage)) {
-            const row = newest.get(keyId, epochId, revision)
-            if (row !== undefined && numberOf(row[1]) !== OP_DELETE) page.push(objectOf(row))
-          }
-          yield page
+          const found = statements.each(ids.slice(at, at + keysPerPage), (keyId) => [newest, keyId, epochId, revision])
+          yield objectsOf(found.flat().filter((row) => numberOf(row[1]) !== OP_DELETE))
           await new Promise(setImmediate)
         }
       }
@@ -363,9 +379,9 @@ export function createDerivationReader(parts: {
         const cut = bigOf(last[0])
         const whole = rows.filter((row) => bigOf(row[0]) < cut)
         reached = whole.length > 0 ? cut - 1n : cut
-        rows = whole.length > 0 ? whole : select.all(epochId, after, cut, all, noisy, -1)
+        rows = whole.length > 0 ? whole : select.all(epochId, after, cut, all, noisy, Number.MAX_SAFE_INTEGER)
       }
-      return { rows: rows.map(objectOf), through: reached }
+      return { rows: objectsOf(rows), through: reached }
     },
   }
 }

@@ -13,6 +13,7 @@ import type {
 import { justAfter } from '../changes/keyRange'
 import { nameFrom } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
+import { gathered } from '../engine/gathered'
 import {
   bigOf,
   bytesOf,
@@ -39,6 +40,8 @@ import {
 
 /** Objects looked at between two turns of the event loop. */
 const perTurn = 2_000
+/** Each may have thousands of steps. */
+const lanesPerTurn = 100
 
 export function createWorkloadReader(parts: {
   statements: Statements
@@ -46,10 +49,17 @@ export function createWorkloadReader(parts: {
   values: ValueReader
 }): WorkloadReader {
   const { statements, labels, values } = parts
+  const keyById = statements.big(`SELECT ${keyColumns} FROM key AS k WHERE k.id = ?`)
+  const epochIds = new Map<string, number>()
 
+  /** An epoch keeps its id. */
   function epochIdOf(cluster: ClusterRef, epoch: number): number {
-    const row = statements.raw('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
-    return row === undefined ? -1 : numberOf(row[0])
+    const name = `${cluster.id} ${epoch}`
+    if (!epochIds.has(name)) {
+      const row = statements.raw('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
+      if (row !== undefined) epochIds.set(name, numberOf(row[0]))
+    }
+    return epochIds.get(name) ?? -1
   }
 
   function nameOfRow(row: Row, at: number): KeyName {
@@ -63,6 +73,18 @@ export function createWorkloadReader(parts: {
     }
   }
 
+  function laneOf(workload: Row, rows: readonly Row[]): StatusLane {
+    const { keyId, namespace, name } = nameOfRow(workload, 1)
+    const steps: StatusStepRow[] = []
+    for (const [at, code, since, reasonId] of rows) {
+      const status = wordOf(stepStatusCodes, numberOf(code))
+      if (steps.at(-1)?.status === status) continue
+      const atMs = numberOf(at)
+      steps.push({ atMs, sinceMs: atMs - numberOf(since), status, reason: labels.textOf(numberOrNull(reasonId)) })
+    }
+    return { keyId, kind: labels.textOf(numberOf(workload[0])) ?? '', namespace, name: name ?? '', steps }
+  }
+
   async function forEachKey<T>(
     keyIds: readonly number[],
     queryOf: (keyId: number) => Query,
@@ -71,7 +93,7 @@ export function createWorkloadReader(parts: {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += perTurn) {
       if (from > 0) await new Promise(setImmediate)
-      for (const rows of statements.together(keyIds.slice(from, from + perTurn).map(queryOf))) {
+      for (const rows of statements.each(keyIds.slice(from, from + perTurn), queryOf)) {
         for (const row of rows) found.push(read(row))
       }
     }
@@ -136,13 +158,13 @@ export function createWorkloadReader(parts: {
       // All keys of a kind begin alike: any one of them shows how, and then the key is known.
       const samples = statements.big(
         `SELECT one.group_id, ${keyColumns} FROM
-           (SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w JOIN key AS own ON own.id = w.key_id
+           (SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w CROSS JOIN key AS own ON own.id = w.key_id
             WHERE w.epoch_id = ? AND w.role = 0 AND w.kind_id = ? ${groupId === null ? '' : 'AND w.group_id = ?'}
             GROUP BY w.group_id, own.resource_id) AS one
          CROSS JOIN key AS k ON k.id = one.key_id`,
       )
       const exact = statements.big(
-        `SELECT ${keyColumns} FROM key AS k JOIN workload AS w ON w.key_id = k.id AND w.epoch_id = ? AND w.role = 0
+        `SELECT ${keyColumns} FROM key AS k CROSS JOIN workload AS w ON w.key_id = k.id AND w.epoch_id = ? AND w.role = 0
          WHERE k.cluster_id = ? AND k.key = ?`,
       )
       for (const row of samples.all(epochId, kindId, ...(groupId === null ? [] : [groupId]))) {
@@ -156,51 +178,34 @@ export function createWorkloadReader(parts: {
       return null
     },
 
-    async workloadSteps(cluster, epoch, keyId, { from, to, limit }) {
-      const epochId = epochIdOf(cluster, epoch)
-      const first = statements
-        .big(
-          'SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1',
-        )
-        .get(keyId, epochId, minBigInt(from, to))
-      return statements
-        .raw(
-          `SELECT ${stepColumns} FROM workload_step AS s
-           WHERE s.key_id = ? AND s.epoch_id = ? AND s.revision >= ? AND s.revision <= ? ORDER BY s.revision DESC LIMIT ?`,
-        )
-        .all(keyId, epochId, first === undefined ? from : bigOf(first[0]), to, limit)
-        .map((row) => stepOfRow(row, labels))
-        .reverse()
-    },
+    workloadSteps: gathered((calls: readonly Parameters<WorkloadReader['workloadSteps']>[]) => {
+      const select = statements.raw(
+        `SELECT ${stepColumns} FROM workload_step AS s WHERE ${stepsInForce} ORDER BY s.revision DESC LIMIT ?`,
+      )
+      const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit }]) => {
+        const epochId = epochIdOf(cluster, epoch)
+        return [select, keyId, epochId, to, keyId, epochId, minBigInt(from, to), limit]
+      })
+      return (at) => (found[at] ?? []).map((row) => stepOfRow(row, labels)).reverse()
+    }),
 
     async statusSteps(cluster, epoch, role, { from, to }) {
       const epochId = epochIdOf(cluster, epoch)
       const workloads = statements
         .raw(
-          `SELECT w.kind_id, ${keyColumns} FROM workload AS w JOIN key AS k ON k.id = w.key_id
+          `SELECT w.kind_id, ${keyColumns} FROM workload AS w CROSS JOIN key AS k ON k.id = w.key_id
            WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`,
         )
         .all(epochId, codeOf(roleCodes, role), from)
       const select = statements.raw(
-        `SELECT at_ms, status, since, reason_id FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ?
-           AND revision >= coalesce((SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ?
-             ORDER BY revision DESC LIMIT 1), 0)
-         ORDER BY revision`,
+        `SELECT at_ms, status, since, reason_id FROM workload_step AS s WHERE ${stepsInForce} ORDER BY revision`,
       )
       const lanes: StatusLane[] = []
-      for (const [index, row] of workloads.entries()) {
-        const { keyId, namespace, name } = nameOfRow(row, 1)
-        const steps: StatusStepRow[] = []
-        for (const [at, code, since, reasonId] of select.all(keyId, epochId, to, keyId, epochId, from)) {
-          const status = wordOf(stepStatusCodes, numberOf(code))
-          if (steps.at(-1)?.status === status) continue
-          const atMs = numberOf(at)
-          const reason = labels.textOf(numberOrNull(reasonId))
-          steps.push({ atMs, sinceMs: atMs - numberOf(since), status, reason })
-        }
-        const kind = labels.textOf(numberOf(row[0])) ?? ''
-        lanes.push({ keyId, kind, namespace, name: name ?? '', steps })
-        if (index % perTurn === perTurn - 1) await new Promise(setImmediate)
+      for (let at = 0; at < workloads.length; at += lanesPerTurn) {
+        if (at > 0) await new Promise(setImmediate)
+        const some = workloads.slice(at, at + lanesPerTurn)
+        const steps = statements.each(some, ([, keyId]) => [select, keyId, epochId, to, keyId, epochId, from])
+        lanes.push(...some.map((row, index) => laneOf(row, steps[index] ?? [])))
       }
       return lanes
     },
@@ -252,27 +257,24 @@ export function createWorkloadReader(parts: {
          LIMIT ${perTurn}`,
       )
       const newest = statements.big(
-        `SELECT revision, at_ms, create_revision, value_id, op FROM change AS c INDEXED BY change_key
+        `SELECT revision, at_ms, create_revision, value_id, op, key_id FROM change AS c INDEXED BY change_key
          WHERE key_id = ? AND epoch_id = ? AND revision >= ? AND revision <= ? AND op <> ${OP_DELETE}
          ORDER BY revision DESC LIMIT 1`,
       )
-      const found: { keyId: number; row: Row }[] = []
+      const found: Row[] = []
       for (let first = keys.from; ; ) {
         const rows = page.all(cluster.id, first, ...(bounded ? [keys.to] : []))
-        for (const key of rows) {
-          const keyId = numberOf(key[0])
-          const row = newest.get(keyId, epochId, from, to)
-          if (row !== undefined) found.push({ keyId, row })
-        }
+        found.push(...statements.each(rows, ([keyId]) => [newest, keyId, epochId, from, to]).flat())
         const last = rows.at(-1)
         if (last === undefined || rows.length < perTurn) break
         first = justAfter(bytesOf(last[1]))
         await new Promise(setImmediate)
       }
-      found.sort((a, b) => (bigOf(a.row[0]) < bigOf(b.row[0]) ? 1 : -1))
-      const names = statements.big(`SELECT ${keyColumns} FROM key AS k WHERE k.id = ?`)
-      return found.slice(0, limit).flatMap(({ keyId, row }): ObjectRow[] => {
-        const name = names.get(keyId)
+      const shown = found.sort((a, b) => (bigOf(a[0]) < bigOf(b[0]) ? 1 : -1)).slice(0, limit)
+      const names = statements.each(shown, (row) => [keyById, row[5]])
+      values.fetch(shown.flatMap((row) => numberOrNull(row[3]) ?? []))
+      return shown.flatMap((row, at): ObjectRow[] => {
+        const name = names[at]?.[0]
         if (name === undefined) return []
         const valueId = numberOrNull(row[3])
         return [
@@ -301,15 +303,18 @@ export function createWorkloadReader(parts: {
     },
 
     async keyNames(keyIds) {
-      const select = statements.big(`SELECT ${keyColumns} FROM key AS k WHERE k.id = ?`)
       const found = await forEachKey(
         [...new Set(keyIds)],
-        (keyId) => [select, keyId],
+        (keyId) => [keyById, keyId],
         (row) => nameOfRow(row, 0),
       )
       return new Map(found.map((one) => [one.keyId, one]))
     },
   }
 }
+
+/** Steps `s` up to a revision, from the one that holds at an earlier one. Binds: key, epoch, to, key, epoch, from. */
+const stepsInForce = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
+  (SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1), 0)`
 
 const keyColumns = 'k.id, k.key, k.resource_id, k.namespace_id, k.name_tail, k.name'

@@ -26,6 +26,8 @@ const asWritten = {
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
   join_collapse_limit: 1,
+  // By its statistics a cluster or an epoch that came later has no rows, and any way through it seems as good as another.
+  plan_cache_mode: 'force_generic_plan',
   random_page_cost: 1.1,
   jit: 'off',
 }

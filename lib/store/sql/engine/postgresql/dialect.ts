@@ -37,9 +37,8 @@ const keyMayHold = `encode(k.key, 'escape') COLLATE "C" ILIKE (SELECT '%' || ${l
 
 const rules: readonly (readonly [from: RegExp, to: string])[] = [
   [/\binstr\(lower\(CAST\(k\.key AS TEXT\)\), \?\) > 0/g, keyMayHold],
-  // PostgreSQL chooses its index and the order of a join by itself.
+  // PostgreSQL chooses its index by itself.
   [/\b(NOT INDEXED|INDEXED BY \w+)/g, ''],
-  [/\bCROSS JOIN (?!\()/g, 'JOIN '],
   // As an array each item is looked up in the index, however few rows the planner expects.
   [/(?<!NOT )\bIN \(SELECT ((?:(?!SELECT).)+?) FROM json_each\(\?\)\)/g, '= ANY (ARRAY(SELECT $1 FROM json_items(?)))'],
   [/\bjson_each\(/g, 'json_items('],
@@ -62,13 +61,38 @@ export function translate(written: string, shapeOf: (table: string) => TableShap
   const plain = rules.reduce((sql, [from, to]) => sql.replace(from, to), written)
   const names: string[] = []
   let places = 0
-  const sql = withConflicts(plain, shapeOf).replace(placeholders, (found) => {
+  const sql = withConflicts(withLookups(plain), shapeOf).replace(placeholders, (found) => {
     if (found === '?') return `$${++places}`
     if (!found.startsWith('@')) return found
     if (!names.includes(found.slice(1))) names.push(found.slice(1))
     return `$${names.indexOf(found.slice(1)) + 1}`
   })
   return { sql, names: names.length === 0 ? null : names, places: names.length === 0 ? places : names.length }
+}
+
+/**
+ * SQLite's `CROSS JOIN … ON` looks rows up for each row on its left, by that condition alone. PostgreSQL may turn a join
+ * around, or try a subquery in its condition on each version of a key; a lateral subquery with an offset it leaves as it is.
+ */
+function withLookups(sql: string): string {
+  const join = /\b(CROSS|LEFT) JOIN (\w+)(?: AS (\w+))?\s+ON\b/.exec(sql)
+  if (join === null) return sql
+  const [head, kind, table, alias = table] = join
+  const rest = sql.slice(join.index + head.length)
+  const condition = rest.slice(0, endOfCondition(rest))
+  const lateral = `JOIN LATERAL (SELECT * FROM ${table} AS ${alias} WHERE${condition} OFFSET 0) AS ${alias} ON true `
+  const left = condition.includes('SELECT') ? `LEFT ${lateral}` : head + condition
+  return sql.slice(0, join.index) + (kind === 'CROSS' ? lateral : left) + withLookups(rest.slice(condition.length))
+}
+
+function endOfCondition(sql: string): number {
+  let depth = 0
+  for (const { 0: token, index } of sql.matchAll(/[()]|\b(?:CROSS|LEFT|JOIN|WHERE|GROUP|ORDER|LIMIT|UNION)\b/g)) {
+    if (token === '(') depth++
+    else if (depth === 0) return index
+    else if (token === ')') depth--
+  }
+  return sql.length
 }
 
 /** PostgreSQL wants to know which columns a conflict is about: those of the primary key. */

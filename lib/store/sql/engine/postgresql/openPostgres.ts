@@ -200,6 +200,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
 
   function together(queries: readonly Query[]): Row[][] {
+    if (queries.length === 0) return []
     const asked = queries.map(([statement, ...values]) => {
       const question = questions.get(statement)
       if (question === undefined) throw new TypeError('The statement belongs to another connection.')

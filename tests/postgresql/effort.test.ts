@@ -1,0 +1,140 @@
+import { MessagePort } from 'node:worker_threads'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { openReader, type RecordReader } from '@/lib/store'
+import { openTables } from '../support/recordTables'
+import { until } from '../support/until'
+import { bytes, change, noEnd, testRecord } from '../unit/store/recordFixture'
+
+/** What the store asks of a server is counted, not timed: its ways there and back, and the rows that the server goes through. */
+
+async function waysOf<T>(work: () => Promise<T>): Promise<[ways: number, result: T]> {
+  const posted = vi.spyOn(MessagePort.prototype, 'postMessage')
+  try {
+    const result = await work()
+    const ways = posted.mock.calls.filter(([message]) => message?.question).length
+    expect(ways).toBeGreaterThan(0)
+    return [ways, result]
+  } finally {
+    posted.mockRestore()
+  }
+}
+
+const keys = 200
+const keyOf = (at: number) => bytes(`/registry/pods/shop/web-${at % keys}`)
+
+/** Each key in turn, from revision 1 on. */
+const rounds = (count: number) =>
+  Array.from({ length: count * keys }, (_, at) =>
+    change({
+      revision: BigInt(at + 1),
+      key: keyOf(at),
+      op: at < keys ? 'create' : 'update',
+      createRevision: BigInt((at % keys) + 1),
+      version: BigInt(Math.floor(at / keys) + 1),
+      value: bytes(`${'much alike '.repeat(20)}${at}`),
+      resource: 'pods',
+      significance: 'status',
+      summary: `step ${at}`,
+    }),
+  )
+
+const always = { fromMs: 0, toMs: 1_800_000_000_000 }
+const everyKey = { from: noEnd, to: noEnd }
+const pods = { resources: new Set(['pods']), withHeartbeats: new Set<string>(), custom: false }
+const between = (from: bigint, to: bigint) => ({ from: { epoch: 1, revision: from }, to: { epoch: 1, revision: to } })
+
+describe('ways to the server', () => {
+  it('are a handful for a question about hundreds of keys', async () => {
+    const { reader, writer, cluster, append } = await testRecord()
+    await append(rounds(3))
+    const questions = {
+      values: () => Promise.all(rounds(1).map(({ key }) => reader.valueAt(cluster, 1, key, 500n))),
+      tree: () => reader.treeAt(cluster, 1, 500n, bytes('/registry/pods/shop/'), 0x2f, { limit: 500, afterKey: null }),
+      ledger: () => reader.ledger(cluster, { ...always, by: 'key', limit: 500 }),
+      versions: () => reader.lastVersions(cluster, 1, everyKey, { from: 0n, to: 600n, limit: 500 }),
+      objects: async () => (await writer.objectChanges(cluster, 1, { after: 400n, through: 600n }, pods, 500)).rows,
+      compared: async () =>
+        (await reader.differences(cluster, between(200n, 600n), everyKey, { limit: 500, fromKey: null })).rows,
+    }
+    for (const [name, ask] of Object.entries(questions)) {
+      const [ways, found] = await waysOf<readonly unknown[]>(ask)
+      expect(found.filter(Boolean), name).toHaveLength(keys)
+      expect(ways, name).toBeLessThan(16)
+    }
+    expect(await waysOf(() => reader.revisionAt(cluster, 1, change({ revision: 333n }).atMs))).toEqual([5, 333n])
+  })
+
+  it('are two for a change, and far fewer than changes to prove and to remove them', async () => {
+    const { reader, writer, cluster, ownership, append } = await testRecord()
+    const all = rounds(4)
+    await append(all.slice(0, keys))
+    const each: number[] = []
+    for (let at = keys; at < all.length; at += 3) {
+      const batch = { cluster, epoch: 1, ownership, changes: all.slice(at, at + 3), through: BigInt(at + 3) }
+      each.push((await waysOf(() => writer.append(batch)))[0])
+    }
+    expect(each.sort((a, b) => a - b)[each.length / 2]).toBe(2)
+
+    const run = { pause: async () => {}, signal: new AbortController().signal }
+    const cutoffs = { heartbeats: null, events: null, status: always.toMs, configuration: null }
+    const [proving, proof] = await waysOf(() => reader.verify(cluster))
+    const [removing, removed] = await waysOf(() =>
+      writer.retain(cluster, { ...run, ownership: () => ownership, cutoffs, nowMs: () => always.toMs }),
+    )
+    const [sweeping, swept] = await waysOf(() => writer.sweepValues(run))
+    expect([proof.checkedChanges, removed.removedChanges, swept.bytes > 0]).toEqual([800, 600, true])
+    expect(Math.max(proving, removing, sweeping)).toBeLessThan(100)
+    expect((await reader.verify(cluster)).firstBad).toBeNull()
+  })
+
+  it('are far fewer than series to store, read and roll up their samples', async () => {
+    const { reader, writer, cluster } = await testRecord()
+    const atMs = always.toMs
+    const samples = Array.from({ length: 300 }, (_, at) => ({
+      metric: 'size',
+      labels: { at: `${at}` },
+      kind: 'gauge' as const,
+      value: at,
+      spanMs: 0,
+    }))
+    const [storing] = await waysOf(() => writer.writeSamples(cluster, atMs, samples))
+    const [reading, series] = await waysOf(() => reader.samples(cluster, { metrics: ['size'], afterMs: 0, toMs: atMs }))
+    const [rolling, { rolledUp }] = await waysOf(() => writer.maintainSamples(atMs + 90_000))
+    expect([series.length, rolledUp]).toEqual([300, 300])
+    expect(storing + reading + rolling).toBeLessThan(80)
+  })
+})
+
+it('workloads are derived from a revision with more objects than are read at once', async () => {
+  const { writer, cluster, append } = await testRecord()
+  await append(rounds(1).map((one, ordinal) => ({ ...one, revision: 1n, createRevision: 1n, ordinal })))
+  expect((await writer.objectChanges(cluster, 1, { after: 0n, through: 1n }, pods, 50)).rows).toHaveLength(keys)
+})
+
+it('a cluster that came after the statistics were made is read by its indexes', async () => {
+  const { writer, reader: first, databaseUrl, append } = await testRecord()
+  const tables = openTables(databaseUrl)
+  onTestFinished(tables.close)
+  await append(rounds(10))
+  tables.exec('ALTER TABLE change SET (autovacuum_enabled = false); ANALYZE')
+  const cluster = await writer.ensureCluster('later', 'etcd', false)
+  const ownership = (await writer.acquire(cluster, 'test', 60_000, Date.now())) ?? expect.unreachable()
+  await writer.append({ cluster, epoch: 1, ownership, changes: rounds(10), through: 2_000n })
+  /** A connection tells what it has read when it ends. */
+  const readUntil = async (...closed: Pick<RecordReader, 'close'>[]) => {
+    for (const one of closed) await one.close()
+    const open = 'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
+    await until('the other connections to end', () => tables.cell(open) === 1)
+    return Number(tables.cell(`SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 'change'`))
+  }
+  const before = await readUntil(writer, first)
+  const reader = await openReader({ databaseUrl })
+  expect(await reader.keysAt(cluster, 1, 1_500n, everyKey, { limit: 500, afterKey: null })).toHaveLength(keys)
+  expect(
+    (await reader.differences(cluster, between(900n, 1_500n), everyKey, { limit: 500, fromKey: null })).rows,
+  ).toHaveLength(keys)
+  expect(await reader.storedSizes(cluster, always)).toHaveLength(1)
+  const read = (await readUntil(reader)) - before
+  expect(read).toBeGreaterThan(2_000)
+  expect(read).toBeLessThan(12_000)
+})
