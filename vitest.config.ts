@@ -48,6 +48,7 @@ export default defineConfig({
           globalSetup: 'tests/support/postgresqlSetup.ts',
           testTimeout: 60_000,
           maxWorkers: 2,
+          isolate: false,
         },
       },
       {

@@ -1,7 +1,7 @@
 import { bin, projectDir } from './project.mjs'
 import { runStep, say, seconds } from './runStep.mjs'
 
-/** The checks that need no program running. The same list is CI's first step. */
+/** The checks that need no program running. */
 export const staticChecks = [
   { name: 'Biome', args: [bin('@biomejs/biome/bin/biome'), 'ci', '--colors=off', '--no-errors-on-unmatched', '.'] },
   { name: 'compiler', args: [bin('typescript/bin/tsc'), '--noEmit', '-p', 'tsconfig.source.json'] },
@@ -18,7 +18,11 @@ export async function runChecks(checks = staticChecks) {
   const results = []
   const worker = async () => {
     for (let check = waiting.shift(); check !== undefined; check = waiting.shift()) {
-      const { code, output, ms } = await runStep(process.execPath, check.args, { cwd: projectDir, quiet: true })
+      const { code, output, ms } = await runStep(process.execPath, check.args, {
+        cwd: projectDir,
+        quiet: true,
+        yields: true,
+      })
       say(`${code === 0 ? 'ok    ' : 'FAILED'} ${check.name}: ${seconds(ms)}`)
       if (code !== 0) process.stderr.write(output)
       results.push({ name: check.name, passed: code === 0 })

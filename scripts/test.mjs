@@ -9,16 +9,15 @@ await main(async () => {
   await prepare({ pages: true, tests: true })
   await ensureEtcd()
   await ensureChromium()
-  const checks = await runChecks()
-  let passed = checks.filter((check) => check.passed).length
-  let failed = checks.length - passed
+  const suites = []
   // Those two measure no time, and each leaves half a core idle.
-  for (const projects of [['unit'], ['postgresql', 'simulation'], ['integration'], ['e2e']]) {
-    for (const suite of await Promise.all(projects.map(runSuite))) {
-      passed += suite.passed
-      failed += suite.failed
-    }
+  for (const projects of [['unit'], ['postgresql', 'simulation'], ['integration']]) {
+    suites.push(...(await Promise.all(projects.map(runSuite))))
   }
+  // Tests in the browser mostly wait, and the checks take what they leave.
+  const [inBrowser, checks] = await Promise.all([runSuite('e2e'), runChecks()])
+  suites.push(inBrowser, ...checks.map((check) => ({ passed: Number(check.passed), failed: Number(!check.passed) })))
+  const [passed, failed] = ['passed', 'failed'].map((count) => suites.reduce((sum, suite) => sum + suite[count], 0))
   say(`test: ${seconds(performance.now())}`)
   process.exitCode = failed === 0 ? 0 : 1
   process.stdout.write(`${passed} passed, ${failed} failed\n`)

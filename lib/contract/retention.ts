@@ -92,6 +92,8 @@ export const retentionRun = z.object({
   problem: z.string().nullable().describe('one sentence: why it stopped early, or what it could not reach'),
 })
 
+const tellsFreed = z.boolean().optional().describe('false where the database cannot tell how much of it is free')
+
 export const retentionAnswer = z.object({
   policy: retentionPolicy,
   source: z.enum(['file', 'screen', 'default']).describe('file: from the configuration file, and only changed there'),
@@ -101,6 +103,7 @@ export const retentionAnswer = z.object({
   horizons: z.array(retentionHorizon),
   databaseBytes: z.number().describe('size of the database file, of all clusters'),
   usedBytes: z.number().describe('of them in use; the rest is taken by what is recorded next'),
+  tellsFreed,
   lastRun: retentionRun.nullable(),
 })
 export type RetentionAnswer = z.infer<typeof retentionAnswer>
@@ -125,6 +128,7 @@ export const aboutAnswer = z.object({
     location: z.string().describe('free of credentials'),
     databaseBytes: z.number(),
     usedBytes: z.number(),
+    tellsFreed,
   }),
   clusters: z.array(
     z.object({ name: z.string(), endpoints: z.array(z.string()).describe('free of credentials'), tls: z.boolean() }),

@@ -30,6 +30,11 @@ const restGoal = {
   sense: 'at most',
   why: 'Asking each second and scraping every five is what the bare recorder takes; the rest keeps the answers and evaluates the rules. Less would tell later of a lost leader.',
 } as const
+const memoryGoal = {
+  bound: 350,
+  sense: 'at most',
+  why: 'Many keys fill the bounded caches of keys, values and pages, which spare each change a read; and Node gives back slowly what a first read took.',
+} as const
 const eventGoal = {
   bound: 3,
   sense: 'at most',
@@ -113,7 +118,7 @@ async function withEtcdscope(): Promise<void> {
     const memory = pids.reduce((sum, pid) => sum + residentMiB(pid), 0)
     results.push(
       report('processor time at rest', sumOf(rest), ' %', restGoal, resting),
-      report('resident memory at rest', memory, ' MiB', { bound: 350, sense: 'at most' }, 'all processes'),
+      report('resident memory at rest', memory, ' MiB', memoryGoal, 'all processes'),
     )
 
     for (const when of ['while the code is compiled', 'from then on']) {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { openReader } from '../../lib/store'
 import { createDatabase, startPostgres } from '../support/postgresServer'
+import { openTables } from '../support/recordTables'
 import { seededRandom } from '../support/seededRandom'
 import { report } from './measure'
 import { timeReads } from './timeReads'
@@ -12,7 +13,17 @@ import { writeHistory } from './writeHistory'
 
 const changes = 30_000
 const readsOver = 100_000
-const times = 60
+const times = 200
+const storedGoal = {
+  bound: 0.7,
+  sense: 'at least',
+  why: 'Rows are written as text, handed to a thread and read again by the server, which shares the cores here.',
+} as const
+const readGoal = {
+  bound: 1.5,
+  sense: 'at most',
+  why: 'A question takes five to ten ways to the server and back, a third of a millisecond each, and the server finds a row by an index in twice the time of SQLite, whose table is its index.',
+} as const
 
 const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-bench-'))
 const server = await startPostgres()
@@ -26,10 +37,16 @@ try {
   const sqlite = await perSecond(`file:${path.join(folder, 'record.db')}`)
   const postgresql = await perSecond(await createDatabase(server.url))
   const detail = `${Math.round(postgresql)} and ${Math.round(sqlite)} changes a second`
-  const met = report('changes stored, over SQLite', postgresql / sqlite, '×', { bound: 0.7, sense: 'at least' }, detail)
+  const met = report('changes stored, over SQLite', postgresql / sqlite, '×', storedGoal, detail)
   const reads = async (databaseUrl: string) => {
     await writeHistory({ databaseUrl, cluster: 'long', changes: readsOver })
+    const tables = openTables(databaseUrl)
+    // A server does so by itself within a minute, which would be in the middle of what is timed.
+    if (!databaseUrl.startsWith('file:')) tables.exec('VACUUM ANALYZE')
+    tables.close()
     const reader = await openReader({ databaseUrl })
+    // Whoever came first would pay for compiling the code.
+    await timeReads(reader, 'long', { times: 20, random: seededRandom(3) })
     const found = await timeReads(reader, 'long', { times, random: seededRandom(4) })
     await reader.close()
     return found
@@ -38,7 +55,7 @@ try {
   const results = (await reads(await createDatabase(server.url))).map(({ name, p95Ms }, at) => {
     const fileMs = inFile[at]?.p95Ms ?? Number.NaN
     const took = `p95 ${p95Ms.toFixed(1)} and ${fileMs.toFixed(1)} ms`
-    return report(`${name}, over SQLite`, p95Ms / fileMs, '×', { bound: 1.5, sense: 'at most' }, took)
+    return report(`${name}, over SQLite`, p95Ms / fileMs, '×', readGoal, took)
   })
   process.exitCode = met && !results.includes(false) ? 0 : 1
 } finally {

@@ -21,6 +21,11 @@ const clients = 200
 const browsers = 500
 const seconds = 20
 const perSecond = 1_000
+const sharedGoal = {
+  bound: 1.6,
+  sense: 'at least',
+  why: 'A second collector brings no more than the cores that the first, the database and etcd leave idle: it takes a machine with four.',
+} as const
 const keys = { ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64') }
 
 await prepareLoad()
@@ -51,7 +56,7 @@ async function twoOverOne(where: string, databaseUrl: string): Promise<void> {
   const rates = `${where}: ${Math.round(together.rate)} and ${Math.round(alone.rate)} changes a second`
   const busy = `with the database ${together.cores.toFixed(1)} and ${alone.cores.toFixed(1)} of ${cpus().length} cores`
   const ratio = together.rate / alone.rate
-  results.push(report('two collectors over one', ratio, '×', { bound: 1.6, sense: 'at least' }, `${rates}; ${busy}`))
+  results.push(report('two collectors over one', ratio, '×', sharedGoal, `${rates}; ${busy}`))
 }
 
 /** Both clusters wait with the same changes; measured is the time in which both are recorded. */

@@ -1,0 +1,104 @@
+/**
+ * Forty clusters of three members over one PostgreSQL, watched by two etcdscopes: whether all stay recorded
+ * while samples are rolled up, and how long the questions about all of them take.
+ *
+ *   npm run bench forty     some four minutes
+ */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { setTimeout as passed } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
+import { openReader } from '../../lib/store'
+import { startEtcd } from '../support/etcdServer'
+import { createDatabase, startPostgres } from '../support/postgresServer'
+import { startProduct } from '../support/product'
+import { readRecordedHistory } from '../support/recordedHistory'
+import { until } from '../support/until'
+import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
+
+const clusters = 40
+const seconds = 150
+const questions = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
+
+const ends: (() => unknown)[] = []
+try {
+  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-forty-'))
+  ends.push(() => rm(folder, { recursive: true, force: true }))
+  const server = await startPostgres()
+  ends.push(server.dispose)
+  // One etcd under forty names: to etcdscope each is a cluster of its own.
+  const etcd = await startEtcd({ version: '3.5', members: 3 })
+  const client = new Etcd3({ hosts: [...etcd.endpoints] })
+  ends.push(
+    () => etcd.stop(),
+    () => client.close(),
+  )
+  const env = {
+    DATABASE_URL: await createDatabase(server.url),
+    ETCDSCOPE_CONFIG: path.join(folder, 'clusters.yaml'),
+    ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64'),
+  }
+  const listed = Array.from({ length: clusters }, (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ] }`)
+  await writeFile(env.ETCDSCOPE_CONFIG, `clusters:\n${listed.join('\n')}\n`)
+  const first = await startProduct(env)
+  ends.push(first.dispose)
+  const second = await startProduct(env)
+  ends.push(second.dispose)
+  const reader = await openReader({ databaseUrl: env.DATABASE_URL })
+  ends.push(() => reader.close())
+
+  const puts = readRecordedHistory().filter(({ op }) => op === 'put')
+  const recordedEverywhere = async () => {
+    const { key = '', value = '' } = puts.shift() ?? {}
+    const revision = BigInt((await client.put(key).value(value)).header.revision)
+    const reached = async () =>
+      (await reader.clusters()).filter(({ epochs }) => (epochs.at(-1)?.storedRevision ?? 0n) >= revision)
+    await until('a change in all records', async () => (await reached()).length === clusters, 120_000)
+  }
+  const answered = async (question: string) => {
+    const answer = await fetch(`${first.address}/api/v1/${question}`)
+    const text = await answer.text()
+    if (!answer.ok) throw new Error(`${question}: ${answer.status} ${text}`)
+  }
+  await recordedEverywhere()
+  // Until the clusters are shared out.
+  await passed(15_000)
+  const pids = [first, second].flatMap((one) => processesUnder(one.serverPid() ?? 0))
+  const usedBefore = processorSeconds(pids)
+  const [lags = [], ...answers] = await Promise.all([
+    timedAgain(1_000, recordedEverywhere),
+    ...questions.map((question) => timedAgain(20_000, () => answered(question))),
+  ])
+  const share = Math.round(((processorSeconds(pids) - usedBefore) / seconds) * 100)
+  const memory = Math.round(pids.reduce((sum, pid) => sum + residentMiB(pid), 0))
+  const longest = (name: string, tookMs: number[]) =>
+    report(
+      `${name}, at longest`,
+      Math.max(...tookMs),
+      ' ms',
+      { bound: 5_000, sense: 'at most' },
+      `p50 ${Math.round(quantile(tookMs, 0.5))} ms`,
+    )
+  const results = [
+    longest('a change in all records', lags),
+    ...questions.map((one, at) => longest(one, answers[at] ?? [])),
+  ]
+  console.log(`      etcdscope took ${share} % of a core and ${memory} MiB`)
+  for (const line of [...first.output, ...second.output])
+    if (/stood still|Warning| not /.test(line)) console.log(`      ${line}`)
+  if (results.includes(false)) process.exitCode = 1
+} finally {
+  for (const end of ends.reverse()) await end()
+}
+
+async function timedAgain(pauseMs: number, work: () => Promise<void>): Promise<number[]> {
+  const tookMs: number[] = []
+  for (const endMs = performance.now() + seconds * 1_000; performance.now() + pauseMs < endMs; ) {
+    await passed(pauseMs)
+    const fromMs = performance.now()
+    await work()
+    tookMs.push(performance.now() - fromMs)
+  }
+  return tookMs
+}
