@@ -73,7 +73,8 @@ async function recorded({ before, live }: Load, size: number): Promise<{ seconds
     ends.push(() => etcd.stop())
     await before?.(etcd, size)
     await etcd.etcdctl('put', 'last', 'one')
-    await etcd.etcdctl('compact', String(await headRevision(etcd)))
+    // To its end: an etcd of 8 GiB may answer nothing for minutes meanwhile.
+    await etcd.etcdctl('compact', '--physical', '--command-timeout=10m', String(await headRevision(etcd)))
     const elsewhere = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
     const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...elsewhere })
     ends.push(product.dispose)

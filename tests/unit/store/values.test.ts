@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { decodeValue, encodeValue } from '@/lib/store/value/encoding'
+import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
@@ -37,6 +37,26 @@ describe('encoding', () => {
 })
 
 describe('stored values', () => {
+  it('come back when they are made from thousands of others, as in a long record', async () => {
+    const { append, reader, cluster, path } = await testRecord()
+    const version = (id: number) => Buffer.concat([prose(300), bytes(String(id))])
+    const last = 3_000
+    const stored = change({ revision: 2n, value: version(last) })
+    await append([stored])
+    const db = openTables(path)
+    onTestFinished(db.close)
+    db.exec('BEGIN; DELETE FROM value')
+    for (let id = 1; id <= last; id++) {
+      const made = encodeValue(version(id), { base: id === 1 ? null : version(id - 1), aid: null })
+      expect(made.usesBase).toBe(id > 1)
+      const cells = [id, hashOf(version(id)), made.encoding, made.usesBase ? 1 : null, made.bytes]
+      db.run('INSERT INTO value (id, hash, encoding, base_back, bytes, lookup) VALUES (?, ?, ?, ?, ?, 0)', ...cells)
+    }
+    db.exec(`UPDATE change SET value_id = ${last}; COMMIT`)
+    expect(Buffer.from((await reader.valueAt(cluster, 1, stored.key, 2n))?.value ?? [])).toEqual(version(last))
+    expect((await reader.verify(cluster)).firstBad).toBeNull()
+  })
+
   it('of every shape come back, as first, later and alternating versions', async () => {
     const { append, reader, cluster } = await testRecord()
     const order = [...shapes, ...shapes.toReversed(), ...shapes]

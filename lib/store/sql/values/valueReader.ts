@@ -13,18 +13,24 @@ export interface StoredValue {
 }
 
 export interface ValueReader {
-  /** Gets what these are made from in one answer, where each statement is a way to a server. */
+  /** Gets what these are made from in two answers, where each statement is a way to a server. */
   fetch(ids: readonly number[]): void
   /** Reconstructs and checks against the stored hash. Throws INTERNAL naming the value when it does not fit. */
   read(id: number): StoredValue
 }
 
-/** Values that one is made from, theirs included: the writer's rules of depth keep it at some dozens. */
-const linkLimit = 2_000
 /** Links that are kept before their values are read. */
 const fetchLimit = 10_000
 /** A larger one is worth a way of its own, and thousands of them would fill the memory. */
 const fetchedBytes = 8 * 1024
+
+const smallLinks = `SELECT hash, encoding, base_id, aid_id, bytes, id FROM value WHERE length(bytes) <= ${fetchedBytes}`
+const own = `${smallLinks} AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`
+/** Values and all that they are made from; for a server alone. */
+const closure = `WITH RECURSIVE source (id) AS (
+    SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
+    SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source CROSS JOIN value AS v ON v.id = source.id
+  ) ${smallLinks} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`
 
 interface Link {
   readonly id: number
@@ -41,18 +47,8 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
 
   /** Links that were asked for together, before their values are. */
   let fetched = new Map<number, Link>()
-  /** Values and all that they are made from, in one answer. */
-  const closure = statements.isRemote
-    ? statements.big(
-        `WITH RECURSIVE source (id) AS (
-           SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
-           SELECT unnest(ARRAY[base_id, aid_id]) FROM source JOIN value USING (id)
-         ) SELECT hash, encoding, base_id, aid_id, bytes, id FROM value
-         WHERE id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit})) AND length(bytes) <= ${fetchedBytes}`,
-      )
-    : null
 
-  /** The value's own link and those of all that it is made from, as far as they are not at hand. */
+  /** The value's own link and those of all that it is made from, as far as they are not at hand: up to thousands. */
   function linksOf(id: number, atHand: Map<number, StoredValue>): Link[] {
     const links = new Map<number, Link>()
     const wanted = [id]
@@ -63,27 +59,29 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
         atHand.set(next, cached)
         continue
       }
-      if (links.size >= linkLimit) throw damaged(id, `it is made from more than ${linkLimit} others`)
       const link = fetched.get(next) ?? linkOf(next, id)
       links.set(next, link)
-      for (const source of [link.baseId, link.aidId]) {
-        if (source === null) continue
+      for (const source of sourcesOf(link)) {
         // Sources are always older, so there is no circle.
         if (source >= next) throw damaged(id, `value ${next} is made from the later ${source}`)
         wanted.push(source)
       }
       // What is not at hand lies some dozens of steps away.
-      if (!fetched.has(next)) fetch(wanted)
+      if (!fetched.has(next)) fetchWith(closure, wanted)
     }
     return [...links.values()].sort((a, b) => a.id - b.id)
   }
 
-  function fetch(ids: readonly number[]): void {
-    if (closure === null) return
-    const missing = ids.filter((id) => !fetched.has(id) && cache.get(id) === undefined)
-    if (missing.length === 0) return
+  function fetchWith(sql: string, ids: readonly number[]): Link[] {
+    const missing = statements.isRemote ? ids.filter((id) => !fetched.has(id) && cache.get(id) === undefined) : []
+    if (missing.length === 0) return []
     if (fetched.size > fetchLimit) fetched = new Map()
-    for (const row of closure.all(JSON.stringify(missing))) fetched.set(numberOf(row[5]), linkIn(row, numberOf(row[5])))
+    const links = statements
+      .big(sql)
+      .all(JSON.stringify(missing))
+      .map((row) => linkIn(row, numberOf(row[5])))
+    for (const link of links) fetched.set(link.id, link)
+    return links
   }
 
   function linkOf(id: number, ofValue: number): Link {
@@ -107,8 +105,12 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
     const known = cache.get(id)
     if (known !== undefined) return known
     const atHand = new Map<number, StoredValue>()
-    for (const link of linksOf(id, atHand)) {
+    const links = linksOf(id, atHand)
+    const lastUse = new Map<number | null, number>()
+    for (const link of links) lastUse.set(link.baseId, link.id).set(link.aidId, link.id)
+    for (const link of links) {
       const value = restored(link, atHand)
+      for (const source of sourcesOf(link)) if (lastUse.get(source) === link.id) atHand.delete(source)
       atHand.set(link.id, value)
       cache.set(link.id, value, value.raw.byteLength)
     }
@@ -118,7 +120,8 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
   }
 
   return {
-    fetch,
+    // Their own first: who reads in the order of the log has nearly all sources at hand.
+    fetch: (ids) => void fetchWith(closure, fetchWith(own, ids).flatMap(sourcesOf)),
     read(id) {
       try {
         return readOnce(id)
@@ -130,6 +133,8 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
     },
   }
 }
+
+const sourcesOf = ({ baseId, aidId }: Link): number[] => [baseId, aidId].filter((id) => id !== null)
 
 function restored(link: Link, atHand: ReadonlyMap<number, StoredValue>): StoredValue {
   const base = link.baseId === null ? null : (atHand.get(link.baseId) ?? null)

@@ -61,8 +61,8 @@ const readCacheBytes = 8 * 1024 * 1024
 const sharedLimitBytes = 128 * 1024
 /**
  * How deep a source may lie. A key's own history is read as a whole most of the time, so it may be long; what serves
- * many keys less, because every value of a history may have another one. Measured: a cold read takes some 80 values,
- * one in twenty more than 240, at some microseconds each. Without bounds it would be thousands.
+ * many keys less, because every value of a history may have another one. What a read then takes stands in
+ * docs/adr/0004-size-and-search.md.
  */
 const ownDepth = 96
 const turnInFamilyDepth = 48
