@@ -42,6 +42,12 @@ const loads: readonly Load[] = [
     live: (etcd) => etcd.etcdctl('del', 'bulk/', '--prefix'),
   },
 ]
+/** Ten, and what the speed of a machine differs by between two runs. */
+const growthGoal = {
+  bound: 13,
+  sense: 'at most',
+  why: 'A tenth fits into the caches of etcd, the database and the system; the whole is read from the disk.',
+} as const
 const deadlineMs = 900_000
 
 await prepareLoad()
@@ -54,8 +60,7 @@ try {
     const growth = whole.seconds / tenth.seconds
     const memory = `of the collector; for a tenth ${Math.round(tenth.peakMiB)} MiB`
     results.push(
-      // Ten, and what the speed of a machine differs by between two runs.
-      report(`${load.name}: time over a tenth`, growth, '×', { bound: 13, sense: 'at most' }, took),
+      report(`${load.name}: time over a tenth`, growth, '×', growthGoal, took),
       report(`${load.name}: memory`, whole.peakMiB, ' MiB', { bound: 600, sense: 'at most' }, memory),
     )
   }

@@ -57,7 +57,11 @@ try {
     'memory during the catch-up',
     Math.max(peak.web ?? 0, peak.collector ?? 0),
     ' MiB',
-    { bound: 400, sense: 'at most' },
+    {
+      bound: 400,
+      sense: 'at most',
+      why: 'etcd tells a thousand revisions at once, however many events they hold, and three such batches are under way.',
+    },
     'the larger of the two processes',
   )
   process.exitCode = met && small ? 0 : 1

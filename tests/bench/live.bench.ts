@@ -30,7 +30,11 @@ const met = report(
   'live put rate over etcdctl watch',
   ratio,
   '×',
-  { bound: 0.97, sense: 'at least' },
+  {
+    bound: 0.97,
+    sense: 'at least',
+    why: 'etcd, its clients and the collector share the cores and the disk here: what storing a change takes, etcd lacks.',
+  },
   `puts/s etcdscope ${rates.etcdscope.map(Math.round)}, etcdctl ${rates.etcdctl.map(Math.round)}`,
 )
 const drained = report(

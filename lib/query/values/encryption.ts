@@ -21,6 +21,7 @@ export async function encryption(scope: Scope, input: InputOf<'encryption'>): Pr
   let read = 0
   for await (const [place, row] of objectsOf(scope, cluster, moment, uses)) {
     if (read++ === readMost) return { items: itemsOf(uses), complete: false }
+    if (row === null) continue
     const use = useOf(row)
     const id = JSON.stringify([place, use.state, use.provider, use.key])
     const known = uses.get(id) ?? { ...use, place, resource: row.resource ?? place, objects: 0, keys: [], revision: 0n }
@@ -42,12 +43,13 @@ interface Use extends Omit<EncryptionUse, 'newest'> {
 const places = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
 const placeOf = (key: Uint8Array = new Uint8Array()) => places.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
+/** Without a row for a key that is passed over singly: it counts towards the limit. */
 async function* objectsOf(
   { reader, signal }: Scope,
   cluster: ClusterRef,
   { epoch, revision }: { epoch: number; revision: bigint },
   uses: ReadonlyMap<string, Use>,
-): AsyncGenerator<[place: string, row: ValueRow]> {
+): AsyncGenerator<[place: string, row: ValueRow | null]> {
   const all = { from: new Uint8Array(0), to: new Uint8Array(0) }
   let place = ''
   let looked = 0
@@ -72,6 +74,7 @@ async function* objectsOf(
       // No text has this byte: it stands behind all keys of the place. Keys of no place lie anywhere.
       afterKey =
         isPlain && own !== '' ? Buffer.concat([Buffer.from(own), Uint8Array.of(0xff)]) : (some.at(-1)?.key ?? null)
+      if (isPlain && own === '') yield* some.map((): [string, null] => [own, null])
       if (isPlain) continue
       for await (const row of sideBySide(some, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {
         if (row !== null) yield [own, row]
