@@ -41,6 +41,21 @@ describe('requests of an audit log', () => {
     expect(Number(size?.bytes)).toBeLessThan(gzipSync(readAuditText('audit.log.gz')).byteLength)
   })
 
+  it('keep their clients when a transaction failed before', async () => {
+    const [failed, usual] = [await world(), await world()]
+    const some = requests.slice(0, 200)
+    const db = openTables(failed.path)
+    onTestFinished(db.close)
+    // The second client is refused.
+    db.exec(`CREATE UNIQUE INDEX one_word ON audit_word ((crc * 0))`)
+    await expect(failed.store.append(failed.cluster, some)).rejects.toThrow()
+    db.exec('DROP INDEX one_word')
+    for (const { store, cluster } of [failed, usual]) await store.append(cluster, some)
+    expect(await failed.reader.clientLoads(failed.cluster, 0, 4e12)).toEqual(
+      await usual.reader.clientLoads(usual.cluster, 0, 4e12),
+    )
+  })
+
   it('are stored once, whatever comes twice, in whichever order and size', async () => {
     const { store, cluster, reader } = await world()
     let stored = 0

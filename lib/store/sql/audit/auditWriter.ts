@@ -27,9 +27,21 @@ const startedWithinMs = 5_000
 
 type AuditVerbs = Omit<AuditStore, 'close'>
 
-export function createAuditWriter({ statements, write }: Pick<OperatorParts, 'statements' | 'write'>): AuditVerbs {
-  const known = new KnownIds(statements)
+export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'write'>): AuditVerbs {
+  const { statements } = parts
+  let known = new KnownIds(statements)
   const words = new Map<string, number>()
+
+  /** Ids of a transaction that was rolled back are given to other rows. */
+  function write<T>(work: () => T): T {
+    try {
+      return parts.write(work)
+    } catch (error) {
+      words.clear()
+      known = new KnownIds(statements)
+      throw error
+    }
+  }
 
   function wordId(text: string): number {
     const at = words.get(text)
