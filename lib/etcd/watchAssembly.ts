@@ -126,7 +126,7 @@ export class WatchAssembly {
       if (segment === this.#segments[0]) this.#deliver(run, segment)
       else segment.hold(run)
     }
-    if (response.fragment && this.#fragment !== true && isCrowded(response)) {
+    if (response.fragment && segment.hasFragments && this.#fragment !== true && isCrowded(response)) {
       this.#ended = true
       this.#out.crowded()
       return

@@ -332,6 +332,7 @@ describe('fragments, which cost etcd the square of their events', () => {
   it.each([
     ['given up where they hold thousands of small events', null, 10_000, 1],
     ['kept where they hold few', null, 1_000, 0],
+    ['borne where they come unasked', false, 10_000, 0],
     ['kept where the whole was too large', true, 10_000, 0],
   ])('are %s', (_, fragment, length, times) => {
     const { at, crowded } = opened(0n, fragment)
