@@ -116,7 +116,7 @@ export interface AxisWish {
 
 export function prepareAxis({ unit, high, low, log, heightPx }: AxisWish): ValueAxis {
   const printed = printedUnit(unit, high, log)
-  if (log === true) return logarithmic(low ?? high / 1000, high, printed)
+  if (log === true && high > 0) return logarithmic(low ?? high / 1000, high, printed)
   return linear(high, printed, Math.min(4, Math.max(1, Math.floor(heightPx / 30))), unit === 'count' || unit === '')
 }
 

@@ -27,7 +27,7 @@ export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps)
     failed: 'Leader changes could not be read',
     isEmpty: rows.length === 0,
     empty: {
-      title: `No leader change in ${formatDuration(span.toMs - span.fromMs)}`,
+      title: `No leader change seen in ${formatDuration(span.toMs - span.fromMs)}`,
       children: 'A longer range may hold some.',
     },
   })

@@ -145,7 +145,7 @@ function notesOf({ members, changes, rangeWords, nowMs }: VerdictInput): readonl
 export function changeWords(changes: readonly LeaderChange[], rangeWords: string): string {
   const planned = changes.filter((change) => change.planned).length
   const unplanned = changes.length - planned
-  if (changes.length === 0) return `No leader change in ${rangeWords}`
+  if (changes.length === 0) return `No leader change seen in ${rangeWords}`
   if (planned === 0) return `${plural(unplanned, 'unplanned change')} in ${rangeWords}`
   if (unplanned === 0) return `${plural(planned, 'planned change')} in ${rangeWords}`
   return `${unplanned} unplanned and ${plural(planned, 'planned change')} in ${rangeWords}`

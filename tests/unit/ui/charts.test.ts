@@ -278,3 +278,8 @@ it('a silence longer than three samples is a gap', () => {
     [1_060_000, 1_095_000],
   ])
 })
+
+it('a log axis without any value has short labels', () => {
+  const { ticks } = prepareAxis({ unit: 'seconds', high: 0, log: true, heightPx: 60 })
+  expect(ticks.map(({ label }) => label)).toEqual(['0', '0.5', '1'])
+})

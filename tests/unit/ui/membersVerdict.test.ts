@@ -209,7 +209,7 @@ describe('counting leader changes', () => {
   const planned = leaderChange({ planned: true })
   const lost = leaderChange()
   it.each([
-    { changes: [], words: 'No leader change in 6 h' },
+    { changes: [], words: 'No leader change seen in 6 h' },
     { changes: [lost], words: '1 unplanned change in 6 h' },
     { changes: [planned, planned], words: '2 planned changes in 6 h' },
     { changes: [lost, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
