@@ -4,7 +4,7 @@ import { ensureBundles, ensureClient } from './prepare.mjs'
 import { main, say, seconds } from './runStep.mjs'
 import { runSuite } from './suites.mjs'
 
-/** `npm run verify`: what must hold before a commit, in under a minute; CI's first step is the same. */
+/** `npm run verify`: what must hold before a commit. */
 await main(async () => {
   checkNode()
   await ensureInstalled({ tests: true })

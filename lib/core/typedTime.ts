@@ -1,3 +1,4 @@
+import { greatestInt64 } from './int64'
 import { plainSpaces, readDuration, type Typed } from './quantity'
 
 /** Times and revisions as people and scripts write them. Pure. */
@@ -113,9 +114,6 @@ function startOfDay(nowMs: number, zone: TimeContext['zone'], daysOn: number): n
     : new Date(now.getFullYear(), now.getMonth(), now.getDate() + daysOn).getTime()
 }
 
-/** Revisions are int64. */
-const largestRevision = 2n ** 63n - 1n
-
 /**
  * A revision as decimal digits: `12345`, also with separators between thousands (`12,345`, `12 345`, `12_345`,
  * `12.345`) and marked as one (`r123`, `#123`, `revision 123`). Null when it is none.
@@ -125,5 +123,5 @@ export function readRevision(typed: string): string | null {
   const digits = /^(?:(?:revision|rev\.?|r|#) ?)?(\d{1,3}(?:([ ,._'’])\d{3}(?:\2\d{3})*)|\d{1,19})$/i.exec(text)?.[1]
   if (digits === undefined) return null
   const revision = BigInt(digits.replace(/\D/g, ''))
-  return revision > largestRevision ? null : String(revision)
+  return revision > greatestInt64 ? null : String(revision)
 }

@@ -46,7 +46,7 @@ const loads: readonly Load[] = [
 const growthGoal = {
   bound: 13,
   sense: 'at most',
-  why: 'A tenth fits into the caches of etcd, the database and the system; the whole is read from the disk.',
+  why: 'Likely, not measured: a tenth fits into the caches of etcd, the database and the system; the whole is read from the disk.',
 } as const
 const deadlineMs = 900_000
 

@@ -24,7 +24,7 @@ const perSecond = 1_000
 const sharedGoal = {
   bound: 1.6,
   sense: 'at least',
-  why: 'A second collector brings no more than the cores that the first, the database and etcd leave idle: it takes a machine with four.',
+  why: 'A second collector brings no more than the cores that the first, the database and etcd leave idle.',
 } as const
 const keys = { ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64') }
 

@@ -145,7 +145,9 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   /** Stretches that are whole, and rolled up to the next level. */
   async function pack({ level }: SampleLevel): Promise<void> {
     const [name, spanMs] = [`packed:${level}`, pageSpanMs(level)]
-    for (const rolledMs = mark(`rolled:${level === 0 ? 60 : 600}`); rolledMs !== null; ) {
+    const rolledMs = mark(`rolled:${level === 0 ? 60 : 600}`)
+    if (rolledMs === null) return
+    for (;;) {
       const marked = mark(name)
       if (marked !== null && marked + spanMs > rolledMs) return
       const fromMs = firstRow(level, spanMs, () => marked ?? 0)
