@@ -2,7 +2,7 @@ import type { Terminal } from './terminal/terminal'
 
 /**
  * What a command states of itself. The table of commands (commands/index.ts) is all that dispatch, `--help`, shell
- * completion and docs/cli.md know, so a command is added in its own file and one line there.
+ * completion and docs/reference/cli.md know, so a command is added in its own file and one line there.
  */
 export interface CommandSpec {
   readonly name: string
@@ -14,7 +14,7 @@ export interface CommandSpec {
   readonly arguments?: Readonly<Record<string, ArgumentSpec>>
   /** By their long names, without the dashes. */
   readonly options?: Readonly<Record<string, OptionSpec>>
-  /** The first one is shown in docs/cli.md. */
+  /** The first one is shown in docs/reference/cli.md. */
   readonly examples: readonly Example[]
   /** What an exit code means here, where it is not what it means everywhere (exitCodes.ts). */
   readonly exitCodes?: Readonly<Record<number, string>>

@@ -5,7 +5,7 @@ import { addressRules } from './settings'
 
 /**
  * The YAML file as people write it. Strict: an unknown key is a mistake that must not pass in silence. Descriptions and
- * defaults are what `docs/settings-file.md` is made of; defaults are applied where the settings are read.
+ * defaults are what `docs/reference/configuration.md` is made of; defaults are applied where the settings are read.
  */
 const text = z.string().min(1)
 /** One text is a list of one. */
@@ -119,7 +119,7 @@ export const configCluster = z.strictObject({
   ),
   redact: may(redact, 'what must not be stored beside the values of Secrets'),
   retention: may(retention, 'for this cluster, instead of what stands at the top'),
-  audit: may(audit, "its apiserver's audit log; see docs/audit.md"),
+  audit: may(audit, "its apiserver's audit log; see docs/guides/auditing.md"),
 })
 
 const alerts = z.strictObject({

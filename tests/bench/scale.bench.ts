@@ -1,5 +1,5 @@
 /**
- * What etcdscope needs by members watched and changes a second: the model of docs/scale.md, found on two sizes and
+ * What etcdscope needs by members watched and changes a second: the model of docs/operations/sizing-and-retention.md, found on two sizes and
  * checked on three others. The changes are those of a recorded Kubernetes, gone on with.
  *
  *   npm run bench scale      some nine minutes; nothing else should run meanwhile

@@ -1,4 +1,4 @@
-# Every key: docs/settings-file.md
+# Every key: docs/reference/configuration.md
 externalUrl: https://etcdscope.example
 clusters:
   - name: prod-eu-1

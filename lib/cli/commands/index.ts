@@ -21,7 +21,7 @@ import { status } from './status'
 import { verify } from './verify'
 import { workloads } from './workloads'
 
-/** Every command, in the order in which help and docs/cli.md list them. */
+/** Every command, in the order in which help and docs/reference/cli.md list them. */
 export const commands: readonly Command[] = [
   serve,
   collector,

@@ -1,7 +1,7 @@
 /**
  * A recorded object as a document that brings it back: `kubectl replace` where it still exists, `kubectl create` where
  * it is gone. What its owners wrote stays as recorded; what the server keeps is left out, and so is what would harm.
- * docs/restore.md has the reasons. Pure.
+ * docs/guides/rollback.md has the reasons. Pure.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'

@@ -4,7 +4,7 @@ import { commands } from '@/lib/cli/commands'
 import { exitCodeWords } from '@/lib/cli/exitCodes'
 
 /**
- * `docs/cli.md` is made of what the commands say of themselves:
+ * `docs/reference/cli.md` is made of what the commands say of themselves:
  * `npx vitest run --project unit tests/unit/cli/manual.test.ts --update` writes it anew.
  */
 
@@ -19,7 +19,7 @@ const commandRows = shown.map(({ name, summary, examples }) => {
 const codeRows = (codes: NonNullable<CommandSpec['exitCodes']>) =>
   Object.entries(codes).map(([code, words]) => `| ${code} | ${words} |`)
 
-it('docs/cli.md says what the commands say', async () => {
+it('docs/reference/cli.md says what the commands say', async () => {
   const page = `# The command line
 
 \`etcdscope COMMAND --help\` lists a command's options with more examples.
@@ -59,5 +59,5 @@ ${shown
   .filter(({ exitCodes }) => exitCodes !== undefined)
   .map(({ name, exitCodes = {} }) => `\n| of \`${name}\` | means |\n|---|---|\n${codeRows(exitCodes).join('\n')}\n`)
   .join('')}`
-  await expect(page).toMatchFileSnapshot('../../../docs/cli.md')
+  await expect(page).toMatchFileSnapshot('../../../docs/reference/cli.md')
 })

@@ -4,7 +4,7 @@ import { configFile } from '@/lib/config/configSchema'
 import { alertRuleInput, channelInput } from '@/lib/contract'
 
 /**
- * `docs/settings-file.md` is made of the schemas that read the file:
+ * `docs/reference/configuration.md` is made of the schemas that read the file:
  * `npx vitest run --project unit settingsReference --update` writes it anew.
  */
 
@@ -62,11 +62,11 @@ function defaultOf(value: unknown): string {
 const escaped = (text: string) => text.replaceAll('|', '\\|')
 const table = (rows: readonly string[]) => ['| key | meaning | default |', '|---|---|---|', ...rows].join('\n')
 
-it('docs/settings-file.md says what the schemas say', async () => {
+it('docs/reference/configuration.md says what the schemas say', async () => {
   const page = `# The settings file
 
 Every key of the YAML file that \`ETCDSCOPE_CONFIG\` names. \`[]\` stands for each entry of a list.
-[Settings](settings.md) shows an example and how durations, sizes and paths are written.
+[Settings](environment.md) shows an example and how durations, sizes and paths are written.
 
 ${table(rowsOf(jsonOf(configFile)).filter((row) => !/`alerts\.(rules|channels)\[\]/.test(row)))}
 
@@ -83,5 +83,5 @@ holds it, \`urlEnv\` a variable.
 
 ${table(rowsOf(jsonOf(channelInput)))}
 `
-  await expect(page).toMatchFileSnapshot('../../../docs/settings-file.md')
+  await expect(page).toMatchFileSnapshot('../../../docs/reference/configuration.md')
 })

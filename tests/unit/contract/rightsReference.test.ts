@@ -3,10 +3,10 @@ import type { z } from 'zod'
 import { type Endpoint, endpoints } from '@/lib/contract'
 
 /**
- * `docs/rights.md` is made of the contract that the server checks:
+ * `docs/reference/permissions.md` is made of the contract that the server checks:
  * `npx vitest run --project unit rightsReference --update` writes it anew.
  */
-it('docs/rights.md says who may ask each endpoint', async () => {
+it('docs/reference/permissions.md says who may ask each endpoint', async () => {
   const order = ['anyone', 'viewer', 'editor', 'admin']
   const rows = Object.values<Endpoint<z.ZodObject, z.ZodObject, unknown>>(endpoints)
     .toSorted((a, b) => order.indexOf(a.needs) - order.indexOf(b.needs))
@@ -19,11 +19,11 @@ it('docs/rights.md says who may ask each endpoint', async () => {
   const page = `# Who may do what
 
 Each role may do all that the one before it may. The last column says what somebody gets who is limited to some clusters
-or namespaces; [Signing in](access.md) explains both.
+or namespaces; [Signing in](../operations/authentication.md) explains both.
 
 | role | request | what it does | who is limited |
 |---|---|---|---|
 ${rows.join('\n')}
 `
-  await expect(page).toMatchFileSnapshot('../../../docs/rights.md')
+  await expect(page).toMatchFileSnapshot('../../../docs/reference/permissions.md')
 })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { limits } from '@/lib/http/limits'
 
-const page = resolve(import.meta.dirname, '../../../docs/security.md')
+const page = resolve(import.meta.dirname, '../../../docs/reference/security.md')
 const text = readFileSync(page, 'utf8')
 const section = (title: string) => text.split(/^## /m).find((part) => part.startsWith(title)) ?? ''
 const rowsOf = (title: string) =>
@@ -13,7 +13,7 @@ const rowsOf = (title: string) =>
     .filter((line) => line.startsWith('| '))
     .slice(1)
 
-describe('docs/security.md', () => {
+describe('docs/reference/security.md', () => {
   it.each(rowsOf('What is promised'))('names a test that is there: %s', (row) => {
     const tests = [...row.matchAll(/\]\(([^)]+\.test\.ts)\)/g)].map(([, path]) => join(dirname(page), path ?? ''))
     expect(tests).not.toEqual([])
@@ -21,7 +21,9 @@ describe('docs/security.md', () => {
   })
 
   it('shows the rights in Kubernetes that the manifests grant', () => {
-    const granted = parseAllDocuments(readFileSync(resolve(page, '../../deploy/kubernetes/base/access.yaml'), 'utf8'))
+    const granted = parseAllDocuments(
+      readFileSync(resolve(page, '../../../deploy/kubernetes/base/access.yaml'), 'utf8'),
+    )
     const role = granted.map((document) => document.toJS()).find(({ kind }) => kind === 'ClusterRole')
     const shown = parse(/kind: ClusterRole\n(?: {4}.*\n)+/.exec(text)?.[0].replace(/^ {4}/gm, '') ?? '')
     expect(shown.rules).toEqual(role.rules)
