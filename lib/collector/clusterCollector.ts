@@ -53,7 +53,7 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
       ? await writer.acquire(cluster, context.owner, leaseTtlMs, clock.nowMs(), isOwnerGone)
       : null
     if (ownership === null) {
-      if (!waiting) log(`${settings.name}: another collector records this cluster, standing by`)
+      if (!waiting) log(`${settings.name}: another collector is recording this cluster, standing by`)
       waiting = true
       await clock.sleep(standbyMs, signal)
       continue
@@ -96,11 +96,11 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
       onWrite: () => moments.now(),
     })
 
-  const write = () => troubles.during('the state of the cluster is not stored', snapshot.write)
+  const write = () => troubles.during('failed to store the cluster status', snapshot.write)
   let sampledMs = Number.NEGATIVE_INFINITY
   let sampled = ''
   const sample = () =>
-    troubles.during('the lag of the record is not stored', async () => {
+    troubles.during('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - momentEveryMs / 2) return
       const found = recordingSamples(status.view(members.headRevision()))
@@ -111,7 +111,7 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
     })
   const renew = async () => {
     if (context.shares.gives(settings.name)) {
-      log(`${settings.name}: another collector has room for it, and goes on`)
+      log(`${settings.name}: handing the cluster over to a collector with spare capacity`)
       return own.abort()
     }
     const renewed = await writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
@@ -123,10 +123,13 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
     const { revision } = await writer.cursor(cluster)
     // A new epoch begins with nothing.
     if (revision === 0n || revision >= storedRevision) return
-    log(`${settings.name}: the database has lost its newest transactions, etcd is read again from ${revision}`, 'warn')
+    log(
+      `${settings.name}: the database lost its latest transactions, reading etcd again from revision ${revision}`,
+      'warn',
+    )
     own.abort()
   }
-  const lease = () => troubles.during('the lease is not renewed', renew)
+  const lease = () => troubles.during('failed to renew the collector lease', renew)
   const moments = createWriteMoments(clock, [write, sample, lease, members.grow])
   const writing = moments.run(signal)
 
@@ -185,7 +188,10 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
 
 function kubernetesOf({ name, kubernetes }: ClusterSettings): KubernetesSettings {
   if (kubernetes) return kubernetes
-  throw new ScopeError('BAD_SETTING', `${name} has neither etcd endpoints nor an apiserver.`)
+  throw new ScopeError(
+    'BAD_SETTING',
+    `Cluster ${name} has neither etcd endpoints nor an apiserver. Configure one of them.`,
+  )
 }
 
 /** Numbers and times move with every look at the members; words are news. */

@@ -33,7 +33,8 @@ export async function compareState(
       recorded.delete(text)
     }
     const [extra] = recorded.values()
-    if (extra !== undefined) return { keys, firstDifference: { key: extra.key, reason: 'etcd does not have it' } }
+    if (extra !== undefined)
+      return { keys, firstDifference: { key: extra.key, reason: 'the key is missing from etcd' } }
     from = to
   }
   return { keys, firstDifference: null }
@@ -62,17 +63,17 @@ async function differenceOf(
   cluster: ClusterRef,
   { epoch, revision }: { readonly epoch: number; readonly revision: bigint },
 ): Promise<string | null> {
-  if (row === undefined) return 'the record does not have it'
+  if (row === undefined) return 'the key is missing from the recorded history'
   if (row.modRevision !== own.modRevision) {
-    return `it was last changed at revision ${own.modRevision}, and at ${row.modRevision} in the record`
+    return `the key was last modified at revision ${own.modRevision} in etcd, but at revision ${row.modRevision} in the recorded history`
   }
   if (row.version !== own.version || row.createRevision !== own.createRevision) {
-    return `it is version ${own.version} since revision ${own.createRevision}, and ${row.version} since ${row.createRevision} in the record`
+    return `etcd has version ${own.version} (created at revision ${own.createRevision}), but the recorded history has version ${row.version} (created at revision ${row.createRevision})`
   }
   const stored = await reader.valueAt(cluster, epoch, own.key, revision)
   const same =
     stored?.value == null || stored.fingerprint !== null
       ? stored?.valueBytes === own.value.byteLength
       : Buffer.compare(stored.value, own.value) === 0
-  return same ? null : 'its value is another'
+  return same ? null : 'the values differ'
 }

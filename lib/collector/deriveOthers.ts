@@ -33,7 +33,7 @@ export async function deriveOthers(options: DeriveOthersOptions): Promise<void> 
     try {
       await deriveOne(cluster, options)
     } catch (error) {
-      options.log(`workloads of ${cluster.name}: ${sentenceOf(error)}`)
+      options.log(`failed to derive the workloads of ${cluster.name}: ${sentenceOf(error)}`)
     }
   }
 }

@@ -54,7 +54,7 @@ export function createHoldBack({ measure, tell, clock, signal, log }: HoldBackOp
       if (slow !== null) {
         leftThen = left
         if (!isLogged)
-          log(`back-filling holds back: etcd takes ${slow.latencyMs} ms for a read, at best ${slow.usualMs} ms`)
+          log(`throttling the backfill: etcd read latency is ${slow.latencyMs} ms (baseline ${slow.usualMs} ms)`)
         isLogged = true
       }
       for (let pauses = 1; slow !== null; pauses++) {

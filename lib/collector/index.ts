@@ -73,13 +73,13 @@ export function startCollector(options: CollectorOptions): Collector {
     while (!abort.signal.aborted) {
       await clock.sleep(maintainIntervalMs, abort.signal)
       if (abort.signal.aborted) return
-      await upkeep.during('samples are not rolled up', () => writer.maintainSamples(clock.nowMs()))
-      await upkeep.during('earlier summaries are not made quick to search', () => writer.maintainSummaries())
+      await upkeep.during('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
+      await upkeep.during('failed to index older change summaries', () => writer.maintainSummaries())
     }
   })()
 
   const others = deriveOthers({ clusters: options.clusters, writer, owner, clock, log, signal: abort.signal }).catch(
-    (error: unknown) => log(`workloads of clusters that are not watched: ${sentenceOf(error)}`, 'warn'),
+    (error: unknown) => log(`failed to derive the workloads of unwatched clusters: ${sentenceOf(error)}`, 'warn'),
   )
   const retention = superviseRetention({ clusters: options.clusters, writer, owner, clock, log, signal: abort.signal })
 

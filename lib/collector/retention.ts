@@ -146,7 +146,7 @@ async function shrink(
   if (limit === null) return null
   const { usedBytes: usedBefore, tellsFreed } = await writer.usage()
   if (usedBefore > limit && tellsFreed === false)
-    return 'The database is larger than it may be. PostgreSQL does not tell what removing frees: set ages instead.'
+    return 'The database exceeds its size limit, but PostgreSQL statistics cannot estimate reclaimable space. Use age-based retention.'
   const byAge = cutoffsOf(policy, clock.nowMs())
   const cutoffs: Record<RetentionClass, number | null> = { ...byAge }
   const untilMs = clock.nowMs() - keptForSizeMs
@@ -166,5 +166,5 @@ async function shrink(
   const { usedBytes } = await writer.usage()
   if (usedBytes <= limit) return null
   const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`
-  return `The database uses ${mib(usedBytes)} and may use ${mib(limit)}: what is left is of the newest hour, in force, or of other clusters.`
+  return `The database uses ${mib(usedBytes)}, which exceeds its limit of ${mib(limit)}. The remaining data is from the last hour, is current state, or belongs to other clusters. Raise the limit or shorten the retention of other clusters.`
 }

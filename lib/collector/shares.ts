@@ -37,13 +37,13 @@ export function createShares(options: {
     ended: (cluster) => void held.delete(cluster),
     async keepPresent(signal) {
       while (!signal.aborted) {
-        await troubles.during('the other collectors are not known', async () => {
+        await troubles.during('failed to list the other collectors', async () => {
           const collectors = await writer.presentCollectors(owner, presentTtlMs, clock.nowMs())
           share = Math.ceil(clusters / Math.max(1, collectors))
         })
         await clock.sleep(presentEveryMs, signal)
       }
-      await troubles.during('the others are not told of the end', () =>
+      await troubles.during('failed to deregister this collector', () =>
         writer.presentCollectors(owner, 0, clock.nowMs()),
       )
     },

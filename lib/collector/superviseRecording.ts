@@ -40,7 +40,7 @@ export interface RecordingContext {
 }
 
 /** The part of a cluster's collection that fails when nothing can be recorded. */
-export const notRecorded = 'nothing is recorded'
+export const notRecorded = 'recording failed'
 
 /** Before the next try when a person must mend something. */
 const permanentRetryMs = 5_000
@@ -149,7 +149,7 @@ async function session(
 
 async function openEpoch(etcdClusterId: string, reason: string, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster, log, clock } = context
-  log(`${cluster.name}: ${reason}, a new epoch begins`, 'warn')
+  log(`${cluster.name}: ${reason}, starting a new epoch`, 'warn')
   return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, reason, atMs: clock.nowMs() })
 }
 

@@ -18,14 +18,14 @@ export function decodeText(bytes: Uint8Array): Typed<string> {
   const encoding = utf16Of(bytes)
   const text = decoded(bytes, encoding ?? 'utf-8')
   if (text !== null) return { value: text }
-  if (encoding !== null) return { fault: 'is damaged UTF-16: save it as UTF-8' }
+  if (encoding !== null) return { fault: 'is not valid UTF-16: save it as UTF-8' }
   let [line, start] = [1, 0]
   for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, start)) {
     if (decoded(bytes.subarray(start, end), 'utf-8') === null) break
     start = end + 1
     line++
   }
-  return { fault: `is not UTF-8 in line ${line}, as in a Windows code page: save it as UTF-8` }
+  return { fault: `is not valid UTF-8 on line ${line} (it may use a Windows code page): save it as UTF-8` }
 }
 
 function decoded(bytes: Uint8Array, encoding: string): string | null {

@@ -65,7 +65,7 @@ const ownWords: readonly string[] = ['ScopeError', 'TypeError', 'RangeError', 'R
 
 /** An error for a log: what failed and where, never what was stored or sent. */
 function faultWords(error: unknown): string {
-  if (!(error instanceof Error)) return `Something that is no error was thrown: ${typeof error}`
+  if (!(error instanceof Error)) return `A non-Error value was thrown: ${typeof error}`
   if (error instanceof ScopeError) return error.message
   const code = 'code' in error && typeof error.code === 'string' ? ` ${error.code}` : ''
   const words = ownWords.includes(error.name) ? `: ${error.message}` : ''

@@ -33,18 +33,18 @@ const durationUnits = new Map<string, number>(
 
 const durationExamples = '90s, 5 min, 1h30m or 7d'
 const noDuration = { fault: `must be a duration such as ${durationExamples}` }
-const ambiguousComma = 'has a comma that may separate thousands or decimals: write 1500 or 1.5'
+const ambiguousComma = 'has an ambiguous comma: use a number such as 1500 or 1.5'
 
 /** `90s`, `5 min`, `1h30m`, `2 days`, `1,5h`, `PT5M` in milliseconds. A plain number has no unit and is refused. */
 export function readDuration(typed: string): Typed<number> {
   const text = plainSpaces(typed)
   if (text.length > 100) return noDuration
   if (/^0+$/.test(text)) return { value: 0 }
-  if (/^[\d.,]+$/.test(text)) return { fault: `has no unit: write ${durationExamples}` }
+  if (/^[\d.,]+$/.test(text)) return { fault: `has no unit: use a value such as ${durationExamples}` }
   const spoken = isoParts(text) ?? text
-  if (/\d ?(?:mo|mon|months?)\b/i.test(spoken)) return { fault: 'counts months, which differ in length: write days' }
+  if (/\d ?(?:mo|mon|months?)\b/i.test(spoken)) return { fault: 'uses months, which vary in length: use days' }
   if (/\d ?M(?![A-Za-z])/.test(spoken)) {
-    return { fault: 'has "M", which may be minutes or months: write min or d' }
+    return { fault: 'has the ambiguous unit "M" (minutes or months): use min or d' }
   }
   let [totalMs, finerThanMs, end] = [0, Number.POSITIVE_INFINITY, 0]
   for (const part of spoken.matchAll(/(\d{1,15}(?:[.,]\d{1,9})?) ?([a-zµμ]+) ?/gi)) {
@@ -91,7 +91,7 @@ const sizeExamples = '500MiB or 50GB'
 export function readSize(typed: string): Typed<number> {
   const match = /^(\d{1,15}(?:[.,]\d{1,9})?) ?([a-z]*)$/i.exec(plainSpaces(typed))
   const unit = (match?.[2] ?? '').toLowerCase()
-  if (match !== null && unit === '') return { fault: `has no unit: write ${sizeExamples}` }
+  if (match !== null && unit === '') return { fault: `has no unit: use a value such as ${sizeExamples}` }
   const factor = sizeUnits.get(unit)
   if (match === null || factor === undefined) {
     return { fault: `must be a size such as ${sizeExamples} (GB: 1000³ bytes, GiB: 1024³)` }

@@ -31,7 +31,7 @@ export class Troubles {
     const sentence = this.#open.get(part)
     if (sentence === undefined) return
     this.#open.delete(part)
-    if (!this.#isOpen(sentence)) this.#log(`over: ${sentence}`)
+    if (!this.#isOpen(sentence)) this.#log(`resolved: ${sentence}`)
   }
 
   /** Does the part's work, whose failure is said and swallowed. */

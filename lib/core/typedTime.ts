@@ -27,7 +27,7 @@ export function readTime(typed: string, context: TimeContext): Typed<number> {
     readDate(text, context) ??
     readAgo(text, context)
   const isFar = 'value' in read && !(Math.abs(read.value) <= furthestMs)
-  return isFar ? { fault: 'must be a time that is not hundreds of thousands of years away' } : read
+  return isFar ? { fault: 'must be a time within the supported date range' } : read
 }
 
 /** From 1970: beyond it, JavaScript has no dates. */
@@ -89,9 +89,9 @@ function readDate(text: string, { zone, isEnd = false }: TimeContext): Typed<num
   const [year, month, day, hour, minute, second] = [figure(1), figure(3), figure(4), figure(5), figure(6), figure(7)]
   const isReal =
     year >= 100 && month >= 1 && month <= 12 && day >= 1 && day <= new Date(Date.UTC(year, month, 0)).getUTCDate()
-  if (!isReal) return { fault: 'names a day that the calendar does not have' }
+  if (!isReal) return { fault: 'is not a valid calendar date' }
   // RFC 3339 has a second 60, once in some years; it is the next minute's first.
-  if (hour > 23 || minute > 59 || second > 60) return { fault: 'names a time that no clock shows' }
+  if (hour > 23 || minute > 59 || second > 60) return { fault: 'is not a valid time of day' }
   const isDay = match[5] === undefined
   const parts = [
     year,

@@ -161,7 +161,7 @@ it('what may not be read or lives in another etcd is named, and the rest is reco
   )
   await until('four watches', () => server.openWatches.length === 4)
   expect(recording.view.view()?.error).toBe(
-    'Not recorded: secrets (not permitted), readings.metrics.acme.example (kept in another store)',
+    'Not recorded: secrets (not permitted), readings.metrics.acme.example (stored in a different etcd)',
   )
   model.write(paths.pods, 'ADDED', pod('new'))
   server.tellThrough(model.head)

@@ -227,6 +227,8 @@ describe('a standby that takes over without the newest transactions', () => {
     expect(await recordedEvents(reader, cluster, 1)).toEqual(await witnessEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     // Which of the two depends on what it was writing when the other server came.
-    expect(said.join('')).toMatch(/has lost its newest transactions|another server answers/)
+    expect(said.join('')).toMatch(
+      /lost its latest transactions|has lost its newest transactions|another server answers/,
+    )
   })
 })

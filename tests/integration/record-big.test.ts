@@ -80,7 +80,7 @@ it('a first read holds back while etcd is slow, says so with how far it has come
   )
   proxy.move(0)
   expect(backfill?.keys?.total).toBe(30_000)
-  expect(harness.log.join()).toMatch(/back-filling holds back: etcd takes \d+ ms/)
+  expect(harness.log.join()).toMatch(/throttling the backfill: etcd read latency is \d+ ms/)
   await harness.recorded(head, 60_000)
   await until('it to be live', async () => (await said())?.state === 'live')
   expect((await said())?.backfill).toBeUndefined()

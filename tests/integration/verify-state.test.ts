@@ -70,25 +70,30 @@ describe.each(['3.4', '3.5'] as const)('against etcd %s', (version) => {
 
 describe('a record that was altered', () => {
   it.each([
-    ['loses a key', 'DELETE FROM change WHERE revision = $head', 'zz/last', 'the record does not have it'],
+    [
+      'loses a key',
+      'DELETE FROM change WHERE revision = $head',
+      'zz/last',
+      'the key is missing from the recorded history',
+    ],
     [
       'keeps a deleted key',
       "UPDATE key SET key = x'7a7a7a' WHERE key = x'7a7a2f6c617374'",
       'zz/last',
-      'does not have it',
+      'the key is missing from',
     ],
     ['counts otherwise', 'UPDATE change SET version = 7 WHERE revision = $head', 'zz/last', 'and 7 since'],
     [
       'holds another value',
       'UPDATE change SET value_id = (SELECT min(id) FROM value) WHERE revision = $head',
       'zz/last',
-      'its value is another',
+      'the values differ',
     ],
     [
       'holds a redacted value of another length',
       'UPDATE change SET value_bytes = 3 WHERE fingerprint IS NOT NULL',
       '/registry/secrets/shop/db',
-      'its value is another',
+      'the values differ',
     ],
   ])('that %s is told by the key', async (_, sql, key, reason) => {
     const { compare, alter, head } = await recorded('3.5')

@@ -65,7 +65,7 @@ export async function takeInventory(
   for (const { resource, answer } of answers) {
     if (typeof answer === 'string') unread.set(resourceName(resource), answer)
     else if (answer >= before && answer <= head) readable.push(resource)
-    else unread.set(resourceName(resource), 'kept in another store')
+    else unread.set(resourceName(resource), 'stored in a different etcd')
   }
   const served = new Map(resources.map((resource) => [resourceName(resource), resource]))
   return { readable, unread, served, unknownGroups, head, reference }
@@ -76,7 +76,7 @@ async function look(client: ApiClient, resource: ApiResource, signal: AbortSigna
     return { resource, answer: await headOf(client, resource, signal) }
   } catch (error) {
     if (signal.aborted || !(error instanceof ScopeError) || error.code === 'UNAUTHENTICATED') throw error
-    return { resource, answer: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not answering' }
+    return { resource, answer: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
   }
 }
 
@@ -84,7 +84,10 @@ async function look(client: ApiClient, resource: ApiResource, signal: AbortSigna
 async function findReference(client: ApiClient, resources: readonly ApiResource[], signal: AbortSignal) {
   const core = resources.filter(({ group }) => group === '')
   const first = core.find(({ plural }) => plural === 'namespaces')
-  let failure: unknown = new ScopeError('PERMISSION_DENIED', 'The apiserver lets these credentials list nothing.')
+  let failure: unknown = new ScopeError(
+    'PERMISSION_DENIED',
+    'These credentials cannot list any resource on the apiserver. Grant them the list and watch permissions.',
+  )
   for (const resource of [...(first === undefined ? [] : [first]), ...core.filter((one) => one !== first)]) {
     try {
       await headOf(client, resource, signal)

@@ -32,7 +32,7 @@ export async function* apiPages(
       const [first] = kvs
       if (first !== undefined && Buffer.compare(first.key, fromKey) < 0) {
         // A key that stands in another page than its own would read as deleted.
-        throw new ScopeError('UNREACHABLE', `The apiserver lists ${resource.plural} out of order.`)
+        throw new ScopeError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
       }
       const last = kvs.at(-1)?.key
       const nextKey = page.isLast || last === undefined ? end : Buffer.concat([last, Buffer.of(0)])

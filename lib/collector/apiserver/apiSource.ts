@@ -143,7 +143,7 @@ async function* watch(
       unread = now.unread
       const kept = [...watched].filter(([name]) => now.served.has(name) || now.unknownGroups.has(groupOf(name)))
       const fresh = now.readable.filter((resource) => !watched.has(resourceName(resource)))
-      for (const resource of fresh) log(`${cluster.name}: ${resourceName(resource)} is recorded from now on`)
+      for (const resource of fresh) log(`${cluster.name}: started recording ${resourceName(resource)}`)
       const begun = await Promise.all(fresh.map((resource) => streamOf(shared, resource, parked, cursor.epoch)))
       for (const resource of fresh) parked.delete(resourceName(resource))
       for (const [name, stream] of kept) stream.servedAs(now.served.get(name) ?? stream.resource)

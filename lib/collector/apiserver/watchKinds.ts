@@ -26,7 +26,7 @@ export async function watchKinds(context: KindsContext): Promise<void> {
   const client = createApiClient({ settings: context.kubernetes, clock, limits })
   let known = ''
   const troubles = new Troubles((message, level) => context.log(`${cluster.name}: ${message}`, level))
-  const part = 'the names of kinds are not known'
+  const part = 'failed to discover resource kinds'
   while (!signal.aborted) {
     try {
       const { resources } = await discover(client, signal)

@@ -42,14 +42,14 @@ async function joinAlong(settings: ClusterSettings, troubles: Troubles, options:
   let known: ClusterRef | null = null
   let droppedMs = Number.NEGATIVE_INFINITY
   while (!signal.aborted) {
-    await troubles.during('audit events are not joined to the changes', async () => {
+    await troubles.during('failed to match audit events to changes', async () => {
       known ??= await reader.cluster(settings.name)
       if (known === null || (await store.nextOpen(known)) === null) return
       const row = await reader.cluster(settings.name)
       const recordedMs = row === null ? null : recordedThrough(row)
       if (recordedMs !== null) await joinPages({ reader, store, cluster: known, recordedMs, signal })
     })
-    await troubles.during('old audit events are not removed', async () => {
+    await troubles.during('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
       await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
@@ -62,7 +62,7 @@ async function joinAlong(settings: ClusterSettings, troubles: Troubles, options:
 async function follow(name: string, file: string, troubles: Troubles, options: AuditOptions): Promise<void> {
   const { store, reader, clock, signal } = options
   while (!signal.aborted) {
-    await troubles.during(`the audit log ${file} is not read`, async () => {
+    await troubles.during(`failed to read the audit log ${file}`, async () => {
       const cluster = await reader.cluster(name)
       if (cluster === null) return
       const span = await reader.auditSpan(cluster)

@@ -130,7 +130,7 @@ describe('the engine', () => {
     h.measured = down
     await h.clock.advance(20_000)
     expect(await h.steps()).toEqual(['pending a', 'firing a'])
-    expect(engine.told).toEqual(['The disk is full.', 'over: The disk is full.'])
+    expect(engine.told).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
   it('evaluates the other clusters when one cannot be read, and says why it is not', async () => {

@@ -208,7 +208,7 @@ it('status fits on one screen, and --check tells scripts that something needs at
 
 it.each([
   ['status --cluster prdo', 3, 'There is no cluster "prdo"; did you mean "prod"?'],
-  ['changes --from 2026-02-31', 2, '--from names a day that the calendar does not have.'],
+  ['changes --from 2026-02-31', 2, '--from is not a valid calendar date.'],
   ['changes --limit many', 2, '--limit must be a whole number above 0.'],
   ['changes --op remove', 2, ''],
 ])('%s ends with code %i', async (line, code, sentence) => {

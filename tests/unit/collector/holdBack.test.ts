@@ -45,7 +45,7 @@ describe('a back-fill', () => {
   it('works a quarter of the time however slow etcd stays, and logs it once', async () => {
     expect(await backfill(() => 300)).toMatchObject({
       pausedMs: 27_000,
-      log: ['back-filling holds back: etcd takes 300 ms for a read, at best 2 ms'],
+      log: ['throttling the backfill: etcd read latency is 300 ms (baseline 2 ms)'],
     })
   })
 

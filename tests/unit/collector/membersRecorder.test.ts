@@ -55,7 +55,7 @@ describe('the recorder of looks and leader changes', () => {
     await made.settle()
     expect(writer.changes.map((c) => c.term)).toEqual([3n, 4n])
     expect(writer.looks.map((l) => l.atMs)).toEqual([3, 4])
-    expect(logs).toEqual(['The disk is full.', 'over: The disk is full.'])
+    expect(logs).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
   it('drops the oldest looks of a long outage and never grows beyond its bound', async () => {

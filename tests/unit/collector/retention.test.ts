@@ -135,7 +135,7 @@ describe('retention in the collector', () => {
 
     await lookOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
-      problem: expect.stringMatching(/may use 1 MiB/),
+      problem: expect.stringMatching(/exceeds its limit of 1 MiB/),
     })
     const newest = await record.reader.valueAt(record.cluster, 1, bytes('/app/config'), 10_000n)
     expect(newest?.value?.byteLength).toBe(40_000)
@@ -148,7 +148,7 @@ describe('retention in the collector', () => {
     await lookOnce({ ...record, writer }, { clusters: [settings({ retention: policy({ maxDatabaseBytes: 50_000 }) })] })
     expect(await counts(record)).toEqual(before)
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
-      problem: expect.stringMatching(/set ages instead/),
+      problem: expect.stringMatching(/Use age-based retention/),
     })
   })
 

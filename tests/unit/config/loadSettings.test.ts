@@ -194,7 +194,7 @@ describe('files that settings name', () => {
     write('typed.yaml', Buffer.from(yaml, 'latin1'))
     const error = refusal(() => load({ ETCDSCOPE_CONFIG: 'typed.yaml' }))
     expectOneSentence(error)
-    expect(error.message).toMatch(/^ETCDSCOPE_CONFIG names typed\.yaml, which is not UTF-8 in line 2/)
+    expect(error.message).toMatch(/^ETCDSCOPE_CONFIG names typed\.yaml, which is not valid UTF-8 on line 2/)
   })
 })
 
@@ -514,7 +514,7 @@ role: collector
     [
       'an age without its unit',
       'clusters: [{ name: a, endpoints: [a:1] }]\nretention: { heartbeats: 7 }\n',
-      /retention\.heartbeats has no unit: write/,
+      /retention\.heartbeats has no unit: use/,
     ],
     [
       'an age below an hour',
@@ -552,7 +552,7 @@ role: collector
       /clusters\[1\]\.name repeats the name "prod"/,
     ],
     ['the same key twice', 'clusters: []\nclusters: []\n', /line 2 .*the same key stands twice/],
-    ['a duration without unit', cluster('    intervals: { status: 5 }\n'), /intervals\.status has no unit: write/],
+    ['a duration without unit', cluster('    intervals: { status: 5 }\n'), /intervals\.status has no unit: use/],
     ['a duration in words', cluster('    intervals: { status: often }\n'), /intervals\.status must be a duration/],
     [
       'a duration out of bounds',

@@ -19,7 +19,7 @@ describe('a text file is read in the encoding that it was saved in', () => {
 
   it('a Windows code page is refused with its line, never guessed', () => {
     expect(decodeText(Buffer.from(`a: 1\n${text}`, 'latin1'))).toEqual({
-      fault: 'is not UTF-8 in line 2, as in a Windows code page: save it as UTF-8',
+      fault: 'is not valid UTF-8 on line 2 (it may use a Windows code page): save it as UTF-8',
     })
   })
 })

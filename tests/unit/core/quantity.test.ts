@@ -47,9 +47,9 @@ describe('a duration is read as people type it', () => {
     ['5', /no unit/],
     ['1.5', /no unit/],
     ['5M', /minutes or months/],
-    ['6 months', /months, which differ in length/],
-    ['P1M', /months, which differ in length/],
-    ['1,500ms', /thousands or decimals/],
+    ['6 months', /months, which vary in length/],
+    ['P1M', /months, which vary in length/],
+    ['1,500ms', /ambiguous comma/],
     ['often', /must be a duration such as/],
     ['', /must be a duration/],
     ['-5m', /must be a duration/],
@@ -93,7 +93,7 @@ describe('a size is read as people type it', () => {
 
   it.each([
     ['50', /no unit/],
-    ['1,500MB', /thousands or decimals/],
+    ['1,500MB', /ambiguous comma/],
     ['50 GHz', /must be a size such as 500MiB or 50GB \(GB: 1000³ bytes/],
     ['', /must be a size/],
     ['-1GB', /must be a size/],

@@ -12,7 +12,7 @@ it.each<{ what: string; play: (troubles: Troubles) => void; said: string[] }>([
       for (let n = 0; n < 5; n++) troubles.failed('record', full)
       for (let n = 0; n < 5; n++) troubles.over('record')
     },
-    said: ['The disk is full.', 'over: The disk is full.'],
+    said: ['The disk is full.', 'resolved: The disk is full.'],
   },
   {
     what: 'that changes is said anew',
@@ -28,7 +28,7 @@ it.each<{ what: string; play: (troubles: Troubles) => void; said: string[] }>([
       troubles.over('record')
       troubles.over('samples')
     },
-    said: ['The disk is full.', 'over: The disk is full.'],
+    said: ['The disk is full.', 'resolved: The disk is full.'],
   },
   {
     what: 'that never was is never over',
