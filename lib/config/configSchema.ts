@@ -19,69 +19,77 @@ function may<T extends z.ZodType>(schema: T, description: string, absent?: strin
 }
 
 const tls = z.strictObject({
-  caFile: may(text, "certificate of the authority that signed the members' certificates", "the system's authorities"),
-  certFile: may(text, "the client's certificate"),
-  keyFile: may(text, "the client's key"),
-  serverName: may(text, "the name in the members' certificate, where it is not their host"),
-  insecureSkipVerify: may(z.boolean(), "the members' certificate is not checked", 'false'),
+  caFile: may(text, 'CA certificate used to verify the members.', 'system CAs'),
+  certFile: may(text, 'Client certificate for mTLS.'),
+  keyFile: may(text, 'Private key of the client certificate.'),
+  serverName: may(text, 'Name to verify in the server certificate, if it differs from the endpoint host.'),
+  insecureSkipVerify: may(z.boolean(), 'Disables verification of the server certificate.', 'false'),
 })
 
 const auth = z.strictObject({
-  user: text.describe('a user who may read the whole keyspace'),
-  password: may(text, 'its password; better outside of the file, by one of the next two'),
-  passwordFile: may(text, 'a file that holds the password'),
-  passwordEnv: may(text, 'an environment variable that holds the password'),
+  user: text.describe('An etcd user with read permission on the entire keyspace.'),
+  password: may(text, 'Password of the etcd user. Prefer `passwordFile` or `passwordEnv`.'),
+  passwordFile: may(text, 'File that contains the password.'),
+  passwordEnv: may(text, 'Environment variable that contains the password.'),
 })
 
 const timeouts = z.strictObject({
   answer: may(
     quantity,
-    'how long a member may take to answer before it counts as down',
-    'four times what it took lately, 2s to 10s',
+    'How long to wait for a member to respond to a poll.',
+    '4 times the recent latency, from 2s to 10s',
   ),
 })
 
 const intervals = z.strictObject({
-  status: may(quantity, 'how often members are asked for their state', '1s'),
-  metrics: may(quantity, 'how often their metrics are read', '5s'),
-  hash: may(quantity, 'how often their contents are compared', '3 min'),
+  status: may(quantity, 'How often to poll member status.', '1s'),
+  metrics: may(quantity, 'How often to scrape member metrics.', '5s'),
+  hash: may(quantity, 'How often to compare the data hashes of the members.', '3 min'),
 })
 
 const redactedPath = z.strictObject({
-  resource: may(text, 'in objects of this kind'),
-  keyPrefix: may(text, 'in values under this prefix'),
-  path: text.describe('a path as in kubectl, jq or a JSON pointer'),
+  resource: may(text, 'The kind of object to redact the field in. Set this or `keyPrefix`.'),
+  keyPrefix: may(text, 'The key prefix to redact the field under. Set this or `resource`.'),
+  path: text.describe('Field path in kubectl, jq or JSON Pointer syntax.'),
 })
 
 const redact = z.strictObject({
-  keyPrefixes: may(list, 'all values under these prefixes'),
-  resources: may(list, 'all objects of these kinds'),
-  credentialConfigMaps: may(z.boolean(), 'ConfigMaps with an entry that looks like a credential', 'false'),
-  paths: may(z.array(redactedPath).min(1).max(100), 'single fields'),
+  keyPrefixes: may(list, 'Redacts all values under these key prefixes.'),
+  resources: may(list, 'Redacts all objects of these kinds.'),
+  credentialConfigMaps: may(
+    z.boolean(),
+    'Redacts ConfigMaps that have an entry that looks like a credential.',
+    'false',
+  ),
+  paths: may(z.array(redactedPath).min(1).max(100), 'Individual fields to redact.'),
 })
 
 const kubernetes = z.strictObject({
-  kubeconfig: may(text, 'the file with its address and credentials'),
-  context: may(text, 'a context of that file', 'its current one'),
-  inCluster: may(z.boolean(), 'the apiserver of the pod that this runs in', 'false'),
+  kubeconfig: may(text, 'Path of the kubeconfig file.'),
+  context: may(text, 'The kubeconfig context to use.', 'the current context'),
+  inCluster: may(z.boolean(), 'Uses the service account of the Pod that etcdscope runs in.', 'false'),
 })
 
-const keptFor = (what: string) => may(quantity, `how long ${what} are kept, from 1h to 100y`, 'forever')
+const keptFor = (what: string) => may(quantity, `How long to keep ${what}, from 1h to 100y.`, 'forever')
 const retention = z.strictObject({
-  heartbeats: keptFor('leases, endpoints and rewrites without a difference'),
+  heartbeats: keptFor('leases, endpoints and no-op writes'),
   events: keptFor('Events'),
-  status: keptFor('changes of status'),
-  configuration: keptFor('changes of configuration'),
-  maxDatabaseSize: may(quantity, 'beyond it the oldest of the first class above goes first', 'no limit'),
+  status: keptFor('status changes'),
+  configuration: keptFor('configuration changes'),
+  maxDatabaseSize: may(
+    quantity,
+    'Database size limit. Above it, the oldest heartbeats are removed first, then events, status and configuration.',
+    'no limit',
+  ),
 })
 export type ConfigRetention = z.infer<typeof retention>
 
 const audit = z.strictObject({
-  logFile: may(text, 'a file that the apiserver writes, followed through its rotations'),
-  keep: may(quantity, 'how long requests are kept, from 1h to 100y', '90d'),
+  logFile: may(text, 'Audit log file to follow. Log rotation is supported.'),
+  keep: may(quantity, 'How long to keep audit requests, from 1h to 100y.', '90d'),
   addresses: may(
     z.enum(addressRules),
-    'what is stored of the addresses that requests come from: all, the network (10.1.2.0/24) or nothing',
+    'How much of each client IP address to store: all of it, its network (10.1.2.0/24) or nothing.',
     'whole',
   ),
 })
@@ -102,112 +110,122 @@ const labels = z.record(
 
 export const configCluster = z.strictObject({
   name: z.string().regex(clusterNamePattern, `a name of ${clusterNameRule}`).describe(clusterNameRule),
-  endpoints: may(list, 'all members; this, `discoverySrv` or `kubernetes` is needed'),
-  discoverySrv: may(text, 'a domain whose SRV records name the members'),
-  discoverySrvName: may(text, 'which cluster of that domain'),
-  kubernetes: may(kubernetes, 'its apiserver; beside `endpoints` it only names the kinds of custom resources'),
-  tls: may(tls, 'for endpoints with https'),
-  auth: may(auth, "where etcd's own authentication is on"),
-  labels: may(labels, 'such as `environment: production`: the overview groups and narrows by them'),
-  metricsUrls: may(list, 'where `/metrics` is served', 'the endpoints'),
-  intervals: may(intervals, 'how often members are asked'),
-  timeouts: may(timeouts, 'how long they may take'),
+  endpoints: may(list, 'Client URLs of the members. One of `endpoints`, `discoverySrv` and `kubernetes` is required.'),
+  discoverySrv: may(text, 'Domain whose DNS SRV records list the members.'),
+  discoverySrvName: may(text, 'SRV service name suffix, for domains with several clusters.'),
+  kubernetes: may(
+    kubernetes,
+    'Connection to the Kubernetes API server. If `endpoints` is also set, it is used only to discover custom resource kinds.',
+  ),
+  tls: may(tls, 'TLS settings for https endpoints.'),
+  auth: may(auth, 'Credentials for etcd authentication.'),
+  labels: may(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
+  metricsUrls: may(list, 'Base URLs at which the members serve `/metrics`.', 'the endpoints'),
+  intervals: may(intervals, 'Polling intervals.'),
+  timeouts: may(timeouts, 'Polling timeouts.'),
   kubernetesPrefixes: may(
     z.array(z.string().min(1).max(256)),
-    "prefixes with Kubernetes' layout of keys; Secrets under them are redacted",
+    'Prefixes under which Kubernetes stores objects. Secrets under these prefixes are redacted.',
     '/registry',
   ),
-  redact: may(redact, 'what must not be stored beside the values of Secrets'),
-  retention: may(retention, 'for this cluster, instead of what stands at the top'),
-  audit: may(audit, "its apiserver's audit log; see docs/guides/auditing.md"),
+  redact: may(redact, 'Data to redact in addition to Secret values.'),
+  retention: may(retention, 'Retention policy for this cluster. It replaces the top-level `retention`.'),
+  audit: may(audit, 'Ingestion of the API server audit log.'),
 })
 
 const alerts = z.strictObject({
-  interval: may(quantity, 'rules are evaluated when something moves that they read, and at least this often', '5s'),
-  rules: may(z.array(alertRuleInput).max(500), 'rules beside the built-in ones; read-only on screen'),
+  interval: may(
+    quantity,
+    'Maximum time between rule evaluations. Rules are also evaluated when their data changes.',
+    '5s',
+  ),
+  rules: may(z.array(alertRuleInput).max(500), 'Rules in addition to the built-in ones. They are read-only in the UI.'),
   /** Checked once the files and variables that hold their secrets are read. */
-  channels: may(z.array(z.record(z.string(), z.unknown())).max(100), 'receivers of notifications; read-only on screen'),
-  allowPrivateTargets: may(z.boolean(), 'channels may reach every private address', 'false'),
+  channels: may(
+    z.array(z.record(z.string(), z.unknown())).max(100),
+    'Notification channels. They are read-only in the UI.',
+  ),
+  allowPrivateTargets: may(z.boolean(), 'Allows channels to send to any private address.', 'false'),
   allowTargets: may(
     z
       .array(z.string().regex(/^[A-Za-z0-9*._:/-]{1,253}$/, 'a host, an address or a network such as 10.0.0.0/8'))
       .max(100),
-    'hosts, addresses and networks that channels may reach beside public ones',
+    'Non-public hosts, IP addresses and networks that channels may send to.',
   ),
-  caFile: may(text, "certificate of an authority of receivers' certificates, beside the public ones"),
-  externalUrl: may(
-    z.url({ protocol: /^https?$/ }).max(500),
-    'the address in links of messages, where it is another than `externalUrl`',
-    '`externalUrl`',
-  ),
+  caFile: may(text, 'Additional CA certificate used to verify notification receivers.'),
+  externalUrl: may(z.url({ protocol: /^https?$/ }).max(500), 'Base URL for links in notifications.', '`externalUrl`'),
 })
 
 const sessions = z.strictObject({
-  idle: may(quantity, 'one that was not used for this long ends', '7d'),
-  max: may(quantity, 'each ends after this long', '30d'),
+  idle: may(quantity, 'A session expires after this period of inactivity.', '7d'),
+  max: may(quantity, 'Maximum session lifetime.', '30d'),
 })
 
 const oidc = z.strictObject({
   issuer: z
     .url({ protocol: /^https?$/ })
-    .describe('address of the provider, under which `/.well-known/openid-configuration` lies'),
-  clientId: text.describe('as etcdscope is registered there'),
-  clientSecret: may(text, 'better outside of the file, by one of the next two'),
-  clientSecretFile: may(text, 'a file that holds the secret'),
-  clientSecretEnv: may(text, 'an environment variable that holds the secret'),
-  scopes: may(list, 'what the provider is asked for', 'openid, profile, email'),
-  groupsClaim: may(text, 'where it tells the groups of a user, such as `realm_access.roles`', 'groups'),
-  name: may(text, 'what stands on the button: "Sign in with …"', 'the host of the issuer'),
+    .describe('Issuer URL of the identity provider. It must serve `/.well-known/openid-configuration`.'),
+  clientId: text.describe('Client ID registered with the identity provider.'),
+  clientSecret: may(text, 'Client secret. Prefer `clientSecretFile` or `clientSecretEnv`.'),
+  clientSecretFile: may(text, 'File that contains the client secret.'),
+  clientSecretEnv: may(text, 'Environment variable that contains the client secret.'),
+  scopes: may(list, 'Scopes to request.', 'openid, profile, email'),
+  groupsClaim: may(text, 'Claim that lists the groups of a user, such as `realm_access.roles`.', 'groups'),
+  name: may(text, 'Provider name shown on the sign-in button.', 'the issuer host name'),
 })
 
 const proxyIdentity = z.strictObject({
-  userHeader: text.describe('header in which the proxy names the user, such as `X-Forwarded-User`'),
-  groupsHeader: may(text, 'header with their groups, separated by commas'),
+  userHeader: text.describe('Header that contains the user name, such as `X-Forwarded-User`.'),
+  groupsHeader: may(text, 'Header that contains a comma-separated list of groups.'),
 })
 
 const groupGrant = z.strictObject({
-  group: text.describe('its name at the provider; `*`: everybody'),
+  group: text.describe('Group name at the identity provider or proxy. `*` matches all users.'),
   role: grant.shape.role,
-  clusters: may(z.array(text).min(1), 'these alone', 'all'),
-  namespaces: may(z.array(text).min(1), 'these alone', 'all'),
+  clusters: may(z.array(text).min(1), 'Limits access to these clusters.', 'all'),
+  namespaces: may(z.array(text).min(1), 'Limits access to these namespaces.', 'all'),
 })
 
 const access = z.strictObject({
-  signIn: may(z.boolean(), 'people have to sign in also where only this machine reaches the pages', 'false'),
-  openMetrics: may(z.boolean(), '`/metrics` needs no token', 'false'),
-  sessions: may(sessions, 'how long people stay signed in'),
-  oidc: may(oidc, 'people sign in at a provider that speaks OpenID Connect'),
-  proxyIdentity: may(proxyIdentity, 'a proxy of `trustedProxies` has signed people in'),
+  signIn: may(z.boolean(), 'Requires sign-in even if the web UI is reachable only from localhost.', 'false'),
+  openMetrics: may(z.boolean(), 'Serves `/metrics` without authentication.', 'false'),
+  sessions: may(sessions, 'Session lifetimes.'),
+  oidc: may(oidc, 'Single sign-on (SSO) with OpenID Connect.'),
+  proxyIdentity: may(proxyIdentity, 'Authentication by a reverse proxy listed in `trustedProxies`.'),
   groups: may(
     z.array(groupGrant).min(1).max(500),
-    'what the members of a group may do who come from either; the first that fits counts, and who is in none is refused',
+    'Maps OIDC and proxy groups to roles. The first matching group applies. Users with no matching group are denied access.',
   ),
 })
 
 export const configFile = z.strictObject({
-  clusters: z.array(configCluster).min(1).describe('what is watched'),
-  alerts: may(alerts, 'rules and where notifications go'),
-  access: may(access, 'who may sign in, and how'),
+  clusters: z.array(configCluster).min(1).describe('Clusters to watch.'),
+  alerts: may(alerts, 'Alert rules and notification channels.'),
+  access: may(access, 'Authentication and authorization.'),
   externalUrl: may(
     list,
-    'the address under which people open the pages, behind a proxy or in a cluster; of several the first stands in links',
+    'URLs at which users reach the web UI, for example through a proxy. The first is used in links.',
     '`host` and `port`',
   ),
   trustedProxies: may(
     list,
-    'proxies in front, as addresses or networks: only their `X-Forwarded-…` headers count',
+    'IP addresses or networks of reverse proxies. `X-Forwarded-*` headers from other clients are ignored.',
     'none',
   ),
   secretKeyFile: may(
     text,
-    'a file with the keys that encrypt the secrets of channels, one a line, the first of which encrypts',
-    'a key in the data folder',
+    'File with the encryption keys for channel secrets, one per line. The first key encrypts, and all keys decrypt.',
+    'a key generated in the data directory',
   ),
-  host: may(text, 'the address on which the pages are served', '127.0.0.1'),
-  port: may(z.number().int().min(0).max(65_535), 'their port', '4380'),
-  databaseUrl: may(text, 'where the record lies', 'file:./data/etcdscope.db'),
-  role: may(z.enum(['all', 'web', 'collector']), 'which part runs here', 'all'),
-  retention: may(retention, 'how long the record is kept; read-only on screen'),
+  host: may(text, 'Address to listen on.', '127.0.0.1'),
+  port: may(z.number().int().min(0).max(65_535), 'Port to listen on.', '4380'),
+  databaseUrl: may(
+    text,
+    'Database location: `file:PATH` for SQLite, or a `postgresql://` URL.',
+    'file:./data/etcdscope.db',
+  ),
+  role: may(z.enum(['all', 'web', 'collector']), 'Which components this instance runs.', 'all'),
+  retention: may(retention, 'Retention policy for recorded changes. If set, it is read-only in the UI.'),
 })
 
 export type ConfigFile = z.infer<typeof configFile>

@@ -5,20 +5,21 @@ import { tokenRoles } from './rights'
 export const role = z
   .enum(tokenRoles)
   .describe(
-    'viewer: reads; editor: also alerts, silences and channels; admin: also retention, users and tokens; sender, of tokens alone: sends audit events',
+    'A viewer can read. An editor can also manage alerts, silences and channels. An admin can also manage ' +
+      'retention, users and tokens. A sender (tokens only) can only send audit events.',
   )
 const namespaceName = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'the name of a Kubernetes namespace')
 
 /** A role and where it holds. */
 export const grant = z.object({
   role,
-  clusters: z.array(clusterName).min(1).max(500).nullable().describe('null: all'),
+  clusters: z.array(clusterName).min(1).max(500).nullable().describe('Accessible clusters. Null means all clusters.'),
   namespaces: z
     .array(namespaceName)
     .min(1)
     .max(500)
     .nullable()
-    .describe('null: all, and what stands in none; otherwise keys of these namespaces are all that is shown'),
+    .describe('Limits access to keys in these namespaces. Null means all keys, including those outside any namespace.'),
 })
 export type Grant = z.infer<typeof grant>
 
@@ -28,10 +29,10 @@ const tokenLife = z
   .max(100)
   .nullable()
   .default('90d')
-  .describe('how long it lasts, such as "90d", until when, or null: for good')
+  .describe('A lifetime such as "90d", or an expiry time. Null means the token never expires.')
 
 export const tokenInput = z.strictObject({
-  name: z.string().trim().min(1, 'give a name').max(120),
+  name: z.string().trim().min(1, 'a name is required').max(120),
   role,
   clusters: grant.shape.clusters.default(null),
   namespaces: grant.shape.namespaces.default(null),
@@ -43,13 +44,15 @@ export const apiToken = grant.extend({
   id: z.string(),
   name: z.string(),
   createdAt: time,
-  createdBy: z.string().nullable().describe('null: nobody had to sign in'),
-  expiresAt: time.nullable().describe('null: never'),
-  usedAt: time.nullable().describe('to a minute'),
+  createdBy: z.string().nullable().describe('Null if authentication was disabled.'),
+  expiresAt: time.nullable().describe('Null if the token never expires.'),
+  usedAt: time.nullable().describe('Accurate to one minute.'),
 })
 export type ApiToken = z.infer<typeof apiToken>
 
-export const createdToken = apiToken.extend({ token: z.string().describe('told this once: only its hash is kept') })
+export const createdToken = apiToken.extend({
+  token: z.string().describe('Returned only once. Only a hash of the token is stored.'),
+})
 
 /** As in mail addresses, so that either may be a name. */
 const userName = z
@@ -62,31 +65,33 @@ const newPassword = z.string().min(12, 'must have at least 12 characters').max(2
 
 export const sessionAnswer = z.object({
   signIn: z.object({
-    needed: z.boolean().describe('false: whoever reaches etcdscope may do everything'),
-    provider: z.string().nullable().describe('where else people sign in, as the button calls it'),
-    firstAdmin: z.boolean().describe('there is nobody yet who could sign in: the terminal shows the link'),
+    needed: z.boolean().describe('False if authentication is disabled and every client has full access.'),
+    provider: z.string().nullable().describe('Display name of the identity provider.'),
+    firstAdmin: z
+      .boolean()
+      .describe('True until the first admin is created. The setup link is printed in the terminal.'),
   }),
   user: grant
     .extend({
-      name: z.string().nullable().describe('null: nobody had to say who they are'),
+      name: z.string().nullable().describe('Null if authentication is disabled.'),
       via: z.enum(['open', 'session', 'token', 'proxy']),
-      hasPassword: z.boolean().describe('that can be changed here'),
+      hasPassword: z.boolean().describe('Whether the user has a local password.'),
     })
     .nullable()
-    .describe('who asks; null: somebody who has to sign in'),
+    .describe('The current user. Null if the caller must sign in.'),
 })
 export type SessionAnswer = z.infer<typeof sessionAnswer>
 
 export const providerQuery = z.object({
-  to: z.string().max(2_000).default('/').describe('the page of etcdscope to come back to'),
+  to: z.string().max(2_000).default('/').describe('The etcdscope page to return to after sign-in.'),
 })
 
 export const signInInput = z.strictObject({ name: z.string().trim().min(1).max(200), password: z.string().max(200) })
 export type SignInInput = z.infer<typeof signInInput>
 
 export const linkInput = z.strictObject({
-  link: z.string().min(1).max(200).describe('what stands behind `link=` in the address that was given'),
-  name: userName.optional().describe('of the first admin; others have one'),
+  link: z.string().min(1).max(200).describe('The value of `link=` in the one-time URL.'),
+  name: userName.optional().describe('User name. Required only when creating the first admin.'),
   password: newPassword,
 })
 export type LinkInput = z.infer<typeof linkInput>
@@ -98,34 +103,32 @@ export const user = grant.extend({
   id: z.string(),
   name: z.string(),
   source: z.enum(['local', 'oidc']),
-  hasPassword: z.boolean().describe('false of a local user: the link was not used yet'),
+  hasPassword: z.boolean().describe('False for a local user who has not used the one-time link yet.'),
   createdAt: time,
-  seenAt: time.nullable().describe('to a minute'),
+  seenAt: time.nullable().describe('Accurate to one minute.'),
   sessions: z
     .array(
       z.object({
         since: time,
-        usedAt: time.describe('to a minute'),
+        usedAt: time.describe('Accurate to one minute.'),
         address: z.string().nullable(),
-        agent: z.string().nullable().describe('what the browser says of itself'),
+        agent: z.string().nullable().describe('The User-Agent header of the browser.'),
       }),
     )
-    .describe('the one that was used last first'),
+    .describe('Most recently used first.'),
 })
 export type User = z.infer<typeof user>
 
 export const userInput = z.strictObject({
   name: userName,
-  role: role.refine((given) => given !== 'sender', 'only tokens are for sending'),
+  role: role.refine((given) => given !== 'sender', 'the sender role is only available for tokens'),
   clusters: grant.shape.clusters.default(null),
   namespaces: grant.shape.namespaces.default(null),
 })
 export type UserInput = z.input<typeof userInput>
 
 export const userLink = z.object({
-  link: z
-    .string()
-    .describe('address of a page, below that of etcdscope, where the user sets a password; it works once'),
+  link: z.string().describe('One-time link for setting a password, relative to the etcdscope URL.'),
   expiresAt: time,
 })
 export const createdUser = userLink.extend({ user })

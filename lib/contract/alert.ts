@@ -14,32 +14,34 @@ export const alertPhase = z.enum(['pending', 'firing', 'resolved'])
 export const acknowledgement = z.object({ at: time, by: z.string(), note: z.string() })
 
 export const alert = z.object({
-  id: z.string().describe('of this one time that the rule held: the next one of the same series has another'),
-  fingerprint: z.string().describe('of rule, cluster, severity and labels: the same each time'),
+  id: z.string().describe('Identifies this occurrence. The next alert for the same series gets a new ID.'),
+  fingerprint: z
+    .string()
+    .describe('Hash of the rule, cluster, severity and labels. It is the same for every occurrence.'),
   rule: z.string(),
   ruleId: z.string(),
   severity,
   state: alertPhase,
   cluster: clusterName,
-  labels: z.record(z.string(), z.string()).describe('of the measured series and of the rule'),
-  value: z.number().nullable().describe('at the last evaluation; null while data is missing'),
+  labels: z.record(z.string(), z.string()).describe('Labels of the series and the rule.'),
+  value: z.number().nullable().describe('Value at the last evaluation. Null while data is missing.'),
   peak: z.number().nullable(),
   threshold: z.number(),
   comparison: z.string(),
   unit: z.string(),
-  activeAt: time.describe('since when the condition holds'),
-  startsAt: time.describe('since when it fires; while pending the same as activeAt'),
+  activeAt: time.describe('When the condition became true.'),
+  startsAt: time.describe('When the alert started firing. Equal to activeAt while the alert is pending.'),
   endsAt: time.nullable(),
   evaluatedAt: time,
   summary: z.string(),
   annotations: z.record(z.string(), z.string()),
   runbookUrl: z.string().nullable(),
-  groupKey: z.string().describe('alerts with the same one are told together'),
-  silencedBy: z.string().nullable().describe('id of the silence that holds it back'),
-  supersededBy: z.string().nullable().describe('id of the graver alert of the same rule and series'),
+  groupKey: z.string().describe('Alerts with the same key are sent in one notification.'),
+  silencedBy: z.string().nullable().describe('ID of the silence that mutes this alert.'),
+  supersededBy: z.string().nullable().describe('ID of the more severe alert for the same rule and series.'),
   acknowledged: acknowledgement.nullable(),
   notified: z.array(z.object({ channel: z.string(), at: time, state: z.enum(['sent', 'waiting', 'failed']) })),
-  leaderChangeTerm: int64.nullable().describe('of an alert about leadership: the term of the incident to look at'),
+  leaderChangeTerm: int64.nullable().describe('For leadership alerts, the Raft term of the related leader change.'),
 })
 export type Alert = z.infer<typeof alert>
 

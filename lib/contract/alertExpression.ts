@@ -13,7 +13,7 @@ const duration = z
   .int()
   .min(1_000)
   .max(31 * 86_400_000)
-  .describe('milliseconds, one second to 31 days')
+  .describe('Time window in milliseconds, from 1 second to 31 days.')
 const metricName = z.string().regex(/^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$/, 'a metric name')
 const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
 
@@ -31,7 +31,7 @@ export const labelMatcher = z
       code: 'custom',
       path: ['value'],
       input: value,
-      message: `the regular expression cannot be used: ${fault}`,
+      message: `invalid regular expression: ${fault}`,
     })
   })
 export type LabelMatcher = z.infer<typeof labelMatcher>
@@ -59,8 +59,12 @@ export const changeSelector = z.object({
   namespaces: z.array(z.string().min(1).max(200)).max(50).optional(),
   name: z.string().min(1).max(300).optional(),
   managers: z.array(z.string().min(1).max(200)).max(50).optional(),
-  notManagers: z.array(z.string().min(1).max(200)).max(50).optional().describe('whose changes do not count'),
-  prefix: z.string().min(1).max(2_000).optional().describe('of the key'),
+  notManagers: z
+    .array(z.string().min(1).max(200))
+    .max(50)
+    .optional()
+    .describe('Excludes changes by these field managers.'),
+  prefix: z.string().min(1).max(2_000).optional().describe('Key prefix.'),
   ops: z
     .array(z.enum(['create', 'update', 'delete']))
     .max(3)
@@ -69,8 +73,13 @@ export const changeSelector = z.object({
     .array(z.enum(['spec', 'status', 'metadata', 'heartbeat', 'none']))
     .max(5)
     .optional(),
-  text: z.string().min(1).max(200).optional().describe('part of the key or of the summary'),
-  path: z.string().min(1).max(300).optional().describe('a field that changed, as the diff names it: spec.replicas'),
+  text: z.string().min(1).max(200).optional().describe('Substring of the key or the change summary.'),
+  path: z
+    .string()
+    .min(1)
+    .max(300)
+    .optional()
+    .describe('Path of a changed field as shown in diffs, such as spec.replicas.'),
 })
 export type ChangeSelector = z.infer<typeof changeSelector>
 
@@ -146,15 +155,15 @@ const expressionNode = z.discriminatedUnion('op', [
     metric: metricName,
     where,
     windowMs: duration,
-    aheadMs: duration.optional().describe('of predict-linear: how far ahead'),
+    aheadMs: duration.optional().describe('How far ahead predict-linear extrapolates, in milliseconds.'),
   }),
   z.object({
     op: z.literal('quantile'),
     quantile: z.number().min(0).max(1),
-    metric: metricName.describe('of a histogram, without _bucket'),
+    metric: metricName.describe('Histogram name, without the _bucket suffix.'),
     where,
     windowMs: duration,
-    by: labelList.optional().describe('buckets are summed by these labels first; default: each series'),
+    by: labelList.optional().describe('Labels to sum the buckets by. By default, each series is evaluated separately.'),
   }),
   z.object({
     op: z.literal('aggregate'),
@@ -167,7 +176,10 @@ const expressionNode = z.discriminatedUnion('op', [
   z.object({
     op: z.literal('compare'),
     fn: comparison,
-    bool: z.boolean().default(false).describe('1 or 0 instead of leaving out what does not hold'),
+    bool: z
+      .boolean()
+      .default(false)
+      .describe('Returns 1 or 0 instead of dropping series for which the comparison is false.'),
     ...binary,
   }),
   z.object({ op: z.enum(['and', 'or', 'unless']), ...binary }),
@@ -186,8 +198,8 @@ export const alertMeasure = z.discriminatedUnion('kind', [
     across: z
       .enum(['each', 'sum', 'min', 'max', 'avg'])
       .default('each')
-      .describe('each: one alert a member; otherwise one for the cluster'),
-    by: labelList.optional().describe('labels that stay apart when aggregating across members'),
+      .describe('Aggregation across members. "each" creates one alert per member, and the others one per cluster.'),
+    by: labelList.optional().describe('Labels to keep when aggregating across members.'),
   }),
   z.object({
     kind: z.literal('changes'),

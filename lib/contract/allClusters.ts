@@ -17,9 +17,9 @@ const names = z
 
 /** Which clusters are meant; neither: all. */
 const someClusters = {
-  cluster: names.describe('only these, separated by commas'),
+  cluster: names.describe('Comma-separated cluster names.'),
   label: names.describe(
-    'only those with these labels, as name=value: of several values of one name any will do, and every name must fit',
+    'Cluster labels as name=value. Every name must match. If a name is repeated, any of its values matches.',
   ),
 }
 
@@ -36,13 +36,16 @@ export const overviewItem = z.object({
   leaderChanges: z
     .array(leaderChange.omit({ causes: true }))
     .nullable()
-    .describe('of the last 24 hours, newest first'),
-  workloads: statusCounts.nullable().optional().describe('as they are now; null also before the record begins'),
+    .describe('Leader changes in the last 24 hours, newest first.'),
+  workloads: statusCounts
+    .nullable()
+    .optional()
+    .describe('Current counts by status. Null if the caller has no access or nothing is recorded yet.'),
   written: z
     .object({
       stepMs: z.number().int(),
-      points: z.array(point).describe('changes a second'),
-      noise: z.number().int().describe('heartbeats, status and rewrites in the range'),
+      points: z.array(point).describe('Changes per second.'),
+      noise: z.number().int().describe('Number of heartbeats, status updates and no-op writes in the range.'),
     })
     .nullable()
     .optional(),
@@ -53,25 +56,25 @@ export const overviewAnswer = pageOf(overviewItem)
 
 export const recordCostsQuery = z.object({
   ...someClusters,
-  from: instantParam.default('-24h').describe('what was recorded since then is counted'),
+  from: instantParam.default('-24h').describe('Start of the range to measure.'),
   to: instantParam.default('now'),
-  limit: z.coerce.number().int().min(1).max(1000).default(20).describe('resources of each cluster'),
+  limit: z.coerce.number().int().min(1).max(1000).default(20).describe('Maximum number of resources per cluster.'),
 })
 
 const perDay = {
   changesPerDay: z.number().int(),
-  bytesPerDay: z.number().int().describe('in the database, about: from the sizes of a sample'),
+  bytesPerDay: z.number().int().describe('Database growth, estimated from a sample.'),
 }
 
 /** What the record of a cluster takes in the database. */
 export const recordCost = z.object({
   cluster: clusterName,
-  overMs: z.number().int().describe('how much of the range is recorded: the figures are carried on from it'),
+  overMs: z.number().int().describe('Length of the recorded part of the range. Daily values are extrapolated from it.'),
   ...perDay,
   resources: z
-    .array(z.object({ resource: z.string().describe('empty: keys that are of none'), ...perDay }))
-    .describe('the greatest first'),
-  total: z.number().int().describe('resources there are'),
+    .array(z.object({ resource: z.string().describe('Empty for keys that belong to no resource.'), ...perDay }))
+    .describe('Largest first.'),
+  total: z.number().int().describe('Total number of resources.'),
 })
 export type RecordCost = z.infer<typeof recordCost>
 
@@ -79,7 +82,11 @@ export const allChangesQuery = changesQuery
   .omit({ epoch: true, fromRevision: true, toRevision: true, order: true })
   .extend({
     ...someClusters,
-    cursor: z.string().max(12_000).optional().describe('names where each cluster stands, and is longer than others'),
+    cursor: z
+      .string()
+      .max(12_000)
+      .optional()
+      .describe('Pagination cursor. It contains a position for each cluster, so it can be long.'),
   })
 
 export const clusterChange = change.extend({ cluster: clusterName })
@@ -88,13 +95,15 @@ export type ClusterChange = z.infer<typeof clusterChange>
 export const allChangesAnswer = pageOf(clusterChange).extend({
   thinned: z
     .array(retentionHorizon.extend({ cluster: clusterName }))
-    .describe('classes of which not every change is kept in the time asked for: something may be missing'),
+    .describe(
+      'Retention classes that were pruned in the requested period. If any are listed, the result may be incomplete.',
+    ),
 })
 
 export const searchClustersQuery = searchQuery.extend(someClusters)
 export const searchClustersAnswer = z.object({
   items: z
     .array(searchAnswer.extend({ cluster: clusterName, workloads: z.array(workloadItem) }))
-    .describe('clusters that have something of it, those first that are still watched'),
+    .describe('Clusters with matches. Clusters that are still watched come first.'),
 })
 export type FoundInCluster = z.infer<typeof searchClustersAnswer>['items'][number]

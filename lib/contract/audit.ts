@@ -5,29 +5,30 @@ import { instantParam, pageOf, pageParams, revisionParam, time } from './common'
 /** Who did it, and who reads: from the apiserver's audit log. */
 
 export const auditRequest = z.object({
-  id: z.string().describe('auditID, as in the log'),
+  id: z.string().describe('The auditID of the event.'),
   at: time,
   tookMs: z.number().int(),
-  user: z.string().describe('empty: nobody who was known'),
-  actingAs: z.string().nullable().describe('as whom, with impersonation'),
+  user: z.string().describe('Empty if the user is unknown.'),
+  actingAs: z.string().nullable().describe('The impersonated user.'),
   groups: z.array(z.string()),
-  from: z.array(z.string()).describe('addresses, the claimed ones first, the real peer last'),
-  tool: z.string().describe('name and version of the client'),
-  agent: z.string().describe('what the client says of itself, whole'),
+  from: z.array(z.string()).describe('Source IP addresses. Forwarded addresses come first and the direct peer last.'),
+  tool: z.string().describe('Client name and version.'),
+  agent: z.string().describe('The complete user agent.'),
   verb: z.string(),
-  resource: z.string().describe('with the subresource behind a slash; the path of what is no resource'),
+  resource: z.string().describe('The resource or resource/subresource. For non-resource requests, the URL path.'),
   namespace: z.string().nullable(),
   name: z.string().nullable(),
   code: z.number().int().nullable(),
-  allowedBy: z.string().nullable().describe('why the apiserver let it in'),
-  program: z.string().nullable().describe('that was started in a container, without what followed it'),
+  allowedBy: z.string().nullable().describe('Why the API server authorized the request.'),
+  program: z.string().nullable().describe('The program started in a container, without its arguments.'),
 })
 export type AuditRequestItem = z.infer<typeof auditRequest>
 
 export const certainty = z
   .enum(['exact', 'likely', 'oneOf'])
   .describe(
-    'exact: the log names the version; likely: the only request whose object, verb and time fit; oneOf: several people’s do',
+    'exact: the audit event contains the resource version. likely: only one request matches the object, verb ' +
+      'and time. oneOf: requests from several users match.',
   )
 
 export const authorQuery = z.object({
@@ -36,20 +37,25 @@ export const authorQuery = z.object({
 })
 
 export const authorAnswer = z.object({
-  known: z.boolean().describe('whether an audit log was ever taken in for this cluster'),
-  request: auditRequest.nullable().describe('null: the log has none for this change'),
+  known: z.boolean().describe('Whether any audit events have been ingested for this cluster.'),
+  request: auditRequest.nullable().describe('Null if no audit event matches this change.'),
   certainty: certainty.nullable(),
   because: z
     .array(z.object({ change, request: auditRequest.nullable() }))
-    .describe('what a controller did it for, step by step, as far as owners and deletions tell; the first cause last'),
-  refusedBefore: z.array(auditRequest).describe('of the same user, within ten minutes before'),
+    .describe(
+      'The chain of changes that caused a controller to act, derived from owners and deletions. The root cause is last.',
+    ),
+  refusedBefore: z.array(auditRequest).describe('Denied requests by the same user in the preceding 10 minutes.'),
 })
 
 export const auditKinds = ['refused', 'session', 'secret'] as const
 export const requestsQuery = z.object({
   kind: z
     .enum(auditKinds)
-    .describe('refused; session: a shell or tunnel into a container; secret: read, but by Kubernetes itself'),
+    .describe(
+      'refused: denied requests. session: shells and tunnels into containers. secret: Secret reads, except by ' +
+        'Kubernetes components.',
+    ),
   from: instantParam.default('-24h'),
   to: instantParam.default('now'),
   ...pageParams,
@@ -65,21 +71,24 @@ export const clientsAnswer = z.object({
       agent: z.string(),
       verb: z.string(),
       resource: z.string(),
-      everywhere: z.boolean().describe('a list or watch over all namespaces'),
+      everywhere: z.boolean().describe('True for a list or watch across all namespaces.'),
       requests: z.number().int(),
-      failed: z.number().int().describe('answered with 400 or more, and watches that ended within a minute'),
-      tookMs: z.number().int().describe('together; of watches and tunnels nothing'),
-      points: z.array(z.tuple([z.number(), z.number()])).describe('requests by minute, of those who ask most'),
+      failed: z
+        .number()
+        .int()
+        .describe('Responses with status 400 or higher, plus watches that ended within a minute.'),
+      tookMs: z.number().int().describe('Total duration, excluding watches and tunnels.'),
+      points: z.array(z.tuple([z.number(), z.number()])).describe('Requests per minute, for the busiest clients only.'),
     }),
   ),
   span: z
     .object({ requests: z.number().int(), from: time, to: time })
     .nullable()
-    .describe('what the record holds of the log; null: none was taken in'),
+    .describe('The stored range of the audit log. Null if no events were ingested.'),
 })
 
 /** What the apiserver's webhook posts, and whatever exports hold: read by lib/audit, not by a schema. */
 export const auditEventsAnswer = z.object({
   stored: z.number().int(),
-  doubles: z.number().int().describe('that were there already'),
+  doubles: z.number().int().describe('Number of events that were already stored.'),
 })

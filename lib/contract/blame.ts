@@ -4,7 +4,7 @@ import { atParam, int64, keyFields, meant, time } from './common'
 export const blameQuery = z.object({
   key: z.string().min(1).max(2000).optional(),
   keyBase64: z.string().min(1).max(3000).optional(),
-  at: atParam.default('now').describe('a revision, a time, or now'),
+  at: atParam.default('now').describe('A revision, a time, or "now".'),
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
@@ -13,10 +13,10 @@ const origin = {
   revision: int64.nullable(),
   at: time.nullable(),
   manager: z.string().nullable(),
-  user: z.string().optional().describe('whose request it was, where an audit log tells it'),
+  user: z.string().optional().describe('The user who made the request, if known from the audit log.'),
   afterGap: z
     .boolean()
-    .describe('the version before this one is not recorded: the change was made in this version or in a lost one'),
+    .describe('True if the previous version was not recorded. The change may have been made in a missing version.'),
 }
 
 export const blameAnswer = z.object({
@@ -26,14 +26,14 @@ export const blameAnswer = z.object({
   at: time,
   epoch: z.number().int(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
-  truncated: z.boolean().describe('not every line could be ascribed or shown; note says why'),
+  truncated: z.boolean().describe('True if some lines could not be attributed or shown. See note for the reason.'),
   note: z.string().nullable(),
-  versions: z.number().int().describe('how many versions were looked at'),
+  versions: z.number().int().describe('Number of versions examined.'),
   lines: z
     .array(z.object({ text: z.string(), path: z.string().nullable(), ...origin }))
-    .describe('the printed value; a line is ascribed to the version that last changed what it shows'),
+    .describe('The formatted value. Each line is attributed to the version that last changed it.'),
   items: z
     .array(z.object({ path: z.string(), value: z.unknown(), ...origin }))
-    .describe('each leaf of the object, at most 5,000'),
+    .describe('The leaf fields of the object, at most 5,000.'),
 })
 export type BlameAnswer = z.infer<typeof blameAnswer>

@@ -24,25 +24,30 @@ export type Significance = z.infer<typeof significance>
 /** One stored change of one key. */
 export const change = z.object({
   revision: int64,
-  ordinal: z.number().int().describe('place within the revision, from 0'),
+  ordinal: z.number().int().describe('Zero-based position within the revision.'),
   epoch: z.number().int(),
   at: time,
   atSource: z
     .enum(['observed', 'bound'])
     .describe(
-      'observed: seen live; bound: back-filled, or seen while a clock was wrong: the newest time known up to this revision',
+      'observed: the change was seen live. bound: the change was backfilled or a clock was wrong, so the time ' +
+        'is the latest one known up to this revision.',
     ),
-  origin: z.enum(['watch', 'resync']).describe('resync: reconstructed from the keyspace at the edge of a gap'),
+  origin: z
+    .enum(['watch', 'resync'])
+    .describe('"resync" means that the change was reconstructed from the keyspace after a gap.'),
   op: changeOp,
   ...keyFields,
   resource: z.string().nullable(),
-  kind: z.string().optional().describe('of a custom resource, where discovery told it'),
+  kind: z.string().optional().describe('Kind of a custom resource, if known from API discovery.'),
   namespace: z.string().nullable(),
   name: z.string().nullable(),
   manager: z.string().nullable(),
   significance,
-  version: int64.describe('writes since the key was created; 0 of a delete, and where an apiserver did not show them'),
-  createRevision: int64.describe('0 of a delete, and where an apiserver did not show the creation'),
+  version: int64.describe(
+    'Number of writes since the key was created. 0 for deletions, or if the API server did not expose it.',
+  ),
+  createRevision: int64.describe('0 for deletions, or if the creation was not seen through the API server.'),
   leaseId: int64.nullable(),
   valueBytes: z.number().int(),
   redacted: z.boolean(),
@@ -50,19 +55,19 @@ export const change = z.object({
   by: z
     .object({
       user: z.string(),
-      actingAs: z.string().nullable().describe('in whose name the user asked, by impersonation'),
+      actingAs: z.string().nullable().describe('The impersonated user.'),
       tool: z.string(),
       certainty: z.enum(['exact', 'likely', 'oneOf']),
     })
     .optional()
-    .describe('whose request it was, where an audit log tells it'),
+    .describe('The user who made the request, if known from the audit log.'),
 })
 export type Change = z.infer<typeof change>
 
 export const changesAnswer = pageOf(change).extend({ thinned, meant })
 export const historyAnswer = pageOf(change).extend({
   meant,
-  removed: z.array(removedChanges).describe('what retention removed of the key, newest first'),
+  removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
 })
 
 const list = <T extends string>(item: z.ZodType<T, string>) =>
@@ -77,15 +82,11 @@ export const changesQuery = z.object({
   prefix: z.string().max(2000).optional(),
   key: z.string().max(2000).optional(),
   keyBase64: z.string().max(3000).optional(),
-  resource: list(z.string()).describe('several with commas; -pods leaves one out'),
+  resource: list(z.string()).describe('Comma-separated resources. A leading minus excludes one, as in -pods.'),
   namespace: list(z.string()),
   name: z.string().max(300).optional(),
   manager: list(z.string()),
-  user: z
-    .string()
-    .max(200)
-    .optional()
-    .describe('a part of who made the request, with what tool or from which address, as an audit log tells it'),
+  user: z.string().max(200).optional().describe('Substring of the user, client or source IP address in the audit log.'),
   op: list(changeOp),
   significance: list(significance),
   q: z.string().max(200).optional(),
@@ -103,7 +104,7 @@ const epochParam = z.coerce.number().int().min(1).optional()
 
 export const keysQuery = z.object({
   prefix: z.string().max(2000).default(''),
-  prefixBase64: z.string().max(3000).optional().describe('instead of prefix, for one that is not UTF-8'),
+  prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
   at: atParam.default('now'),
   delimiter: z.string().length(1).optional(),
   epoch: epochParam,
@@ -122,11 +123,11 @@ export const keyItem = z.union([
     unknown: z
       .boolean()
       .optional()
-      .describe('true: retention removed what the key was at this moment; the figures are of a change before that'),
+      .describe('True if retention removed the version at this time. The other fields describe an earlier version.'),
   }),
   z.object({
-    prefix: z.string().describe('with replacement characters when the bytes are not UTF-8'),
-    prefixBase64: z.string().optional().describe('the bytes of a prefix that is not UTF-8'),
+    prefix: z.string().describe('Bytes that are not valid UTF-8 appear as replacement characters.'),
+    prefixBase64: z.string().optional().describe('The exact bytes of a prefix that is not valid UTF-8.'),
     count: z.number().int(),
     valueBytes: z.number(),
   }),
@@ -141,7 +142,7 @@ export const valueQuery = z.object({
   ...oneKey,
   at: atParam.default('now'),
   epoch: epochParam,
-  raw: z.enum(['true', 'false']).optional().describe('true: the stored bytes too, as base64, whatever they decode to'),
+  raw: z.enum(['true', 'false']).optional().describe('Also returns the stored bytes as base64.'),
 })
 
 export const valueAnswer = z.object({
@@ -155,20 +156,20 @@ export const valueAnswer = z.object({
   encoding: z.enum(['text', 'json', 'kubernetes', 'encrypted', 'binary']),
   redacted: z
     .object({
-      fingerprint: z.string().describe('keyed HMAC: equal values have equal fingerprints'),
+      fingerprint: z.string().describe('Keyed HMAC. Equal values have equal fingerprints.'),
       valueBytes: z.number().int(),
       entries: z
         .array(z.object({ name: z.string(), valueBytes: z.number().int(), fingerprint: z.string() }))
         .nullable()
-        .describe('the entries of a Secret, their values as fingerprints; null when only the whole is known'),
+        .describe('The entries of a Secret, with fingerprints instead of values. Null if the entries are unknown.'),
     })
     .nullable(),
   valueBytes: z.number().int(),
   object: z.unknown().optional(),
   text: z.string().optional(),
   base64: z.string().optional(),
-  truncated: z.boolean().describe('text or base64 was cut at 2 MiB'),
-  note: z.string().nullable().describe('one sentence: why the value is not shown as more than it is'),
+  truncated: z.boolean().describe('True if text or base64 was truncated at 2 MiB.'),
+  note: z.string().nullable().describe('Why the value could not be fully decoded or shown.'),
   status: z.object({ status: z.string(), reason: z.string().nullable(), message: z.string().nullable() }).nullable(),
 })
 
@@ -176,9 +177,11 @@ export const historyQuery = z.object({ ...oneKey, ...pageParams })
 
 export const diffQuery = z.object({
   ...oneKey,
-  from: atParam.describe('a revision, a time, or now'),
+  from: atParam.describe('A revision, a time, or "now".'),
   to: atParam.default('now'),
-  with: clusterName.optional().describe('another cluster, of which `to` is a moment; compared as by `compare`'),
+  with: clusterName
+    .optional()
+    .describe('A second cluster in which to resolve `to`. Values are compared as in the compare endpoint.'),
   epoch: epochParam,
 })
 
@@ -186,8 +189,8 @@ export const diffAnswer = z.object({
   meant,
   from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
-  unified: z.string().describe('unified diff of the printed values, three lines of context'),
-  before: z.string().describe('the printed value at from, empty when absent'),
+  unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
+  before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
   changes: z.array(
@@ -204,11 +207,11 @@ export type DiffAnswer = z.infer<typeof diffAnswer>
 export const chainHash = z.string().regex(/^[0-9a-f]{64}$/, '64 hex digits')
 
 export const verifyQuery = z.object({
-  head: chainHash.optional().describe('a head that was written down earlier: is it still in the chain?'),
+  head: chainHash.optional().describe('A previously saved head hash to look for in the hash chain.'),
   from: typed((text) => (text === 'start' ? { value: text } : readTime(text, { nowMs: 0, zone: 'utc' })))
     .optional()
-    .describe('answer also whether anything is missing from here on: a time, or "start" for all that is recorded'),
-  to: instantParam.default('now').describe('with from: up to here'),
+    .describe('Also checks for missing changes from this time on. Use "start" for the entire history.'),
+  to: instantParam.default('now').describe('End of the range to check. Used with `from`.'),
 })
 
 export const verifyAnswer = z.object({
@@ -219,24 +222,29 @@ export const verifyAnswer = z.object({
     .object({
       epoch: z.number().int(),
       revision: int64,
-      toRevision: int64.describe('differs from revision when only the stretch is known'),
+      toRevision: int64.describe('Differs from revision if the problem can only be located within a range.'),
       ...keyFields,
       reason: z.string(),
     })
     .nullable(),
   chain: z.object({
     links: z.number().int(),
-    head: chainHash.or(z.literal('')).describe('the newest link; written down, it proves the record up to here'),
-    holdsHead: z.boolean().nullable().describe('whether the head asked for is in the chain; null when none was'),
+    head: chainHash
+      .or(z.literal(''))
+      .describe('Hash of the newest link. Save it to verify the history up to this point later.'),
+    holdsHead: z
+      .boolean()
+      .nullable()
+      .describe('Whether the chain contains the requested head hash. Null if none was requested.'),
   }),
   audit: z
     .object({
-      pages: z.number().int().describe('of requests, that follow from each other'),
+      pages: z.number().int().describe('Number of verified pages of audit requests.'),
       head: chainHash.or(z.literal('')),
-      firstBad: z.number().int().nullable().describe('the first page that was altered or taken away'),
+      firstBad: z.number().int().nullable().describe('The first page that was modified or deleted.'),
     })
     .optional()
-    .describe('of the audit log, where one was taken in'),
+    .describe('Result for the audit log, if one was ingested.'),
   coverage: z.array(z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })),
   gaps: z.number().int(),
   range: z
@@ -245,12 +253,12 @@ export const verifyAnswer = z.object({
       to: time,
       missing: z
         .array(z.object({ from: time, to: time, reason: z.string() }))
-        .describe('stretches of which not every change was recorded; none: nothing is missing'),
+        .describe('Intervals in which not every change was recorded. Empty if nothing is missing.'),
       epochs: z.array(z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })),
       thinned,
     })
     .optional()
-    .describe('where from was given'),
+    .describe('Present if `from` was set.'),
   checkedAt: time,
   tookMs: z.number(),
 })

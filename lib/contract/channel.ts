@@ -11,15 +11,18 @@ import { time } from './common'
 
 const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
   url: z
-    .url({ protocol: /^https?$/, error: 'give a URL that begins with http:// or https://' })
+    .url({ protocol: /^https?$/, error: 'enter a URL that begins with http:// or https://' })
     .max(2_000)
-    .describe('checked before each use: private and link-local addresses are refused unless the settings allow them'),
-  text: z.string('give a text').min(1, 'give a text').max(200),
-  host: z.string('give the name of a mail server').min(1, 'give the name of a mail server').max(253),
+    .describe('Destination URL. Private and link-local addresses are rejected unless the configuration allows them.'),
+  text: z.string('a value is required').min(1, 'a value is required').max(200),
+  host: z.string('a mail server host name is required').min(1, 'a mail server host name is required').max(253),
   port: z.number().int().min(1).max(65_535).default(587),
   encryption: z.enum(['starttls', 'implicit', 'none']).default('starttls'),
-  address: z.email('give an address'),
-  addresses: z.array(z.email('each must be an address'), 'give an address').min(1, 'give an address').max(50),
+  address: z.email('an email address is required'),
+  addresses: z
+    .array(z.email('each entry must be an email address'), 'an email address is required')
+    .min(1, 'an email address is required')
+    .max(50),
 }
 const secret = z.string().min(1).max(4_000)
 
@@ -37,7 +40,7 @@ const kindSchemas = channelKindNames.map((kind) =>
   }),
 )
 const [firstKind, ...otherKinds] = kindSchemas
-if (firstKind === undefined) throw new Error('there is no kind of channel')
+if (firstKind === undefined) throw new Error('No channel kinds are defined.')
 /** One row of channelKinds.ts each. */
 export const channelTarget = z.discriminatedUnion('kind', [firstKind, ...otherKinds]) as unknown as z.ZodType<
   ChannelTarget,
@@ -46,7 +49,11 @@ export const channelTarget = z.discriminatedUnion('kind', [firstKind, ...otherKi
 
 const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'HH:MM')
 export const quietHours = z.object({
-  days: z.array(z.number().int().min(0).max(6)).max(7).default([]).describe('0 is Sunday; empty: every day'),
+  days: z
+    .array(z.number().int().min(0).max(6))
+    .max(7)
+    .default([])
+    .describe('Days of the week, where 0 is Sunday. Empty means every day.'),
   from: clockTime,
   to: clockTime,
   timeZone: z.string().max(60).default('UTC').refine(isTimeZone, 'a time zone such as Europe/Berlin'),
@@ -62,39 +69,51 @@ function isTimeZone(name: string): boolean {
 }
 
 export const channelInput = z.strictObject({
-  name: z.string().trim().min(1, 'give a name').max(120),
+  name: z.string().trim().min(1, 'a name is required').max(120),
   enabled: z.boolean().default(true),
   target: channelTarget,
-  matchers: z.array(labelMatcher).max(20).default([]).describe('which alerts it gets; empty: all'),
+  matchers: z
+    .array(labelMatcher)
+    .max(20)
+    .default([])
+    .describe('Label matchers that select the alerts to send. Empty means all alerts.'),
   minSeverity: severity.default('warning'),
-  groupBy: z.array(z.string().max(100)).max(10).default([]).describe('beside what the rule groups by'),
+  groupBy: z
+    .array(z.string().max(100))
+    .max(10)
+    .default([])
+    .describe('Labels to group by, in addition to those of the rule.'),
   groupWaitMs: z
     .number()
     .int()
     .min(0)
     .max(3_600_000)
     .default(0)
-    .describe('how long the first message of a group waits for further alerts'),
+    .describe('How long the first notification for a group waits for more alerts, in milliseconds.'),
   groupIntervalMs: z
     .number()
     .int()
     .min(0)
     .max(86_400_000)
     .default(300_000)
-    .describe('the least time between two messages of a group'),
+    .describe('Minimum time between notifications for a group, in milliseconds.'),
   repeatIntervalMs: z
     .number()
     .int()
     .min(60_000)
     .max(2_592_000_000)
     .default(14_400_000)
-    .describe('what still fires is told again after it'),
-  sendResolved: z.boolean().default(true).describe('also tell what has ended'),
-  quietHours: z.array(quietHours).max(10).default([]).describe('messages wait until they end'),
+    .describe('How often to repeat the notification while an alert is firing, in milliseconds.'),
+  sendResolved: z.boolean().default(true).describe('Whether to send a notification when an alert resolves.'),
+  quietHours: z
+    .array(quietHours)
+    .max(10)
+    .default([])
+    .describe('Periods without notifications. Delayed notifications are sent when the period ends.'),
   template: z
     .object({ title: z.string().max(1_000).optional(), body: z.string().max(8_000).optional() })
     .default({})
-    .describe('as the annotations of a rule'),
+    .describe('Notification templates, with the same placeholders as rule annotations.'),
 })
 export type ChannelInput = z.infer<typeof channelInput>
 
@@ -110,11 +129,11 @@ export const channel = z.object({
     lastSentAt: time.nullable(),
     lastErrorAt: time.nullable(),
     lastError: z.string().nullable(),
-    waiting: z.number().int().describe('notifications in the outbox'),
-    failed: z.number().int().describe('notifications given up within the last week'),
+    waiting: z.number().int().describe('Number of notifications in the outbox.'),
+    failed: z.number().int().describe('Number of notifications that permanently failed in the last week.'),
     nextTryAt: time.nullable(),
   }),
-  createdAt: time.nullable().describe('null for a channel of the settings file'),
+  createdAt: time.nullable().describe('Null if the channel is defined in the configuration file.'),
   updatedAt: time.nullable(),
 })
 export type Channel = z.infer<typeof channel>
@@ -131,7 +150,7 @@ export function settingsChannelName(id: string): string {
 
 export const channelTestAnswer = z.object({
   ok: z.boolean(),
-  status: z.number().int().nullable().describe('HTTP status or SMTP code of the receiver'),
+  status: z.number().int().nullable().describe('HTTP status or SMTP code returned by the receiver.'),
   detail: z.string(),
   tookMs: z.number(),
 })

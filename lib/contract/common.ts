@@ -11,17 +11,17 @@ import { readRevision, readTime } from '../core/typedTime'
 export const int64 = z
   .string()
   .regex(/^\d{1,19}$/, 'a decimal number')
-  .describe('int64 as a decimal string')
+  .describe('An int64 as a decimal string.')
 /** A member or cluster id: lower-case hex. */
 export const hexId = z
   .string()
   .regex(/^[0-9a-f]{1,16}$/)
-  .describe('64-bit id in lower-case hex')
+  .describe('A 64-bit ID in lowercase hexadecimal.')
 /** RFC 3339, milliseconds, UTC. */
 export const time = z
   .string()
   .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/)
-  .describe('RFC 3339, UTC, milliseconds')
+  .describe('An RFC 3339 time in UTC, with milliseconds.')
 
 /** A key: `key` when it is valid UTF-8, otherwise `keyBase64`; exactly one of the two is present. */
 export const keyFields = { key: z.string().optional(), keyBase64: z.string().optional() }
@@ -43,12 +43,13 @@ export function typed(read: (text: string) => Typed<unknown>) {
 
 /** An instant given by a person or a script; lib/query/common/instant.ts makes it milliseconds. */
 export const instantParam = typed((text) => readTime(text, { nowMs: 0, zone: 'utc' })).describe(
-  'RFC 3339, a date, seconds or milliseconds since 1970, "now", or relative such as "-1h"; without a zone: UTC',
+  'An RFC 3339 time, a date, Unix seconds or milliseconds, "now", or a relative time such as "-1h". The ' +
+    'default time zone is UTC.',
 )
 
 /** How wide something is: milliseconds, or a duration such as `30s`. */
 export const durationParam = typed((text) => (/^\d{1,12}$/.test(text) ? { value: text } : readDuration(text))).describe(
-  'milliseconds, or a duration such as "30s"',
+  'Milliseconds, or a duration such as "30s".',
 )
 
 /** A revision of a request; separators between its thousands, as screens and spreadsheets write them, are left out. */
@@ -69,7 +70,9 @@ export const atParam = z
 export const meant = z
   .string()
   .optional()
-  .describe('what was read instead of the key or prefix asked for, which has nothing: they differ by a slash in front')
+  .describe(
+    'The key or prefix that was used because the requested one had no match. The two differ by a leading slash.',
+  )
 
 export const pageParams = {
   limit: z.coerce.number().int().min(1).max(1000).default(100),
@@ -99,6 +102,6 @@ export const problem = z.object({
     })
     .nullable()
     .optional()
-    .describe('with NOT_COVERED: the nearest range that the record holds'),
+    .describe('For NOT_COVERED errors, the nearest recorded range.'),
 })
 export type Problem = z.infer<typeof problem>

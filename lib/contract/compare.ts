@@ -10,23 +10,23 @@ const epochParam = z.coerce
   .int()
   .min(1)
   .optional()
-  .describe('whose revisions are meant, the newest unless given; times find theirs alone')
+  .describe('The epoch that revisions refer to. Defaults to the newest. Times do not need an epoch.')
 
 const namespaceParam = z.string().min(1).max(253).optional()
-const appWords = 'with namespace: only what Helm, Argo CD, Flux or its labels call a part of this app'
+const appWords = 'Selects objects that Helm, Argo CD, Flux or labels assign to this application. Requires namespace.'
 
 export const compareQuery = z.object({
   prefix: z.string().max(2000).default(''),
-  prefixBase64: z.string().max(3000).optional().describe('instead of prefix, for one that is not UTF-8'),
-  namespace: namespaceParam.describe('only what stands in this Kubernetes namespace'),
+  prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
+  namespace: namespaceParam.describe('Selects objects in this Kubernetes namespace.'),
   app: namespaceParam.describe(appWords),
-  from: atParam.describe('a revision, a time, or now'),
-  to: atParam.default('now').describe('may lie before from: the answer is what leads from the one to the other'),
+  from: atParam.describe('A revision, a time, or "now".'),
+  to: atParam
+    .default('now')
+    .describe('May be earlier than `from`. The result always describes the changes from `from` to `to`.'),
   with: clusterName
     .optional()
-    .describe(
-      'another cluster, of which `to` is a moment: Kubernetes objects are compared without what the server and controllers keep in them',
-    ),
+    .describe('A second cluster in which to resolve `to`. Fields set by the API server and controllers are ignored.'),
   epoch: epochParam,
   ...pageParams,
   cursor: z.string().max(4096).optional(),
@@ -37,13 +37,11 @@ export const compareItem = z.object({
   ...keyFields,
   op: z
     .enum([...changeOp.options, 'unknown'])
-    .describe(
-      'what leads from the first moment to the second; unknown: retention removed what the key was at one of them',
-    ),
-  fromRevision: int64.nullable().describe('of the version at the first moment; null when the key did not exist'),
+    .describe('The operation that leads from `from` to `to`. It is "unknown" if retention removed either version.'),
+  fromRevision: int64.nullable().describe('Revision of the version at `from`. Null if the key did not exist.'),
   toRevision: int64
     .nullable()
-    .describe('of the version at the second moment; of its deletion when the key was deleted in between'),
+    .describe('Revision of the version at `to`, or of the deletion if the key was deleted in between.'),
   resource: z.string().nullable(),
   namespace: z.string().nullable(),
   name: z.string().nullable(),
@@ -59,30 +57,35 @@ export const compareAnswer = z.object({
   meant,
   from: comparedMoment,
   to: comparedMoment,
-  items: z.array(compareItem).describe('in key order; a page may hold fewer than asked for and still not be the last'),
+  items: z
+    .array(compareItem)
+    .describe('Sorted by key. A page with fewer items than the limit is not necessarily the last page.'),
   thinned,
   nextCursor: z.string().nullable(),
 })
 
 export const exportQuery = z.object({
   prefix: z.string().max(2000).optional(),
-  prefixBase64: z.string().max(3000).optional().describe('instead of prefix, for one that is not UTF-8'),
-  key: z.string().min(1).max(2000).optional().describe('one key instead of all under a prefix'),
+  prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
+  key: z.string().min(1).max(2000).optional().describe('Exports a single key instead of a prefix.'),
   keyBase64: z.string().min(1).max(3000).optional(),
   namespace: namespaceParam.describe(
-    'a Kubernetes namespace with all that stands in it, and the volumes of its claims',
+    'Exports a Kubernetes namespace, its objects, and the volumes bound to its claims.',
   ),
-  app: namespaceParam.describe(`${appWords}, and what its Pods name`),
+  app: namespaceParam.describe(`${appWords} Objects referenced by its Pods are included.`),
   owned: z
     .enum(['true', 'false'])
     .default('false')
-    .describe('yaml: also what its owner or the control plane makes again, and Jobs and Pods that had finished'),
+    .describe(
+      'For YAML, also exports finished Jobs and Pods, and objects that an owner or the control plane would re-create.',
+    ),
   at: atParam.default('now'),
   epoch: epochParam,
   format: z
     .enum(['yaml', 'ndjson'])
     .default('yaml')
     .describe(
-      'yaml: a file for kubectl that puts this state back, its head says how; ndjson: every key as recorded, one a line (application/x-ndjson)',
+      'yaml: a rollback manifest for kubectl, with instructions in its header. ndjson: every key as recorded, ' +
+        'one per line (application/x-ndjson).',
     ),
 })

@@ -8,10 +8,12 @@ export const hangingDeletion = z.object({
   kind: z.string(),
   namespace: z.string().nullable(),
   name: z.string(),
-  since: time.describe('when its deletion was asked for'),
+  since: time.describe('When the deletion was requested.'),
   waitsFor: z
     .array(z.object({ finalizer: z.string(), words: z.string() }))
-    .describe('the finalizers that are left, and who takes each away'),
-  remarks: z.array(z.string()).describe('what the object itself says of it: which objects remain in a namespace'),
+    .describe('The remaining finalizers and the component that removes each one.'),
+  remarks: z
+    .array(z.string())
+    .describe('Status messages from the object, such as the objects that remain in a namespace.'),
 })
 export type HangingDeletion = z.infer<typeof hangingDeletion>

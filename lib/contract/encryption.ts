@@ -5,16 +5,21 @@ export const encryptionUse = z.object({
   resource: z.string(),
   state: z
     .enum(['encrypted', 'plain', 'unknown'])
-    .describe('unknown: redacted before this was kept; its next write tells'),
-  provider: z.string().nullable().describe('such as aescbc, or kms v2 with its plug-in'),
-  key: z.string().nullable().describe('its name in the configuration, or the id that the plug-in told'),
+    .describe(
+      '"unknown" means that the object was redacted before encryption details were recorded. Its next write updates the state.',
+    ),
+  provider: z.string().nullable().describe('The encryption provider, such as aescbc, or kms v2 with its plugin.'),
+  key: z
+    .string()
+    .nullable()
+    .describe('The key name in the encryption configuration, or the key ID reported by the plugin.'),
   objects: z.number().int(),
-  newest: z.boolean().describe('the last write of the resource was in this way'),
-  keys: z.array(z.string()).describe('the first 50 of them, as etcd has them'),
+  newest: z.boolean().describe('True if the latest write to the resource used this provider and key.'),
+  keys: z.array(z.string()).describe('The etcd keys of the first 50 objects.'),
 })
 export type EncryptionUse = z.infer<typeof encryptionUse>
 
 export const encryptionAnswer = z.object({
   items: z.array(encryptionUse),
-  complete: z.boolean().describe('false: there are more objects than were looked at'),
+  complete: z.boolean().describe('False if not all objects were examined.'),
 })

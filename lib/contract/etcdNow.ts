@@ -6,37 +6,40 @@ import { connectionSteps } from './words'
 
 const asked = {
   at: time,
-  problem: z.string().nullable().describe('why etcd did not answer, or may not be asked; then nothing is known'),
+  problem: z.string().nullable().describe('Why etcd could not be queried. If set, the other fields contain no data.'),
 }
 
 export const lease = z.object({
   leaseId: int64,
-  ttlSeconds: z.number().describe('until it ends, unless it is renewed'),
-  grantedTtlSeconds: z.number().describe('what each renewal gives it'),
-  keys: z.number().int().describe('how many end with it'),
+  ttlSeconds: z.number().describe('Time until the lease expires, unless it is renewed.'),
+  grantedTtlSeconds: z.number().describe('TTL granted by each renewal.'),
+  keys: z.number().int().describe('Number of attached keys.'),
   firstKeys: z.array(z.object(keyFields)),
-  holder: z.string().nullable().describe('who holds the lock or leads the election that its key stands for'),
+  holder: z
+    .string()
+    .nullable()
+    .describe('The lock holder or election leader, if the lease is used for a lock or an election.'),
 })
 export type Lease = z.infer<typeof lease>
 
 export const leasesAnswer = z.object({
   ...asked,
-  total: z.number().int().nullable().describe('more than are listed, where there are very many'),
-  items: z.array(lease).describe('those that end first, first'),
+  total: z.number().int().nullable().describe('Total number of leases, which can exceed the number listed.'),
+  items: z.array(lease).describe('Earliest expiry first.'),
 })
 export type LeasesAnswer = z.infer<typeof leasesAnswer>
 
 const permission = z.object({
   type: z.enum(['read', 'write', 'readwrite']),
-  from: z.object(keyFields).describe('the key, or the first of a range'),
-  to: z.object(keyFields).nullable().describe('the end of the range, without it; null: that one key'),
-  prefix: z.boolean().describe('all keys that begin with `from`'),
+  from: z.object(keyFields).describe('The key, or the start of the range.'),
+  to: z.object(keyFields).nullable().describe('Exclusive end of the range. Null for a single key.'),
+  prefix: z.boolean().describe('True if the range covers all keys that begin with `from`.'),
 })
 export type EtcdPermission = z.infer<typeof permission>
 
 export const etcdUsersAnswer = z.object({
   ...asked,
-  enabled: z.boolean().nullable().describe('whether etcd asks for a user at all; null: not known'),
+  enabled: z.boolean().nullable().describe('Whether etcd authentication is enabled. Null if unknown.'),
   users: z.array(z.object({ name: z.string(), roles: z.array(z.string()) })),
   roles: z.array(z.object({ name: z.string(), permissions: z.array(permission) })),
 })
@@ -44,11 +47,15 @@ export type EtcdUsersAnswer = z.infer<typeof etcdUsersAnswer>
 
 /** As etcdctl names them, so that what was tried here can be set as it stands. */
 export const connectionInput = z.object({
-  cluster: z.string().max(100).optional().describe('one that is set already; otherwise what follows'),
-  endpoints: z.string().max(4000).optional().describe('host:port or URLs, as in ETCDCTL_ENDPOINTS'),
+  cluster: z
+    .string()
+    .max(100)
+    .optional()
+    .describe('Name of a configured cluster. If omitted, the other fields define the connection.'),
+  endpoints: z.string().max(4000).optional().describe('URLs or host:port pairs, as in ETCDCTL_ENDPOINTS.'),
   user: z.string().max(200).optional(),
   password: z.string().max(1000).optional(),
-  caFile: z.string().max(1000).optional().describe('where the server finds it, as in ETCDCTL_CACERT'),
+  caFile: z.string().max(1000).optional().describe('Path on the etcdscope server, as in ETCDCTL_CACERT.'),
   certFile: z.string().max(1000).optional(),
   keyFile: z.string().max(1000).optional(),
 })
@@ -63,7 +70,7 @@ export const connectionAnswer = z.object({
           step: z.enum(connectionSteps),
           outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
           detail: z.string(),
-          remedy: z.string().nullable().describe('what to do about a failure'),
+          remedy: z.string().nullable().describe('How to fix the failure.'),
         }),
       ),
     }),

@@ -9,9 +9,9 @@ export const fight = z.object({
   resource: z.string(),
   namespace: z.string().nullable(),
   name: z.string(),
-  field: z.string().describe('as diffs name it: spec.replicas'),
+  field: z.string().describe('Field path as shown in diffs, such as spec.replicas.'),
   managers: z.array(z.string()).length(2),
-  turns: z.number().int().describe('how often one took it back from the other'),
+  turns: z.number().int().describe('Number of times one manager overwrote the other.'),
   lastAt: time,
 })
 export type Fight = z.infer<typeof fight>

@@ -7,9 +7,9 @@ export const leaseHolder = z.object({
   ...keyFields,
   namespace: z.string(),
   name: z.string(),
-  holder: z.string().nullable().describe('null: given up, and taken by nobody yet'),
-  since: time.nullable().describe('as the holder says'),
-  transitions: z.number().nullable().describe('how often it ever changed hands'),
+  holder: z.string().nullable().describe('Null if the Lease was released and has no new holder.'),
+  since: time.nullable().describe('Acquisition time reported by the holder.'),
+  transitions: z.number().nullable().describe('Total number of holder changes.'),
 })
 export type LeaseHolder = z.infer<typeof leaseHolder>
 
@@ -27,7 +27,7 @@ export const leaseHoldersAnswer = z.object({
         to: z.string().nullable(),
       }),
     )
-    .describe('each time one changed hands within the range, newest first'),
+    .describe('Holder changes in the range, newest first.'),
   thinned,
 })
 export type LeaseHoldersAnswer = z.infer<typeof leaseHoldersAnswer>

@@ -83,7 +83,9 @@ function operation(
   return {
     operationId: name,
     summary: endpoint.summary,
-    ...(endpoint.needs === 'anyone' ? {} : { description: `For ${endpoint.needs}s.`, security: [{ token: [] }] }),
+    ...(endpoint.needs === 'anyone'
+      ? {}
+      : { description: `Requires the ${endpoint.needs} role.`, security: [{ token: [] }] }),
     parameters: [...parametersOf(endpoint.params, 'path'), ...parametersOf(endpoint.query, 'query')],
     ...(ids.body === undefined
       ? {}

@@ -7,17 +7,20 @@ import { pageParams, time } from './common'
 export const operatorLogEntry = z.object({
   seq: z.number().int(),
   at: time,
-  by: z.string().nullable().describe('null: nobody had to sign in'),
+  by: z.string().nullable().describe('Null if authentication was disabled.'),
   kind: z.enum(['alert rule', 'alert', 'silence', 'channel', 'retention', 'user', 'token']),
   name: z.string(),
-  note: z.string().nullable().describe('what the two documents do not show'),
-  before: z.record(z.string(), z.unknown()).nullable().describe('without secrets; null: it was not there'),
-  after: z.record(z.string(), z.unknown()).nullable().describe('null: it is gone'),
+  note: z.string().nullable().describe('Details that are not visible in before and after.'),
+  before: z
+    .record(z.string(), z.unknown())
+    .nullable()
+    .describe('The previous state, without secrets. Null if the item was created.'),
+  after: z.record(z.string(), z.unknown()).nullable().describe('The new state. Null if the item was deleted.'),
 })
 export type OperatorLogEntry = z.infer<typeof operatorLogEntry>
 
 export const operatorLogQuery = z.object({
-  head: chainHash.optional().describe('a head that was written down earlier: is it still in the log?'),
+  head: chainHash.optional().describe('A previously saved head hash to look for in the hash chain.'),
   ...pageParams,
 })
 
@@ -27,16 +30,16 @@ export const operatorLogAnswer = z.object({
   proof: z
     .object({
       ok: z.boolean(),
-      entries: z.number().int().describe('that follow from each other'),
-      head: z.string().describe('hash of the newest one: written down, it proves the log up to there'),
+      entries: z.number().int().describe('Number of verified entries.'),
+      head: z.string().describe('Hash of the newest entry. Save it to verify the log up to this point later.'),
       firstBad: z.object({ seq: z.number().int(), reason: z.string() }).nullable(),
       holdsHead: z
         .boolean()
         .nullable()
         .default(null)
-        .describe('whether the head asked for is in it; null when none was'),
+        .describe('Whether the chain contains the requested head hash. Null if none was requested.'),
     })
     .nullable()
-    .describe('on the first page'),
+    .describe('Integrity check result. Returned on the first page only.'),
 })
 export type OperatorLogAnswer = z.infer<typeof operatorLogAnswer>

@@ -7,8 +7,8 @@ export const podConfigQuery = z.object({
   namespace: z.string().max(300).optional(),
   pod: z.string().max(300).optional(),
   kind: z.enum(['ConfigMap', 'Secret']).optional(),
-  name: z.string().max(300).optional().describe('of the ConfigMap or Secret'),
-  stale: z.enum(['true']).optional().describe('only what has changed since the container started'),
+  name: z.string().max(300).optional().describe('Name of the ConfigMap or Secret.'),
+  stale: z.enum(['true']).optional().describe('Returns only configuration that changed after the container started.'),
   at: atParam.default('now'),
 })
 
@@ -19,20 +19,22 @@ export const podConfigItem = z.object({
   startedAt: time,
   kind: z.enum(['ConfigMap', 'Secret']),
   name: z.string(),
-  key: z.string().describe('the key of the ConfigMap or Secret in etcd'),
+  key: z.string().describe('The etcd key of the ConfigMap or Secret.'),
   way: z
     .enum(['env', 'envFrom', 'volume', 'subPath', 'imagePullSecrets'])
-    .describe('volume: the kubelet refreshes the files; the others are read once, at the start'),
-  revisionAtStart: int64.nullable().describe('derived from the times of both; null when the record does not tell'),
-  currentRevision: int64.nullable().describe('null when it does not exist'),
-  stale: z.boolean().nullable().describe('its content differs from what it was at the start; null when not known'),
-  reason: z.string().describe('one sentence: how this was derived'),
+    .describe('How the container uses it. The kubelet refreshes volumes. All other kinds are read once, at startup.'),
+  revisionAtStart: int64
+    .nullable()
+    .describe('The revision at container start, derived from timestamps. Null if unknown.'),
+  currentRevision: int64.nullable().describe('Null if the object does not exist.'),
+  stale: z.boolean().nullable().describe('Whether the content changed after the container started. Null if unknown.'),
+  reason: z.string().describe('How the result was derived.'),
 })
 export type PodConfigItem = z.infer<typeof podConfigItem>
 
 export const podConfigAnswer = z.object({
   revision: int64,
   items: z.array(podConfigItem),
-  pods: z.number().int().describe('how many were looked at'),
-  truncated: z.boolean().describe('there are more Pods or uses than are answered at once'),
+  pods: z.number().int().describe('Number of Pods examined.'),
+  truncated: z.boolean().describe('True if there are more Pods or references than fit in one response.'),
 })

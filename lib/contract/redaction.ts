@@ -2,22 +2,25 @@ import { z } from 'zod'
 
 /** A rule of the settings: what it says, what it was taken for, and what it covers in the record as it is now. */
 export const redactionRule = z.object({
-  typed: z.string().describe('as it stands in the settings'),
-  resources: z.array(z.string()).describe('that it covers, as changes call them; empty with keyPrefix'),
-  keyPrefix: z.string().nullable().describe('of the keys that it covers, with and without a slash before it'),
-  path: z.string().nullable().describe('of the part that is redacted; null: whole values'),
-  keys: z.number().int().describe('that live now and are covered'),
+  typed: z.string().describe('The rule as written in the configuration.'),
+  resources: z.array(z.string()).describe('Matching resources, named as in changes. Empty for a keyPrefix rule.'),
+  keyPrefix: z.string().nullable().describe('Prefix of the matching keys. It matches with or without a leading slash.'),
+  path: z.string().nullable().describe('Path of the redacted field. Null if entire values are redacted.'),
+  keys: z.number().int().describe('Number of existing keys that match.'),
   inClear: z
     .number()
     .int()
-    .describe('versions from before the rule, whose values are stored in clear; with a path, those known to have it'),
-  more: z.boolean().describe('counting stopped at its bound: there are more'),
-  remark: z.string().nullable().describe('one sentence, where the rule covers nothing, or its path leads to nothing'),
+    .describe(
+      'Number of versions stored in clear text before the rule was added. For a path rule, counts only ' +
+        'versions known to contain the path.',
+    ),
+  more: z.boolean().describe('True if counting stopped at its limit.'),
+  remark: z.string().nullable().describe('A warning if the rule or its path matches nothing.'),
 })
 export type RedactionRuleItem = z.infer<typeof redactionRule>
 
 export const redactionAnswer = z.object({
-  credentialConfigMaps: z.boolean().describe('ConfigMaps that seem to hold a credential are redacted too'),
-  rules: z.array(redactionRule).describe('beside Secrets, which always are redacted'),
+  credentialConfigMaps: z.boolean().describe('Whether ConfigMaps that appear to contain credentials are redacted.'),
+  rules: z.array(redactionRule).describe('Additional rules. Secrets are always redacted.'),
 })
 export type RedactionAnswer = z.infer<typeof redactionAnswer>

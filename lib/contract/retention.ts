@@ -8,7 +8,8 @@ import { int64, time } from './common'
 export const retentionClass = z
   .enum(['heartbeats', 'events', 'status', 'configuration'])
   .describe(
-    'heartbeats: leases, endpoints and rewrites without any difference; events: Kubernetes Events; status: what controllers observe and derive; configuration: everything else',
+    'heartbeats: leases, endpoints and no-op writes. events: Kubernetes Events. status: state reported or ' +
+      'derived by controllers. configuration: everything else.',
   )
 export type RetentionClass = z.infer<typeof retentionClass>
 
@@ -25,7 +26,7 @@ const kept = z
   .min(minKeptMs, 'must be at least an hour')
   .max(maxKeptMs, 'must be at most 100 years')
   .nullable()
-  .describe('milliseconds; null: for ever')
+  .describe('Retention period in milliseconds. Null means forever.')
 
 /** Ages that a policy keeps each class for; the newest version of a live key always stays. */
 export const retentionPolicy = z.strictObject({
@@ -39,7 +40,9 @@ export const retentionPolicy = z.strictObject({
     .min(minDatabaseBytes, 'must be at least 16 MiB')
     .max(Number.MAX_SAFE_INTEGER)
     .nullable()
-    .describe('bytes in use in the database file; beyond it the oldest of the least important class goes first'),
+    .describe(
+      'Limit on used database space. Above it, the oldest changes in the least important class are removed first.',
+    ),
 })
 export type RetentionPolicy = z.infer<typeof retentionPolicy>
 
@@ -54,7 +57,7 @@ export const keepAll: RetentionPolicy = {
 const classFigures = z.object({
   class: retentionClass,
   changes: z.number().int(),
-  bytes: z.number().describe('about: from the sizes of a sample of its changes, indexes included'),
+  bytes: z.number().describe('Estimated from a sample of changes. Includes indexes.'),
 })
 
 /** Where a class is thinned: at or below the revision only what was in force there is sure to be kept. */
@@ -70,7 +73,7 @@ export type RetentionHorizon = z.infer<typeof retentionHorizon>
 export const thinned = z
   .array(retentionHorizon)
   .describe(
-    'classes of which not every change is kept at the moment or in the time asked for: something may be missing',
+    'Retention classes that were pruned in the requested period. If any are listed, the result may be incomplete.',
   )
 
 /** Changes of one key that retention removed, between two that are kept. */
@@ -78,31 +81,37 @@ export const removedChanges = z.object({
   epoch: z.number().int(),
   fromRevision: int64,
   toRevision: int64,
-  beforeRevision: int64.describe('of the kept change behind them: from here on the state of the key is known again'),
+  beforeRevision: int64.describe(
+    'Revision of the next retained change. The state of the key is known again from this revision.',
+  ),
   changes: z.number().int(),
 })
 export type RemovedChanges = z.infer<typeof removedChanges>
 
 export const retentionRun = z.object({
   startedAt: time,
-  endedAt: time.nullable().describe('null while it goes on'),
+  endedAt: time.nullable().describe('Null while the run is in progress.'),
   removedChanges: z.number().int(),
-  removedKeys: z.number().int().describe('deleted keys of which nothing remains'),
-  freedBytes: z.number().describe('inside the database file: what is recorded next takes this space'),
-  problem: z.string().nullable().describe('one sentence: why it stopped early, or what it could not reach'),
+  removedKeys: z.number().int().describe('Number of deleted keys whose entire history was removed.'),
+  freedBytes: z.number().describe('Space freed for reuse inside the database file.'),
+  problem: z.string().nullable().describe('Why the run stopped early or did not reach its target.'),
 })
 
-const tellsFreed = z.boolean().optional().describe('false where the database cannot tell how much of it is free')
+const tellsFreed = z.boolean().optional().describe('False if the database cannot estimate its free space.')
 
 export const retentionAnswer = z.object({
   policy: retentionPolicy,
-  source: z.enum(['file', 'screen', 'default']).describe('file: from the configuration file, and only changed there'),
-  setAt: time.nullable().describe('when it was set on the screen'),
-  archived: z.boolean().describe('imported from snapshots: only a policy of its own, set on the screen, applies'),
-  classes: z.array(classFigures.extend({ oldest: time.nullable() })).describe('the least important first'),
+  source: z
+    .enum(['file', 'screen', 'default'])
+    .describe('Where the policy is set. A policy from the configuration file can only be changed there.'),
+  setAt: time.nullable().describe('When the policy was set in the UI.'),
+  archived: z
+    .boolean()
+    .describe('True for a cluster imported from snapshots. Only a policy set for it in the UI applies.'),
+  classes: z.array(classFigures.extend({ oldest: time.nullable() })).describe('Least important class first.'),
   horizons: z.array(retentionHorizon),
-  databaseBytes: z.number().describe('size of the database file, of all clusters'),
-  usedBytes: z.number().describe('of them in use; the rest is taken by what is recorded next'),
+  databaseBytes: z.number().describe('Size of the database, including all clusters.'),
+  usedBytes: z.number().describe('Space in use. The remainder is reused for new data.'),
   tellsFreed,
   lastRun: retentionRun.nullable(),
 })
@@ -110,10 +119,12 @@ export type RetentionAnswer = z.infer<typeof retentionAnswer>
 
 export const retentionPreview = z.object({
   classes: z.array(
-    classFigures.extend({ oldestKept: time.nullable().describe('from here on every change of the class is kept') }),
+    classFigures.extend({
+      oldestKept: time.nullable().describe('All changes in this class are kept from this time on.'),
+    }),
   ),
   changes: z.number().int(),
-  bytes: z.number().describe('about'),
+  bytes: z.number().describe('Estimated size.'),
   note: z.string().nullable(),
 })
 export type RetentionPreview = z.infer<typeof retentionPreview>
@@ -125,12 +136,16 @@ export const aboutAnswer = z.object({
   startedAt: time,
   store: z.object({
     engine: z.enum(['sqlite', 'postgresql']),
-    location: z.string().describe('free of credentials'),
+    location: z.string().describe('Credentials are removed.'),
     databaseBytes: z.number(),
     usedBytes: z.number(),
     tellsFreed,
   }),
   clusters: z.array(
-    z.object({ name: z.string(), endpoints: z.array(z.string()).describe('free of credentials'), tls: z.boolean() }),
+    z.object({
+      name: z.string(),
+      endpoints: z.array(z.string()).describe('Credentials are removed.'),
+      tls: z.boolean(),
+    }),
   ),
 })

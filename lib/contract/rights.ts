@@ -20,9 +20,9 @@ const whoMay = {
   viewer: 'signed-in users',
   editor: 'editors and admins',
   admin: 'admins',
-  sender: 'tokens for sending, and admins,',
+  sender: 'sender tokens and admins',
 } as const
-const whatIs = { viewer: 'a viewer', editor: 'an editor', admin: 'an admin', sender: 'a token for sending' } as const
+const whatIs = { viewer: 'a viewer', editor: 'an editor', admin: 'an admin', sender: 'using a sender token' } as const
 export const ofAllNamespaces = 'This shows the whole cluster, and you are limited to some namespaces.'
 export const ofAllClusters = 'This concerns all clusters, and you are limited to some.'
 

@@ -4,7 +4,12 @@ import { int64, keyFields, time } from './common'
 
 /** Whoever searches knows a name, a key, a revision or a term, and wants to be there. */
 export const searchQuery = z.object({
-  q: z.string().trim().min(1).max(200).describe('words that a key must all have; a kind may stand for its resource'),
+  q: z
+    .string()
+    .trim()
+    .min(1)
+    .max(200)
+    .describe('Search terms. A key must contain all of them. A kind also matches its resource.'),
   limit: z.coerce.number().int().min(1).max(100).default(20),
 })
 
@@ -14,18 +19,18 @@ export const searchAnswer = z.object({
       z.object({
         ...keyFields,
         resource: z.string().nullable(),
-        kind: z.string().optional().describe('of a custom resource, where discovery told it'),
+        kind: z.string().optional().describe('Kind of a custom resource, if known from API discovery.'),
         namespace: z.string().nullable(),
         name: z.string().nullable(),
-        isLive: z.boolean().describe('false: deleted, or of an earlier epoch'),
+        isLive: z.boolean().describe('False if the object was deleted or belongs to an earlier epoch.'),
       }),
     )
-    .describe('what lives first, of that what the words name best'),
-  changes: z.array(change).describe('of the revision, where q is one'),
+    .describe('Existing objects first, then by relevance.'),
+  changes: z.array(change).describe('If q is a revision, the changes in that revision.'),
   incidents: z
     .array(
       z.object({ term: int64, at: time, fromName: z.string().nullable(), toName: z.string(), planned: z.boolean() }),
     )
-    .describe('the newest leader changes, where q names their term, a member, or leaders'),
+    .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
 })
 export type SearchAnswer = z.infer<typeof searchAnswer>

@@ -19,7 +19,7 @@ export const seriesAnswer = z.object({
   unit: z.string(),
   stepMs: z.number().int(),
   series: z.array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) })),
-  total: z.number().int().optional().describe('how many labels there are when only the top ones are listed'),
+  total: z.number().int().optional().describe('Total number of labels, if only the top ones are listed.'),
 })
 export type SeriesAnswer = z.infer<typeof seriesAnswer>
 
@@ -34,7 +34,7 @@ export const seriesQuery = z.object({
   agg: z
     .enum(['avg', 'min', 'max', 'last', 'sum', 'rate', 'p50', 'p90', 'p99'])
     .optional()
-    .describe('default: rate for counters, p99 for histograms, max for gauges'),
+    .describe('Defaults to rate for counters, p99 for histograms and max for gauges.'),
 })
 
 export const activityBy = z.enum(['resource', 'namespace', 'manager', 'op', 'key', 'significance'])
@@ -57,8 +57,8 @@ export const ledgerRow = z.object({
   changes: z.number().int(),
   bytes: z.number(),
   bytesPerDay: z.number(),
-  share: z.number().describe('of all bytes written in the range, 0 to 1'),
-  meaningless: z.number().int().describe('changes of significance heartbeat or none'),
+  share: z.number().describe('Fraction of all bytes written in the range, from 0 to 1.'),
+  meaningless: z.number().int().describe('Number of changes whose significance is heartbeat or none.'),
 })
 export type LedgerRow = z.infer<typeof ledgerRow>
 
@@ -72,20 +72,20 @@ export const growthQuery = z.object({
 const growthMoment = z.object({ epoch: z.number().int(), revision: int64, at: time.nullable() })
 
 export const growthAnswer = z.object({
-  from: growthMoment.describe('later than asked for where the record, or its state, is not known before'),
+  from: growthMoment.describe('Later than requested if the earlier state is unknown.'),
   to: growthMoment,
   items: z
     .array(
       z.object({
-        label: z.string().describe('empty: in no namespace, or of no resource'),
+        label: z.string().describe('Empty for keys without a namespace or resource.'),
         keys: z.number().int(),
-        bytes: z.number().describe('of the values of all live keys at the end'),
+        bytes: z.number().describe('Total size of the values that exist at the end of the range.'),
         keysBefore: z.number().int(),
         bytesBefore: z.number(),
-        grownBytes: z.number().describe('negative where it shrank'),
+        grownBytes: z.number().describe('Negative if the size decreased.'),
       }),
     )
-    .describe('the greatest growth first'),
-  total: z.number().int().describe('labels there are'),
+    .describe('Largest growth first.'),
+  total: z.number().int().describe('Total number of labels.'),
 })
 export type GrowthAnswer = z.infer<typeof growthAnswer>

@@ -4,8 +4,8 @@ import { instantParam, time } from './common'
 
 /** Silences hold notifications back while alerts go on. Matched by lib/alerts/notify. */
 
-const reason = z.string().trim().min(1, 'give a reason').max(2_000)
-const author = z.string().trim().min(1, 'give a name').max(120)
+const reason = z.string().trim().min(1, 'a reason is required').max(2_000)
+const author = z.string().trim().min(1, 'a name is required').max(120)
 
 /** Labels are those of the alert, and `alertname`, `severity` and `cluster`. All matchers must match. */
 export const silenceInput = z.strictObject({
@@ -13,7 +13,7 @@ export const silenceInput = z.strictObject({
   author,
   reason,
   startsAt: instantParam.default('now'),
-  endsAt: instantParam.describe('an instant, or how long it lasts, such as "+2h" or "2h"'),
+  endsAt: instantParam.describe('An end time, or a duration such as "+2h" or "2h".'),
 })
 export type SilenceInput = z.infer<typeof silenceInput>
 
@@ -27,7 +27,7 @@ export const silence = z.object({
   createdAt: time,
   updatedAt: time,
   state: z.enum(['pending', 'active', 'expired']),
-  matched: z.number().int().describe('alerts that it holds back now'),
+  matched: z.number().int().describe('Number of alerts that the silence currently mutes.'),
 })
 export type Silence = z.infer<typeof silence>
 

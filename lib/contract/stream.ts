@@ -11,7 +11,7 @@ export type StreamTopic = z.infer<typeof streamTopic>
 export const changedFrame = z.object({
   topic: streamTopic,
   cluster: clusterName,
-  cursor: z.string().describe('for changes: epoch:revision stored last; for others a counter'),
+  cursor: z.string().describe('For the changes topic, the last stored epoch:revision. For other topics, a counter.'),
 })
 export type ChangedFrame = z.infer<typeof changedFrame>
 

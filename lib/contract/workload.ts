@@ -40,23 +40,25 @@ export type InsightKind = z.infer<typeof insightKind>
 export const insight = z.object({
   kind: insightKind,
   severity: z.enum(['warning', 'info']),
-  message: z.string().describe('one sentence for people'),
+  message: z.string().describe('Human-readable explanation.'),
   objects: z
     .array(z.object({ kind: z.string(), namespace: z.string().nullable(), name: z.string(), key: z.string() }))
-    .describe('what it is about, at most ten: pods, the autoscaler, a Service, a claim, a node'),
+    .describe('Up to 10 related objects, such as Pods, an autoscaler, a Service, a claim or a node.'),
 })
 export type Insight = z.infer<typeof insight>
 
-const replicas = z.number().int().nullable().describe('null where the kind has no such number or it is not readable')
+const replicas = z.number().int().nullable().describe('Null if the kind has no such count or it cannot be read.')
 /** Pod counts as the object states them, a Job's: desired completions, current active, ready, available succeeded. */
 const figures = { desired: replicas, current: replicas, updated: replicas, ready: replicas, available: replicas }
 
 /** Which object: `key` leads to its history and values. */
 const identity = {
   kind: z.string(),
-  group: z.string().describe("the API group, empty for Kubernetes' core"),
-  resource: z.string().describe('as in changes: deployments, or group/plural for a custom resource'),
-  namespace: z.string().nullable().describe('null for a cluster-scoped object'),
+  group: z.string().describe('API group. Empty for the core group.'),
+  resource: z
+    .string()
+    .describe('Resource name as used in changes, such as deployments, or group/plural for a custom resource.'),
+  namespace: z.string().nullable().describe('Null for a cluster-scoped object.'),
   name: z.string(),
   key: z.string(),
 }
@@ -69,24 +71,29 @@ export type RolloutCause = z.infer<typeof rolloutCause>
 /** One change of generation and what became of it. */
 const rolloutSpan = {
   generation: int64,
-  fromRevision: int64.describe('the change of generation'),
+  fromRevision: int64.describe('The revision that changed the generation.'),
   startedAt: time,
   endedRevision: int64.nullable(),
-  endedAt: time.nullable().describe('when it converged, failed, was superseded, rolled back or deleted'),
-  convergedMs: z.number().int().nullable().describe('from startedAt to Current; null unless it converged'),
+  endedAt: time.nullable().describe('When the rollout converged, failed, or was superseded, rolled back or deleted.'),
+  convergedMs: z
+    .number()
+    .int()
+    .nullable()
+    .describe('Time from startedAt until the status was Current. Null if the rollout did not converge.'),
   outcome: rolloutOutcome.describe(
-    'failed: the status became Failed before Current; rolled-back: before either, a new generation went back to an ' +
-      'earlier template; superseded: before either, any other new generation',
+    'failed: the status became Failed before Current. rolled-back: a new generation restored an earlier ' +
+      'template before the rollout ended. superseded: any other new generation started before the rollout ' +
+      'ended.',
   ),
   cause: rolloutCause.describe(
-    'what the generation changed: template; scale: only the number of replicas; rollback: the template, to one that ' +
-      'it had before; create: the first; other: the rest of the spec',
+    'create: the first generation. template: the Pod template changed. scale: only the replica count ' +
+      'changed. rollback: an earlier template was restored. other: another part of the spec changed.',
   ),
 }
 
 /** A step of a workload: from `t` until the next one these are its figures. */
 export const workloadStep = z.object({
-  t: z.number().int().describe('epoch ms'),
+  t: z.number().int().describe('Unix time in milliseconds.'),
   revision: int64,
   desired: replicas,
   available: replicas,
@@ -102,20 +109,20 @@ export const workloadItem = z.object({
   reason: z.string().nullable(),
   message: z.string().nullable(),
   insights: z.array(insight),
-  since: time.describe('from when on it has this status without a break'),
+  since: time.describe('When the current status began.'),
   usualConvergeMs: z
     .number()
     .int()
     .nullable()
-    .describe('median of its rollouts that had converged by then, without scaling'),
-  revision: int64.describe('the change that brought this state'),
-  createdAt: time.nullable().describe('as the object says'),
+    .describe('Median duration of earlier converged rollouts, excluding scaling.'),
+  revision: int64.describe('The revision that produced this state.'),
+  createdAt: time.nullable().describe('The creation timestamp of the object.'),
   owner: z.object({ kind: z.string(), name: z.string() }).nullable(),
-  lastRollout: z.object(rolloutSpan).nullable().describe('the newest that had started by then'),
+  lastRollout: z.object(rolloutSpan).nullable().describe('The latest rollout that had started at the requested time.'),
   steps: z
     .array(workloadStep)
     .nullable()
-    .describe('for a small chart, with `from`: what held at `from`, then each change up to `at`, the newest 200'),
+    .describe('The state at `from` and each transition up to `at`, limited to the newest 200. Requires `from`.'),
 })
 export type WorkloadItem = z.infer<typeof workloadItem>
 
@@ -128,12 +135,16 @@ const listOf = z
 export const workloadsQuery = z.object({
   at: atParam.default('now'),
   epoch: z.coerce.number().int().min(1).optional(),
-  kind: listOf.describe('several with commas, case ignored'),
-  namespace: listOf.describe('several with commas; -name leaves one out'),
-  status: listOf.describe('several with commas; notCurrent stands for all but Current'),
-  insight: z.enum(['true']).optional().describe('only those with an insight'),
-  q: z.string().max(200).optional().describe('part of kind, namespace, name, reason or insight, case ignored'),
-  from: instantParam.optional().describe('steps of each item from this instant on'),
+  kind: listOf.describe('Comma-separated kinds, case-insensitive.'),
+  namespace: listOf.describe('Comma-separated namespaces. A leading minus excludes one.'),
+  status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
+  insight: z.enum(['true']).optional().describe('Returns only workloads that have an insight.'),
+  q: z
+    .string()
+    .max(200)
+    .optional()
+    .describe('Case-insensitive substring of the kind, namespace, name, reason or insight.'),
+  from: instantParam.optional().describe('Includes the state transitions of each workload from this time on.'),
   ...pageParams,
 })
 
@@ -149,15 +160,16 @@ export const statusCounts = z.object({
 export type StatusCounts = z.infer<typeof statusCounts>
 
 const derivedThrough = int64.describe(
-  'workload states are derived up to this revision; below `revision` only while an older database is being read again',
+  'Workload states are derived up to this revision. It is lower than `revision` only while an older ' +
+    'database is being reprocessed.',
 )
 
 /** Ordered: not Current first (Failed before the others), then with an insight, then by namespace and name. */
 export const workloadsAnswer = z.object({
   revision: int64,
   at: time,
-  counts: statusCounts.describe('under the filters kind, namespace and q'),
-  withInsight: z.number().int().describe('under the same filters'),
+  counts: statusCounts.describe('Counts after applying the kind, namespace and q filters.'),
+  withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
   derivedThrough,
   items: z.array(workloadItem),
   nextCursor: z.string().nullable(),
@@ -166,13 +178,17 @@ export type WorkloadsAnswer = z.infer<typeof workloadsAnswer>
 
 export const workloadParams = z.object({
   cluster: clusterName,
-  kind: z.string().min(1).max(300).describe('Deployment; Kind.group where two groups share a kind'),
-  namespace: z.string().min(1).max(300).describe('- for a cluster-scoped object'),
+  kind: z
+    .string()
+    .min(1)
+    .max(300)
+    .describe('A kind such as Deployment. Use Kind.group if two API groups share the kind.'),
+  namespace: z.string().min(1).max(300).describe('Use "-" for a cluster-scoped object.'),
   name: z.string().min(1).max(300),
 })
 
 export const workloadQuery = z.object({
-  from: instantParam.optional().describe('default: the start of the record'),
+  from: instantParam.optional().describe('Defaults to the start of the recorded history.'),
   to: instantParam.default('now'),
   epoch: z.coerce.number().int().min(1).optional(),
 })
@@ -192,19 +208,22 @@ export const rollout = z.object({
   ...rolloutSpan,
   manager: z.string().nullable(),
   by: change.shape.by,
-  summary: z.string().describe('what the change of generation changed'),
-  podsReplaced: z.number().int().describe('pods of it that were there at the start and were deleted by the end'),
+  summary: z.string().describe('What changed in this generation.'),
+  podsReplaced: z.number().int().describe('Number of Pods that existed at the start and were deleted by the end.'),
   failures: z
     .array(
       z.object({ at: time, revision: int64, object: z.string(), reason: z.string(), message: z.string().nullable() }),
     )
-    .describe('on the way: of the workload itself and of its pods, each reason once a pod, at most 50'),
+    .describe('Up to 50 failures of the workload and its Pods during the rollout. Each reason is listed once per Pod.'),
   usualMs: z
     .number()
     .int()
     .nullable()
-    .describe('median of those that had converged before it started: of scalings for a scaling, else of all others'),
-  ratio: z.number().nullable().describe('its time, up to the end of the range while it runs, over usualMs'),
+    .describe('Median duration of earlier converged rollouts. Scaling is measured separately from other rollouts.'),
+  ratio: z
+    .number()
+    .nullable()
+    .describe('Duration divided by usualMs. A running rollout is measured up to the end of the range.'),
 })
 export type Rollout = z.infer<typeof rollout>
 
@@ -237,20 +256,26 @@ export const workloadPod = z.object({
   namespace: z.string().nullable(),
   name: z.string(),
   key: z.string(),
-  owner: z.object({ kind: z.string(), name: z.string() }).nullable().describe('its ReplicaSet or Job, for instance'),
+  owner: z
+    .object({ kind: z.string(), name: z.string() })
+    .nullable()
+    .describe('The direct owner, such as a ReplicaSet or Job.'),
   node: z.string().nullable(),
-  from: time.describe('first seen'),
-  to: time.nullable().describe('deleted; null when it was still there at the end of the range'),
+  from: time.describe('When the Pod was first seen.'),
+  to: time.nullable().describe('When the Pod was deleted. Null if it still existed at the end of the range.'),
   stretches: z.array(
     z.object({
       from: time,
-      to: time.nullable().describe('null: goes on at the end of the range'),
+      to: time.nullable().describe('Null if the phase continues at the end of the range.'),
       revision: int64,
       phase: podPhase,
-      reason: z.string().nullable().describe('CrashLoopBackOff, OOMKilled, ImagePullBackOff, Unschedulable, …'),
+      reason: z
+        .string()
+        .nullable()
+        .describe('For example, CrashLoopBackOff, OOMKilled, ImagePullBackOff or Unschedulable.'),
     }),
   ),
-  restarts: z.number().int().describe('of all its containers, at the end of the range'),
+  restarts: z.number().int().describe('Total container restarts at the end of the range.'),
   status: workloadStatus,
   reason: z.string().nullable(),
   message: z.string().nullable(),
@@ -258,14 +283,14 @@ export const workloadPod = z.object({
 export type WorkloadPod = z.infer<typeof workloadPod>
 
 export const workloadEvent = z.object({
-  at: time.describe('last seen'),
+  at: time.describe('When the event was last seen.'),
   firstAt: time,
   count: z.number().int(),
-  type: z.string().describe('Normal or Warning'),
+  type: z.string().describe('Normal or Warning.'),
   reason: z.string(),
   message: z.string(),
   regarding: z.object({ kind: z.string(), namespace: z.string().nullable(), name: z.string() }),
-  source: z.string().nullable().describe('the component that reported it'),
+  source: z.string().nullable().describe('The component that reported the event.'),
   key: z.string(),
   revision: int64,
 })
@@ -276,9 +301,9 @@ export const workloadConfig = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
   name: z.string(),
   key: z.string(),
-  revisionAtStart: int64.nullable().describe('the oldest among the pods'),
+  revisionAtStart: int64.nullable().describe('The oldest revision among the Pods.'),
   currentRevision: int64.nullable(),
-  stale: z.boolean().nullable().describe('true when it is for at least one pod'),
+  stale: z.boolean().nullable().describe('True if at least one Pod has stale configuration.'),
   pods: z.number().int(),
   stalePods: z.number().int(),
   reason: z.string(),
@@ -288,9 +313,11 @@ export const workloadConfig = z.object({
 export const ownedObject = z.object({
   ...identity,
   relation: z.enum(['owner', 'owned', 'autoscaler', 'service', 'endpoints', 'volume', 'node']),
-  of: z.string().describe('key of the object that the relation is to'),
+  of: z.string().describe('Key of the related object.'),
   from: time,
-  to: time.nullable().describe('deleted, or let go; null when it still holds at the end of the range'),
+  to: time
+    .nullable()
+    .describe('When the object was deleted or released. Null if the relation still exists at the end of the range.'),
   status: workloadStatus.nullable(),
   reason: z.string().nullable(),
 })
@@ -309,16 +336,16 @@ export const workloadService = z.object({
     .array(
       z.object({
         at: time,
-        revision: int64.describe('the change of the slice that took the last ready endpoint away'),
+        revision: int64.describe('The EndpointSlice revision that removed the last ready endpoint.'),
         key: z.string(),
-        until: time.nullable().describe('when an endpoint was ready again'),
+        until: time.nullable().describe('When an endpoint became ready again.'),
         cause: z
           .object({ revision: int64, at: time, key: z.string(), summary: z.string(), manager: z.string().nullable() })
           .nullable()
-          .describe('the change of the last ready pod that came before it'),
+          .describe('The preceding change to the last ready Pod.'),
       }),
     )
-    .describe('each time that no endpoint was ready any more, oldest first'),
+    .describe('Periods without a ready endpoint, oldest first.'),
 })
 export type WorkloadService = z.infer<typeof workloadService>
 
@@ -330,7 +357,7 @@ export const workloadAutoscaler = z.object({
   current: replicas,
   desired: replicas,
   atLimit: z.boolean(),
-  blind: z.boolean().describe('it cannot read its metrics'),
+  blind: z.boolean().describe('True if the autoscaler cannot read its metrics.'),
   message: z.string().nullable(),
 })
 
@@ -340,26 +367,28 @@ export const workloadVolume = z.object({
   phase: z.string().nullable(),
   status: workloadStatus,
   reason: z.string().nullable(),
-  pods: z.array(z.string()).describe('names of the pods that mount it'),
+  pods: z.array(z.string()).describe('Names of the Pods that mount the volume.'),
 })
 
 export const workloadAnswer = z.object({
   ...identity,
   epoch: z.number().int(),
-  revision: int64.describe('the end of the range'),
+  revision: int64.describe('The revision at the end of the range.'),
   derivedThrough,
-  current: workloadItem.nullable().describe('its state at the end of the range; null when it was deleted by then'),
+  current: workloadItem.nullable().describe('State at the end of the range. Null if the workload had been deleted.'),
   deletedAt: time.nullable(),
-  timeline: z.array(timelineStep).describe('oldest first, the first is what held at `from`'),
-  truncated: z.boolean().describe('the range has more than 20,000 steps: the newest are here'),
-  rollouts: z.array(rollout).describe('newest first: those that touch the range'),
-  lastRolloutAt: time.nullable().describe('when its newest rollout began, which may be before the range'),
-  converge: percentiles.describe('of all its rollouts that had converged by the end of the range, without scaling'),
-  pods: z.array(workloadPod).describe('oldest first, at most 500, the newest when there are more'),
+  timeline: z.array(timelineStep).describe('Oldest first. The first entry is the state at `from`.'),
+  truncated: z.boolean().describe('True if the range has more than 20,000 transitions. Only the newest are returned.'),
+  rollouts: z.array(rollout).describe('Rollouts that overlap the range, newest first.'),
+  lastRolloutAt: time.nullable().describe('When the latest rollout started, which may be before the range.'),
+  converge: percentiles.describe(
+    'Durations of all rollouts that had converged by the end of the range, excluding scaling.',
+  ),
+  pods: z.array(workloadPod).describe('The newest 500 Pods, oldest first.'),
   podsTotal: z.number().int(),
-  events: z.array(workloadEvent).describe('about it and what it owns, newest first, at most 200'),
+  events: z.array(workloadEvent).describe('Up to 200 events for the workload and the objects it owns, newest first.'),
   config: z.array(workloadConfig),
-  ownership: z.array(ownedObject).describe('owners first; pods that ended before the range are left out'),
+  ownership: z.array(ownedObject).describe('Owners first. Pods that ended before the range are omitted.'),
   services: z.array(workloadService),
   autoscaler: workloadAutoscaler.nullable(),
   volumes: z.array(workloadVolume),
@@ -375,13 +404,18 @@ export const workloadSummaryQuery = z.object({
 })
 
 export const workloadGroup = z.object({
-  label: z.string().nullable().describe('the namespace or kind; null for cluster-scoped objects'),
-  counts: statusCounts.describe('at the end of the range'),
+  label: z.string().nullable().describe('The namespace or kind. Null for cluster-scoped objects.'),
+  counts: statusCounts.describe('Counts at the end of the range.'),
   notCurrent: z
     .array(point)
-    .describe('steps: [epoch ms, workloads that were not Current from then on]; at most 2,000, beyond that the maxima'),
-  converge: percentiles.describe('of the rollouts that converged in the range, without scaling'),
-  outcomes: z.record(rolloutOutcome, z.number().int()).describe('of the rollouts that ended in the range or still run'),
+    .describe(
+      'Pairs of Unix milliseconds and the number of workloads that were not Current. More than 2,000 points ' +
+        'are downsampled to their maxima.',
+    ),
+  converge: percentiles.describe('Durations of the rollouts that converged in the range, excluding scaling.'),
+  outcomes: z
+    .record(rolloutOutcome, z.number().int())
+    .describe('Counts of the rollouts that ended in the range or are still running.'),
 })
 export type WorkloadGroup = z.infer<typeof workloadGroup>
 
@@ -390,5 +424,7 @@ export const workloadSummaryAnswer = z.object({
   at: time,
   derivedThrough,
   cluster: workloadGroup.omit({ label: true }),
-  groups: z.array(workloadGroup).describe('those with most not Current first, then by label'),
+  groups: z
+    .array(workloadGroup)
+    .describe('Sorted by the number of workloads that are not Current, highest first, then by label.'),
 })
