@@ -49,7 +49,7 @@ export const alertRuleInput = z.strictObject({
     .record(labelName, text)
     .default({})
     .describe(
-      'summary, description, …; {{ value }}, {{ threshold }}, {{ cluster }} and {{ labels.NAME }} are filled in',
+      'summary, description, …; {{ value }}, {{ threshold }}, {{ window }}, {{ cluster }} and {{ labels.NAME }} are filled in',
     ),
   runbookUrl: z
     .url({ protocol: /^https?$/ })
@@ -59,12 +59,21 @@ export const alertRuleInput = z.strictObject({
 })
 export type AlertRuleInput = z.infer<typeof alertRuleInput>
 
+export const runbook = z.object({
+  meaning: z.string(),
+  impact: z.string(),
+  diagnosis: z.array(z.string()).describe('Steps in order. Backticks mark commands.'),
+  mitigation: z.array(z.string()).describe('Steps in order. Backticks mark commands.'),
+})
+export type Runbook = z.infer<typeof runbook>
+
 export const alertRule = z.object({
   ...alertRuleInput.shape,
   id: z.string(),
   source: z.enum(['builtin', 'database', 'settings']),
   readOnly: z.boolean().describe('a rule of the settings file: change it there'),
   modified: z.boolean().describe('a built-in rule that was edited here; DELETE brings the original back'),
+  runbook: runbook.nullable().describe('The runbook of a built-in rule.'),
   unit: z.string().describe('of value and thresholds, as in the metric catalogue'),
   expression: z.string().describe('the measure in PromQL, or in words where PromQL cannot say it'),
   promql: z.boolean().describe('whether Prometheus can evaluate it'),

@@ -4,10 +4,11 @@ import type {
   AlertRuleInput,
   AlertStateName,
   LabelMatcher,
+  Runbook,
   Severity,
 } from '../../contract'
 
-/** Short words for rules as data: what the editor would write out. */
+/** Constructors that keep the built-in rule definitions short. */
 
 export const second = 1_000
 export const minute = 60_000
@@ -44,11 +45,15 @@ export const expression = (of: AlertExpression): AlertMeasure => ({ kind: 'expre
 
 type Threshold = readonly [severity: Severity, value: number, forMs: number]
 
-export interface Texts {
+/** Only summary and description may contain placeholders. The runbook is also shown without an alert. */
+interface Texts extends Runbook {
   readonly summary: string
   readonly description: string
-  /** What to look at and do, in the order in which it helps. */
-  readonly runbook: string
+}
+
+export interface BuiltInRule {
+  readonly rule: AlertRuleInput
+  readonly runbook: Runbook
 }
 
 export function rule(
@@ -56,10 +61,10 @@ export function rule(
   measure: AlertMeasure,
   comparison: AlertRuleInput['comparison'],
   thresholds: readonly Threshold[],
-  { summary, description, runbook }: Texts,
+  { summary, description, ...runbook }: Texts,
   more: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
-): AlertRuleInput {
-  return {
+): BuiltInRule {
+  const input: AlertRuleInput = {
     name,
     enabled: true,
     measure,
@@ -69,8 +74,10 @@ export function rule(
     clusters: [],
     missingData: 'resolve',
     labels: {},
-    annotations: { summary, description, runbook },
+    // The annotation serves readers who cannot open etcdscope, such as users of the rules exported to Prometheus.
+    annotations: { summary, description, runbook: runbook.mitigation.join(' ') },
     runbookUrl: null,
     ...more,
   }
+  return { rule: input, runbook }
 }

@@ -1,6 +1,32 @@
-import type { AlertRuleInput } from '../../contract'
-import { fieldRules } from './fieldRules'
-import { recordRules } from './recordRules'
+import type { AlertRuleInput, Runbook } from '../../contract'
+import { auditRules } from './auditRules'
+import type { BuiltInRule } from './build'
+import { certificateRules } from './certificateRules'
+import { databaseRules } from './databaseRules'
+import { kubernetesRules } from './kubernetesRules'
+import { leaderRules } from './leaderRules'
+import { memberRules } from './memberRules'
+import { performanceRules } from './performanceRules'
+import { recordingRules } from './recordingRules'
 
-/** The rules that every installation has; those of people and of the settings file come beside or in place of them. */
-export const builtInRules: readonly AlertRuleInput[] = [...fieldRules, ...recordRules]
+/** Rules taken from etcd's monitoring mixin or from OpenShift keep their upstream names. Percentages become ratios. */
+export const builtInTopics: Readonly<Record<string, readonly BuiltInRule[]>> = {
+  'Members and quorum': memberRules,
+  Leadership: leaderRules,
+  Performance: performanceRules,
+  Database: databaseRules,
+  Certificates: certificateRules,
+  Recording: recordingRules,
+  'Kubernetes workloads': kubernetesRules,
+  'Configuration and security': auditRules,
+}
+
+const definitions = Object.values(builtInTopics).flat()
+
+/** The rules that every installation has. Users can edit them, or replace them in the configuration file. */
+export const builtInRules: readonly AlertRuleInput[] = definitions.map(({ rule }) => rule)
+
+/** Looks up by name, so that an edited or replaced built-in rule keeps its runbook. */
+export function runbookOf(ruleName: string): Runbook | null {
+  return definitions.find(({ rule }) => rule.name === ruleName)?.runbook ?? null
+}

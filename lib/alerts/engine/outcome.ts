@@ -3,6 +3,7 @@ import type { AlertInput, AlertStepInput, ClusterRef } from '../../store'
 import { labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
 import type { EffectiveRule } from '../rules/effectiveRules'
+import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, valueText } from '../rules/template'
 
 /** The state machine's words as rows of the store, and back. Pure. */
@@ -44,6 +45,7 @@ export function openAlert(
     plain: {
       value: valueText(state.value, unit),
       threshold: valueText(state.threshold, unit),
+      window: windowText(rule.measure),
       cluster: cluster.name,
       severity: state.severity,
       rule: rule.name,

@@ -59,7 +59,7 @@ function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
 }
 
 /** What annotations may name beside labels. */
-export const templateNames = ['value', 'threshold', 'cluster', 'severity', 'rule'] as const
+export const templateNames = ['value', 'threshold', 'window', 'cluster', 'severity', 'rule'] as const
 
 function checkTexts({ annotations }: AlertRuleInput): void {
   for (const [name, text] of Object.entries(annotations)) {
@@ -67,7 +67,7 @@ function checkTexts({ annotations }: AlertRuleInput): void {
     if (place !== null)
       refuse(
         `annotations.${name}`,
-        `${place} is not known: use value, threshold, cluster, severity, rule or labels.NAME`,
+        `${place} is not a known placeholder. Use ${templateNames.join(', ')} or labels.NAME`,
       )
   }
 }

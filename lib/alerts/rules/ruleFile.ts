@@ -5,6 +5,7 @@ import { etcdLabelsOf, metricsIn } from './etcdLabels'
 import { expressionOf } from './expressionOf'
 import { type KnownMember, UnknownMember, withInstances } from './instances'
 import { type Printed, printExpression } from './promql'
+import { windowText } from './ruleWindow'
 import { valueText } from './template'
 import { unitOf } from './unitOf'
 
@@ -97,6 +98,7 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
   const places: Readonly<Record<string, string>> = {
     value: valueIn[unit] ?? count,
     threshold: valueText(threshold.value, unit),
+    window: windowText(rule.measure),
     cluster: '{{ $labels.job }}',
     severity: threshold.severity,
     rule: rule.name,

@@ -2,7 +2,7 @@ import type { AlertExpression, AlertStateName, ChangeSelector } from '../../cont
 import { defaultStateWindowMs } from '../evaluation/needs'
 import { durationText } from './durationText'
 
-/** What a measure says, in words, for what PromQL has none for. */
+/** Describes in English the measures that PromQL cannot express. */
 
 export function wordsOf(node: AlertExpression): string {
   switch (node.op) {
@@ -61,33 +61,33 @@ function selectorWords(where: ChangeSelector): string {
   return parts.filter((part) => part !== undefined).join(' ')
 }
 
-const states: Readonly<Record<AlertStateName, string>> = {
-  'leader-changes': 'changes of leader, by terms',
-  'unplanned-leader-changes': 'changes of leader that nobody asked for and no restart explains, by terms',
-  'failures-tolerated': 'further member failures until quorum is lost',
-  'applied-lag': 'raft entries behind the furthest member',
+export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
+  'leader-changes': 'leader changes',
+  'unplanned-leader-changes': 'unplanned leader changes',
+  'failures-tolerated': 'member failures the cluster can tolerate without losing quorum',
+  'applied-lag': 'Raft entries by which a member trails the most advanced member',
   alarm: '1 for each raised alarm',
-  'hash-divergence': '1 for a member that differs from the majority, by revision or hash',
+  'hash-divergence': '1 for a member whose revision or hash differs from the majority',
   'quota-hours-left': 'hours until the database reaches its quota',
   'certificate-days-left': 'days until a certificate expires',
-  'writer-share': 'share of one writer of all bytes written',
-  'recording-lag-seconds': 'seconds that the record is behind',
-  'gap-revisions': 'revisions that gaps have lost',
-  'source-reachable': '1 while the cluster is recorded',
-  'workload-unconverged-seconds': 'seconds since a workload is not what it should be',
-  'rollout-failed': '1 while a rollout has failed',
-  'deletion-hangs-seconds': 'seconds since a deletion was asked for that has not happened',
-  'writers-fight': 'times that one manager took a field back from another',
-  'node-not-ready': '1 while a Node is not ready',
+  'writer-share': "a field manager's share of all bytes written",
+  'recording-lag-seconds': 'recording lag in seconds',
+  'gap-revisions': 'revisions lost in gaps',
+  'source-reachable': '1 while the cluster is being recorded',
+  'workload-unconverged-seconds': 'seconds for which a workload has not converged',
+  'rollout-failed': '1 for a workload whose rollout has failed',
+  'deletion-hangs-seconds': 'seconds for which an object has been stuck in deletion',
+  'writers-fight': "times a field manager overwrote another manager's value",
+  'node-not-ready': '1 for a Node that is not ready',
   'secret-age-days': "days since a Secret's content changed",
-  'outside-writes': 'writes to Kubernetes objects past the apiserver',
-  'rbac-widened': 'changes after which a subject may do more',
-  'requests-refused': 'requests of one user that the apiserver refused',
-  'sessions-opened': 'shells and tunnels that one user opened into containers',
-  'secrets-read': 'reads of Secrets by one user, but by Kubernetes itself',
+  'outside-writes': 'writes to Kubernetes objects that bypassed the API server',
+  'rbac-widened': 'RBAC changes that grant more permissions',
+  'requests-refused': 'API server requests denied per user',
+  'sessions-opened': 'exec, attach and port-forward sessions opened per user',
+  'secrets-read': 'Secret reads per user (excluding Kubernetes components)',
 }
 
-/** Those that count over a window; the others hold at a moment. */
+/** States that count over a window. The others have a value at each point in time. */
 export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'leader-changes',
   'unplanned-leader-changes',
@@ -103,5 +103,5 @@ export const windowedStates: ReadonlySet<AlertStateName> = new Set([
 
 function stateWords(state: AlertStateName, windowMs: number | undefined): string {
   const within = windowedStates.has(state) ? ` within ${durationText(windowMs ?? defaultStateWindowMs)}` : ''
-  return states[state] + within
+  return stateMeanings[state] + within
 }

@@ -66,7 +66,7 @@ describe('a measure in PromQL', () => {
   })
 
   test.each<[AlertMeasure, string]>([
-    [{ kind: 'state', state: 'leader-changes', windowMs: 900_000 }, 'changes of leader, by terms within 15m'],
+    [{ kind: 'state', state: 'leader-changes', windowMs: 900_000 }, 'leader changes within 15m'],
     [
       { kind: 'changes', where: { resources: ['pods'], namespaces: ['a'] }, by: ['name'], windowMs: 60_000 },
       'changes of pods in a within 1m, for each name',

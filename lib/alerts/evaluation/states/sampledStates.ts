@@ -1,3 +1,4 @@
+import { formatAbout } from '@/lib/words/format'
 import { labelsKey, type Measured } from '../measured'
 import { lookbackMs } from '../needs'
 import type { SampleSeries } from '../view'
@@ -107,8 +108,19 @@ export const recordingLag: SampledState = {
     return isKnown ? growingLag.at(view, windowMs) : []
   },
 }
-export const certificateDaysLeft = newestOf(
+const daysLeft = newestOf(
   'etcdscope_certificate_expiry_time_seconds',
   (seconds, nowMs) => (seconds * 1000 - nowMs) / dayMs,
   ['endpoint'],
 )
+export const certificateDaysLeft: SampledState = {
+  ...daysLeft,
+  at: (view, windowMs) =>
+    daysLeft.at(view, windowMs).map((one) => {
+      const span = formatAbout(one.value * dayMs)
+      return {
+        ...one,
+        details: { ...one.details, expiry: one.value < 0 ? `expired ${span} ago` : `expires in ${span}` },
+      }
+    }),
+}

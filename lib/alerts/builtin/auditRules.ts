@@ -1,0 +1,72 @@
+import { aggregated, type BuiltInRule, compared, expression, hour, minute, number, rule, state } from './build'
+
+export const auditRules: readonly BuiltInRule[] = [
+  rule(
+    'ConfigurationChanged',
+    {
+      kind: 'changes',
+      where: {
+        resources: ['configmaps', 'deployments', 'daemonsets', 'statefulsets'],
+        namespaces: ['kube-system'],
+        // The API server rewrites its own ConfigMaps at every start.
+        notManagers: ['kube-apiserver'],
+        significances: ['spec'],
+      },
+      by: ['resource', 'namespace', 'name'],
+      windowMs: 5 * minute,
+    },
+    '>',
+    [['info', 0, 0]],
+    {
+      summary:
+        '{{ cluster }}: {{ labels.resource }} {{ labels.namespace }}/{{ labels.name }} changed: {{ labels.summary }}',
+      description: 'Changed by {{ labels.manager }} at revision {{ labels.revision }}.',
+      meaning:
+        'A ConfigMap or workload in kube-system was changed. Create a similar rule to watch other resources, namespaces or fields.',
+      impact: 'Changes in kube-system can affect DNS, networking and other services of the whole cluster.',
+      diagnosis: ['Open the object in History to see the diff and its author.'],
+      mitigation: ['If the change was not intended, download the previous version from History and apply it.'],
+    },
+  ),
+  rule(
+    'SecretNotRotated',
+    expression(aggregated('count', compared(state('secret-age-days'), '>', number(365)))),
+    '>',
+    [['info', 0, hour]],
+    {
+      summary: '{{ cluster }}: {{ value }} Secret(s) not rotated for a year',
+      description: 'The content of these Secrets is older than 365 days. Helm release Secrets are excluded.',
+      meaning: 'The content of at least one Secret has not changed for more than 365 days.',
+      impact: 'A leaked credential may stay valid until it is rotated.',
+      diagnosis: ['Preview a new rule on the state `secret-age-days` to list each Secret with its age.'],
+      mitigation: ['Rotate the credentials, and delete Secrets that are no longer used.'],
+    },
+  ),
+  rule(
+    'WriteOutsideApiserver',
+    { kind: 'state', state: 'outside-writes', windowMs: 10 * minute },
+    '>',
+    [['warning', 0, 0]],
+    {
+      summary: '{{ cluster }}: {{ labels.key }} was written directly to etcd',
+      description: 'The object lacks metadata that the API server would have set: {{ labels.summary }}',
+      meaning: 'A Kubernetes object appears to have been written to etcd without going through the API server.',
+      impact: 'Such a write bypasses Kubernetes authorization, admission control and audit logging.',
+      diagnosis: [
+        'Open the key in History to see what changed.',
+        'Check who has etcd credentials, and whether a restore or migration tool was running.',
+      ],
+      mitigation: [
+        'If the write was not authorized, treat it as a security incident. Restore the object and rotate the etcd credentials.',
+      ],
+    },
+  ),
+  rule('RBACWidened', { kind: 'state', state: 'rbac-widened', windowMs: 10 * minute }, '>', [['warning', 0, 0]], {
+    summary: '{{ cluster }}: {{ labels.kind }} {{ labels.name }} grants more permissions',
+    description: 'Changed by {{ labels.manager }} at revision {{ labels.revision }}: {{ labels.summary }}',
+    meaning: 'A role gained permissions, or a binding gained subjects.',
+    impact: 'A user, group or service account has more access than before.',
+    diagnosis: ['Open the object in History to compare its rules and subjects before and after the change.'],
+    mitigation: ["If the change was not approved, revert it and review the subject's requests in the audit log."],
+  }),
+]

@@ -1,0 +1,116 @@
+import { type BuiltInRule, both, compared, divided, expression, hour, latest, minute, number, rule } from './build'
+
+const dbSize = 'etcd_mvcc_db_total_size_in_bytes'
+const dbInUse = 'etcd_mvcc_db_total_size_in_use_in_bytes'
+const quota = 'etcd_server_quota_backend_bytes'
+/** A negative quota disables the limit. */
+const quotaSet = compared(latest(quota), '>', number(0))
+const quotaShare = divided(latest(dbSize), quotaSet)
+
+const quotaRunbook = {
+  impact: 'At the quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes.',
+  diagnosis: [
+    'Open Revisions to see which prefix is growing and which client writes to it.',
+    'Open Members to see how much space defragmentation would reclaim, and check that the history is compacted regularly.',
+  ],
+  mitigation: [
+    'Stop the client that causes the growth, and delete data that is not needed.',
+    'Compact the history, then defragment one member at a time, the leader last. Compaction alone does not shrink the file.',
+    'If the data is needed, raise `--quota-backend-bytes` on every member.',
+    'If NOSPACE was raised, run `etcdctl alarm disarm`.',
+  ],
+}
+
+export const databaseRules: readonly BuiltInRule[] = [
+  rule('etcdAlarm', { kind: 'state', state: 'alarm' }, '>', [['critical', 0, 0]], {
+    summary: '{{ cluster }}: {{ labels.raisedBy }} has raised the alarm {{ labels.type }}',
+    description: 'The cluster rejects writes until the cause is fixed and the alarm is disarmed.',
+    meaning:
+      'etcd has raised an alarm. NOSPACE means that a database reached its quota. CORRUPT means that the members do not store the same data.',
+    impact: 'The whole cluster rejects writes. With NOSPACE, reads and deletions still work.',
+    diagnosis: [
+      'Run `etcdctl alarm list`.',
+      'For NOSPACE, compare the database size with the quota on Members. For CORRUPT, check there which member differs from the majority.',
+    ],
+    mitigation: [
+      'For NOSPACE, compact the history, then defragment one member at a time, the leader last.',
+      'For CORRUPT, replace the affected member as described for etcdHashDivergence.',
+      'Then run `etcdctl alarm disarm`.',
+    ],
+  }),
+  rule('etcdDatabaseQuotaLowSpace', expression(quotaShare), '>', [['critical', 0.95, 10 * minute]], {
+    summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
+    description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
+    meaning: "A member's database file has almost reached its quota.",
+    ...quotaRunbook,
+  }),
+  rule(
+    'etcdDatabaseQuotaLowSpaceOpenShift',
+    expression(quotaShare),
+    '>',
+    [
+      ['info', 0.65, 10 * minute],
+      ['warning', 0.75, 10 * minute],
+      ['critical', 0.85, 10 * minute],
+    ],
+    {
+      summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
+      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
+      meaning:
+        "A member's database file is approaching its quota. This rule uses OpenShift's thresholds, which warn earlier than etcdDatabaseQuotaLowSpace.",
+      ...quotaRunbook,
+    },
+  ),
+  rule(
+    'etcdExcessiveDatabaseGrowth',
+    expression(
+      divided(
+        { op: 'window', fn: 'predict-linear', metric: dbSize, where: [], windowMs: 4 * hour, aheadMs: 4 * hour },
+        quotaSet,
+      ),
+    ),
+    '>',
+    [['warning', 1, 10 * minute]],
+    {
+      summary: '{{ cluster }}: the database on {{ labels.member }} is growing toward its quota',
+      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
+      meaning:
+        'At the growth rate of the last 4 hours, the database exceeds its quota within the next 4 hours. The value is the projected size as a share of the quota.',
+      ...quotaRunbook,
+    },
+  ),
+  rule(
+    'etcdQuotaFullSoon',
+    { kind: 'state', state: 'quota-hours-left' },
+    '<',
+    [
+      ['warning', 24, 30 * minute],
+      ['critical', 4, 10 * minute],
+    ],
+    {
+      summary: '{{ cluster }}: database full in about {{ value }}',
+      description: 'At the quota, etcd raises the NOSPACE alarm and the cluster rejects writes.',
+      meaning:
+        'The database will reach its quota soon. The forecast is linear and uses the last 4 hours, or the time since the last defragmentation.',
+      ...quotaRunbook,
+    },
+  ),
+  rule(
+    'etcdDatabaseHighFragmentationRatio',
+    expression(
+      both(divided(latest(dbInUse), latest(dbSize)), compared(latest(dbInUse), '>', number(100 * 1024 * 1024))),
+    ),
+    '<',
+    [['warning', 0.5, 10 * minute]],
+    {
+      summary: '{{ cluster }}: only {{ value }} of the database on {{ labels.member }} is in use',
+      description: 'The rest of the file is free pages, which count toward the quota.',
+      meaning: 'Much of the database file is free pages. Databases with 100 MiB or less in use are ignored.',
+      impact: 'The file uses more disk space and more of the quota than the data needs.',
+      diagnosis: ['Compare the total size with the size in use on Members.'],
+      mitigation: [
+        'Run `etcdctl defrag` on one member at a time, the leader last. A member does not serve requests while it is being defragmented.',
+      ],
+    },
+  ),
+]

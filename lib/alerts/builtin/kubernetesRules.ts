@@ -1,0 +1,73 @@
+import { type BuiltInRule, hour, minute, rule, second } from './build'
+
+export const kubernetesRules: readonly BuiltInRule[] = [
+  rule(
+    'WorkloadNotConverged',
+    { kind: 'state', state: 'workload-unconverged-seconds' },
+    '>',
+    [['warning', 900, minute]],
+    {
+      summary:
+        '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} has not converged for {{ value }}',
+      description: '{{ labels.message }}',
+      meaning: 'The actual state of a workload has differed from its desired state for a long time.',
+      impact: 'The workload may be running an old version or too few replicas.',
+      diagnosis: [
+        'Open the workload on Workloads. Compare desired and actual state, and read the Pod statuses and events.',
+      ],
+      mitigation: [
+        'Fix what blocks the Pods, such as a missing image, missing configuration or insufficient capacity.',
+      ],
+    },
+    { groupBy: ['namespace'] },
+  ),
+  rule(
+    'WorkloadRolloutFailed',
+    { kind: 'state', state: 'rollout-failed' },
+    '>',
+    [['warning', 0, 30 * second]],
+    {
+      summary: '{{ cluster }}: the rollout of {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} has failed',
+      description: '{{ labels.message }}',
+      meaning: 'A rollout has failed, for example by exceeding its progress deadline.',
+      impact: 'The new version is not fully available. Old Pods may still be serving.',
+      diagnosis: ['Open the workload on Workloads to see what changed, who changed it and why the new Pods fail.'],
+      mitigation: ['Fix the change, or roll back with `kubectl rollout undo`.'],
+    },
+    { groupBy: ['namespace'] },
+  ),
+  rule(
+    'DeletionHangs',
+    { kind: 'state', state: 'deletion-hangs-seconds' },
+    '>',
+    [['warning', 900, minute]],
+    {
+      summary: '{{ cluster }}: {{ labels.resource }} {{ labels.object }} has been stuck in deletion for {{ value }}',
+      description: 'A cleanup step has not finished, or the controller responsible for it is not running.',
+      meaning: 'An object still exists long after its deletion was requested.',
+      impact: 'Its name cannot be reused, and it can block the deletion of its namespace.',
+      diagnosis: ['Open Workloads to see the remaining finalizers and the controllers responsible for them.'],
+      mitigation: ['Repair the controller. Remove a finalizer manually only after you have done its cleanup yourself.'],
+    },
+    { groupBy: ['namespace'] },
+  ),
+  rule('WritersFight', { kind: 'state', state: 'writers-fight', windowMs: hour }, '>=', [['warning', 10, 0]], {
+    summary:
+      '{{ cluster }}: {{ labels.managers }} keep overwriting {{ labels.field }} of {{ labels.resource }} {{ labels.name }}',
+    description: "One manager overwrote the other's value {{ value }} times in the last {{ window }}.",
+    meaning: 'Two field managers keep setting the same field to different values.',
+    impact: 'The object never settles, which can cause repeated scaling or rollouts.',
+    diagnosis: ['Open Revisions to see the field and both managers.'],
+    mitigation: [
+      'Give the field one owner. For example, remove `spec.replicas` from the manifest of an autoscaled Deployment.',
+    ],
+  }),
+  rule('NodeNotReady', { kind: 'state', state: 'node-not-ready' }, '>', [['warning', 0, 5 * minute]], {
+    summary: '{{ cluster }}: Node {{ labels.name }} is not ready',
+    description: '{{ labels.message }}',
+    meaning: 'The Ready condition of a Node is false or unknown.',
+    impact: 'No new Pods are scheduled on the Node. By default, its Pods are evicted after 5 minutes.',
+    diagnosis: ['Run `kubectl describe node NAME`. Check that the kubelet is running and can reach the API server.'],
+    mitigation: ['Restart the kubelet or the container runtime, or drain and replace the Node.'],
+  }),
+]

@@ -1,0 +1,88 @@
+import { type BuiltInRule, minute, rule, second } from './build'
+
+export const leaderRules: readonly BuiltInRule[] = [
+  rule(
+    'etcdNoLeader',
+    { kind: 'metric', metric: 'etcd_server_has_leader', where: [], agg: 'last', windowMs: 5 * minute, across: 'each' },
+    '==',
+    [['critical', 0, minute]],
+    {
+      summary: '{{ cluster }}: {{ labels.member }} has no leader',
+      description: 'The member is running, but it is isolated from its peers or the cluster cannot elect a leader.',
+      meaning: 'A running member reports that it has no leader.',
+      impact:
+        'This member cannot serve writes or linearizable reads. If all members are affected, the cluster is unavailable.',
+      diagnosis: [
+        'If one member is affected, check its peer connections and peer certificates.',
+        'If all members are affected, check Members for a lost quorum and for slow disks, which delay heartbeats and votes.',
+      ],
+      mitigation: [
+        'Restore the peer network or restart the failed members. A leader is elected automatically once a majority can communicate.',
+      ],
+    },
+  ),
+  rule(
+    'etcdHighNumberOfLeaderChanges',
+    {
+      kind: 'metric',
+      metric: 'etcd_server_leader_changes_seen_total',
+      where: [],
+      agg: 'increase',
+      windowMs: 15 * minute,
+      across: 'max',
+    },
+    '>=',
+    [['warning', 4, 5 * minute]],
+    {
+      summary: '{{ cluster }}: {{ value }} leader changes in the last {{ window }} (threshold {{ threshold }})',
+      description: "This count comes from etcd's own metric and includes planned changes.",
+      meaning: 'A member has seen many leader changes in a short time.',
+      impact: 'Writes pause during each election, and requests in flight can fail.',
+      diagnosis: ['Review the leader changes on the alert page or on Members. Each one links to its likely causes.'],
+      mitigation: [
+        'Fix the most frequent cause, which is usually a slow disk, CPU starvation or an unreliable network.',
+      ],
+    },
+  ),
+  rule(
+    'etcdUnexplainedLeaderChurn',
+    { kind: 'state', state: 'unplanned-leader-changes', windowMs: 15 * minute },
+    '>=',
+    [
+      ['warning', 3, 30 * second],
+      ['critical', 6, 30 * second],
+    ],
+    {
+      summary:
+        '{{ cluster }}: {{ value }} unplanned leader changes in the last {{ window }} (threshold {{ threshold }})',
+      description:
+        'Planned handovers and rolling restarts are not counted. The latest change was from {{ labels.from }} to {{ labels.to }}.',
+      meaning:
+        'The cluster keeps electing new leaders, and maintenance does not explain it. A leader in a crash loop counts.',
+      impact:
+        'Writes pause during each election. Clients see timeouts, and Kubernetes controllers can lose their leases.',
+      diagnosis: [
+        'Review the leader changes on the alert page or on Members. Each one links to its likely causes.',
+        'If the same member keeps losing leadership, check its disk latency, CPU and restarts.',
+      ],
+      mitigation: [
+        'Fix the most frequent cause. In the meantime, `etcdctl move-leader` moves leadership to a healthy member.',
+        'On a network with high latency, raise `--heartbeat-interval` and `--election-timeout` on all members.',
+      ],
+    },
+  ),
+  rule(
+    'etcdUnplannedLeaderChange',
+    { kind: 'state', state: 'unplanned-leader-changes', windowMs: 5 * minute },
+    '>=',
+    [['info', 1, 0]],
+    {
+      summary: '{{ cluster }}: unplanned leader change from {{ labels.from }} to {{ labels.to }}',
+      description: 'The leader changed without a planned handover.',
+      meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
+      impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
+      diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],
+      mitigation: ['No action is needed if the cluster is healthy and the change does not repeat.'],
+    },
+  ),
+]

@@ -1,0 +1,122 @@
+import {
+  aggregated,
+  type BuiltInRule,
+  both,
+  compared,
+  divided,
+  expression,
+  latest,
+  minute,
+  number,
+  rate,
+  rule,
+  state,
+} from './build'
+
+export const memberRules: readonly BuiltInRule[] = [
+  rule(
+    'etcdMembersDown',
+    expression({
+      op: 'or',
+      left: compared(aggregated('sum', compared(latest('up'), '==', number(0), true)), '>', number(0)),
+      right: aggregated(
+        'count',
+        compared(
+          aggregated('sum', rate('etcd_network_peer_sent_failures_total', 2 * minute), { by: ['to'] }),
+          '>',
+          number(0.01),
+        ),
+      ),
+    }),
+    '>',
+    [['warning', 0, 20 * minute]],
+    {
+      summary: '{{ cluster }}: {{ value }} member(s) down',
+      description: 'At least one member is not responding, or its peers cannot send messages to it.',
+      meaning: 'A member has been unreachable for longer than a restart normally takes.',
+      impact:
+        'The cluster tolerates fewer failures. It keeps serving requests while a majority of voting members is up.',
+      diagnosis: [
+        'Open Members to see which member is down and since when.',
+        'Check the etcd process, its log, the host and the network between the members.',
+      ],
+      mitigation: [
+        'Restart the member or repair its host.',
+        'If the member cannot be recovered, run `etcdctl member remove` and then `etcdctl member add`. Replace one member at a time.',
+      ],
+    },
+  ),
+  rule(
+    'etcdInsufficientMembers',
+    expression(
+      compared(
+        aggregated('sum', compared(latest('up'), '==', number(1), true)),
+        '<',
+        divided({ op: 'arithmetic', fn: 'add', left: aggregated('count', latest('up')), right: number(1) }, number(2)),
+      ),
+    ),
+    '>=',
+    [['critical', 0, 3 * minute]],
+    {
+      summary: '{{ cluster }}: quorum lost, only {{ value }} member(s) responding',
+      description: 'Without a quorum, the cluster cannot serve writes or linearizable reads.',
+      meaning: 'Fewer than a majority of the voting members are responding.',
+      impact:
+        'Writes and linearizable reads fail. In Kubernetes, running Pods continue, but nothing can be scheduled or changed.',
+      diagnosis: [
+        'Open Members to see which members are down.',
+        'Run `etcdctl endpoint health` from another host to rule out a network problem between etcdscope and the cluster.',
+      ],
+      mitigation: [
+        'Restart the failed members with their existing data until a majority is up.',
+        'If a majority is permanently lost, restore the cluster from a snapshot. Do not use `--force-new-cluster` while the old majority could still return.',
+      ],
+    },
+  ),
+  rule(
+    'etcdQuorumAtRisk',
+    expression(both(state('failures-tolerated'), compared(aggregated('count', latest('up')), '>', number(2)))),
+    '<',
+    [['warning', 1, 3 * minute]],
+    {
+      summary: '{{ cluster }}: the cluster cannot tolerate another member failure',
+      description: 'No spare voting member is left. Members that were added but have not started count as failed.',
+      meaning: 'The cluster has no more healthy voting members than it needs for a quorum.',
+      impact: 'One more failure or restart stops all writes.',
+      diagnosis: ['Open Members and look for members that are down or were added but never started.'],
+      mitigation: [
+        'Pause upgrades and other maintenance. Do not restart a healthy member.',
+        'Recover the failed member, or remove it before you add its replacement.',
+      ],
+    },
+  ),
+  rule('etcdMemberLagging', { kind: 'state', state: 'applied-lag' }, '>', [['warning', 5_000, 2 * minute]], {
+    summary: '{{ cluster }}: {{ labels.member }} is {{ value }} Raft entries behind',
+    description: 'The member applies entries more slowly than the cluster commits them.',
+    meaning: 'The applied index of one member is far behind that of the other members.',
+    impact:
+      'Serializable reads from this member are stale. With more than 5,000 committed entries unapplied, it rejects writes with "too many requests". A member that falls behind the leader\'s retained log needs a full snapshot, which loads both.',
+    diagnosis: [
+      "Compare the member's disk latency with that of the other members on Members.",
+      'Check its CPU, and look for "took too long" in its log.',
+    ],
+    mitigation: ['Give the member more CPU or a faster disk, or reduce the write rate.'],
+  }),
+  rule('etcdHashDivergence', { kind: 'state', state: 'hash-divergence' }, '>', [['critical', 0, 0]], {
+    summary: '{{ cluster }}: the data on {{ labels.member }} differs from the other members',
+    description:
+      'Two checks found a different revision at the same Raft index, or a different hash at the same revision.',
+    meaning: 'The members do not store the same data.',
+    impact: 'Clients can get different results depending on the member that serves the request.',
+    diagnosis: [
+      'Open Members to see which member differs from the majority.',
+      'Confirm with `etcdctl endpoint hashkv --cluster --rev=REVISION`, using a recent revision.',
+    ],
+    mitigation: [
+      'Run `etcdctl snapshot save` against a member of the majority.',
+      'Stop the affected member and move its data directory to a safe place.',
+      'Run `etcdctl member remove` and `etcdctl member add`, then start the member with `--initial-cluster-state=existing`.',
+      "If there is no majority, compare the members' data and restore the whole cluster from a snapshot of the correct member.",
+    ],
+  }),
+]

@@ -1,0 +1,63 @@
+import { type BuiltInRule, minute, rule } from './build'
+
+export const recordingRules: readonly BuiltInRule[] = [
+  rule(
+    'etcdscopeSourceUnreachable',
+    { kind: 'state', state: 'source-reachable' },
+    '<',
+    [['critical', 1, 2 * minute]],
+    {
+      summary: '{{ cluster }}: recording has stopped',
+      description: 'etcdscope is not recording this cluster, so other alerts for it may not fire.',
+      meaning: "The cluster is unreachable, the cluster rejects etcdscope's requests, or no collector is running.",
+      impact:
+        'Other rules may have no data. Revisions that etcd compacts before recording resumes are lost from the history.',
+      diagnosis: [
+        'Read the exact cause in the notification, on Overview or in the output of `etcdscope status`.',
+        'Run `etcdscope check` to test each step of the connection.',
+      ],
+      mitigation: [
+        'Fix the network, certificate or credentials named in the cause, or start the collector. Recording resumes automatically.',
+      ],
+    },
+    { missingData: 'fire' },
+  ),
+  rule(
+    'etcdscopeRecordingBehind',
+    { kind: 'state', state: 'recording-lag-seconds' },
+    '>',
+    [
+      ['warning', 60, 2 * minute],
+      ['critical', 600, 2 * minute],
+    ],
+    {
+      summary: '{{ cluster }}: recording is {{ value }} behind',
+      description: 'Revisions that etcd compacts before they are recorded are lost from the history.',
+      meaning: 'The newest changes in the cluster have not been recorded yet.',
+      impact:
+        'The dashboard and alerts on changes are delayed. If etcd compacts the missing revisions first, the history has a gap.',
+      diagnosis: [
+        'Check the recording status on Overview.',
+        "Check the collector's log and CPU, and the free space and latency of its database.",
+      ],
+      mitigation: [
+        'Give the collector more CPU or faster storage. A longer compaction interval in etcd gives it more time to catch up.',
+      ],
+    },
+  ),
+  rule(
+    'etcdscopeRecordingGap',
+    { kind: 'state', state: 'gap-revisions', windowMs: 15 * minute },
+    '>',
+    [['warning', 0, 0]],
+    {
+      summary: '{{ cluster }}: {{ value }} revision(s) missing from the history',
+      description: '{{ labels.reason }}',
+      meaning:
+        'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped.',
+      impact: 'The individual changes in the gap cannot be recovered. The history after the gap is complete.',
+      diagnosis: ['Open Record to see the range and the cause of the gap.'],
+      mitigation: ['Keep etcdscope running continuously, or configure etcd to keep more history before it compacts.'],
+    },
+  ),
+]

@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { builtInTopics } from '@/lib/alerts/builtin'
+import type { BuiltInRule } from '@/lib/alerts/builtin/build'
+import { durationText } from '@/lib/alerts/rules/durationText'
+import { printMeasure } from '@/lib/alerts/rules/promql'
+import { unitOf } from '@/lib/alerts/rules/unitOf'
+import { stateMeanings, windowedStates } from '@/lib/alerts/rules/words'
+import { alertState } from '@/lib/contract'
+
+const generated =
+  '<!-- Generated from lib/alerts/builtin. To update: npx vitest run --project unit alerts/reference --update -->'
+const topics = Object.entries(builtInTopics)
+const page = (blocks: readonly string[]) => `${blocks.join('\n\n')}\n`
+const steps = (items: readonly string[]) => items.map((item, at) => `${at + 1}. ${item}`).join('\n')
+
+function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return [header, header.map(() => '---'), ...rows].map(line).join('\n')
+}
+
+function ruleRow({ rule }: BuiltInRule): string[] {
+  const { text, promql } = printMeasure(rule)
+  const thresholds = rule.thresholds.map(
+    ({ severity, value, forMs }) =>
+      `${severity}: \`${rule.comparison} ${value}\`${forMs > 0 ? ` for ${durationText(forMs)}` : ''}`,
+  )
+  const link = `[${rule.name}](../operations/runbooks.md#${rule.name.toLowerCase()})`
+  return [link, promql ? `\`${text}\`` : text, thresholds.join('<br>'), rule.enabled ? 'enabled' : 'disabled']
+}
+
+test('the alert reference matches the built-in rules and states', async () => {
+  const states = alertState.options.map((state) => [
+    `\`${state}\``,
+    stateMeanings[state],
+    unitOf({ op: 'state', state }),
+    windowedStates.has(state) ? 'yes' : 'no',
+  ])
+  await expect(
+    page([
+      '# Built-in alerts',
+      generated,
+      'Each rule name links to its runbook. Measures shown as PromQL can be exported to Prometheus. To change a rule or write your own, see [Alerting](../guides/alerting.md).',
+      ...topics.flatMap(([topic, rules]) => [
+        `## ${topic}`,
+        table(['Rule', 'Measure', 'Fires when', 'Default'], rules.map(ruleRow)),
+      ]),
+      '## States',
+      'A state is a value that etcdscope derives from what it records. Thresholds use the unit shown here, and a ratio is between 0 and 1. A windowed state counts over `windowMs`, which defaults to 15 minutes.',
+      table(['State', 'Value', 'Unit', 'Windowed'], states),
+    ]),
+  ).toMatchFileSnapshot('../../../docs/reference/alerts.md')
+})
+
+test('the runbooks in the manual match those in the product', async () => {
+  const section = ({ rule, runbook }: BuiltInRule) => [
+    `### ${rule.name}`,
+    `**Meaning.** ${runbook.meaning}`,
+    `**Impact.** ${runbook.impact}`,
+    '**Diagnosis**',
+    steps(runbook.diagnosis),
+    '**Mitigation**',
+    steps(runbook.mitigation),
+  ]
+  const text = page([
+    '# Runbooks',
+    generated,
+    'Each built-in rule has a runbook, which also appears on the alert page. Names such as Members and Revisions refer to screens in etcdscope. For conditions and thresholds, see [Built-in alerts](../reference/alerts.md).',
+    ...topics.flatMap(([topic, rules]) => [`## ${topic}`, ...rules.flatMap(section)]),
+  ])
+  expect(text).not.toContain('{{')
+  await expect(text).toMatchFileSnapshot('../../../docs/operations/runbooks.md')
+})
