@@ -35,7 +35,7 @@ export function configAccess(
     const subject = comeFromElsewhere ? 'access' : access.signIn === true ? where('signIn') : 'ETCDSCOPE_SIGN_IN'
     throw badSetting(
       subject,
-      `${subject} asks people to sign in, and ETCDSCOPE_INSECURE=1 lets everybody in: unset one of the two.`,
+      `${subject} requires sign-in, but ETCDSCOPE_INSECURE=1 disables authentication. Unset one of them.`,
     )
   }
   return {

@@ -20,7 +20,7 @@ export function configAlerts(
     const place = ['alerts', 'rules', index]
     if (names.has(rule.name)) {
       const at = config.where([...place, 'name'])
-      throw badSetting(at, `${at} repeats the name "${rule.name}"; each rule needs its own.`)
+      throw badSetting(at, `${at} repeats the name "${rule.name}". Rule names must be unique.`)
     }
     names.add(rule.name)
     return { rule, at: config.where(place) }

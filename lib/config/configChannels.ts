@@ -25,7 +25,7 @@ export function configChannels(config: ReadConfig, around: Surroundings): Channe
     const parsed = channelInput.safeParse({ ...rest, target: withSecrets(target, where, around) })
     if (!parsed.success) {
       const issue = parsed.error.issues[0]
-      if (issue === undefined) throw badSetting(where(), `${where()} is not a channel.`)
+      if (issue === undefined) throw badSetting(where(), `${where()} is not a valid channel.`)
       throw refuse({ ...issue, path: ['alerts', 'channels', index, ...issue.path] }, config.where)
     }
     const channel = parsed.data
@@ -34,7 +34,7 @@ export function configChannels(config: ReadConfig, around: Surroundings): Channe
     if (names.has(channel.name)) {
       throw badSetting(
         where('name'),
-        `${where('name')} repeats the name "${channel.name}"; each channel needs its own.`,
+        `${where('name')} repeats the name "${channel.name}". Channel names must be unique.`,
       )
     }
     names.add(channel.name)
@@ -50,9 +50,9 @@ function withSecrets(target: unknown, where: (...path: string[]) => string, arou
     const [source] = sources
     if (source === undefined || (source === name && sources.length === 1)) continue
     const at = where('target', source)
-    if (sources.length > 1) throw badSetting(at, `${where('target')} needs only one of ${sources.join(' and ')}.`)
+    if (sources.length > 1) throw badSetting(at, `${where('target')} must set only one of ${sources.join(' and ')}.`)
     const value = given.get(source)
-    if (typeof value !== 'string' || value === '') throw badSetting(at, `${at} must be text.`)
+    if (typeof value !== 'string' || value === '') throw badSetting(at, `${at} must be a non-empty string.`)
     given.delete(source)
     given.set(
       name,
@@ -66,6 +66,6 @@ function withSecrets(target: unknown, where: (...path: string[]) => string, arou
 
 function variable(at: string, name: string, env: Environment): string {
   const secret = env[name] ?? ''
-  if (secret === '') throw badSetting(at, `${at} names the variable ${name}, which is not set.`)
+  if (secret === '') throw badSetting(at, `${at} refers to the environment variable ${name}, which is not set.`)
   return secret
 }

@@ -46,15 +46,15 @@ export function parseYaml(text: string) {
   return { document, lines, fault: { at: `line ${line} column ${col}`, reason } }
 }
 
-const lostAlias = 'an alias has no anchor; a text that begins with * needs quotes around it'
+const lostAlias = 'an alias has no anchor. Quote strings that begin with *'
 
 /** What web pages and chats leave in copied YAML, and the parser only stumbles over later. */
 function copiedCharacter(text: string): { at: string; reason: string } | null {
   const index = text.split('\n').findIndex((line) => /^```|^[^#'"]*[\u00a0\u200b]/.test(line))
   if (index === -1) return null
   const reason = text.split('\n')[index]?.startsWith('```')
-    ? 'the ``` around copied text does not belong to it'
-    : 'a no-break space, as copied from a web page, stands where a blank must'
+    ? 'remove the Markdown code fence (```)'
+    : 'the line contains a non-breaking or zero-width space. Replace it with a regular space'
   return { at: `line ${index + 1}`, reason }
 }
 
@@ -78,9 +78,9 @@ export function refuse(issue: z.core.$ZodIssue, where: (path: Path) => string): 
     const key = issue.keys[0] ?? ''
     const known = knownKeys[sectionOf(path)] ?? []
     const nearest = nearestName(key, known)
-    const advice = nearest === null ? `known here: ${known.join(', ')}` : `did you mean ${nearest}?`
+    const advice = nearest === null ? `Valid keys: ${known.join(', ')}` : `Did you mean ${nearest}?`
     const at = where([...path, key])
-    return badSetting(at, `${at} is not a setting; ${advice}${nearest === null ? '.' : ''}`)
+    return badSetting(at, `${at} is not a known setting. ${advice}${nearest === null ? '.' : ''}`)
   }
   const at = where(path)
   return badSetting(at, `${at} ${reasonOf(issue)}.`)
@@ -93,7 +93,7 @@ function reasonOf(issue: z.core.$ZodIssue): string {
       : issue.message.endsWith('received undefined')
         ? 'is missing'
         : issue.expected === 'string' && /received (number|boolean)$/.test(issue.message)
-          ? 'must be text: put it in quotes'
+          ? 'must be a string. Put it in quotes'
           : `must be ${article(issue.expected)}`
   }
   if (issue.code === 'too_small') return 'must not be empty'
@@ -106,10 +106,10 @@ function reasonOf(issue: z.core.$ZodIssue): string {
 function article(expected: string): string {
   const names: Readonly<Record<string, string>> = {
     array: 'a list',
-    object: 'a section with settings',
-    string: 'text',
+    object: 'a mapping',
+    string: 'a string',
     number: 'a number',
-    int: 'a whole number',
+    int: 'an integer',
     boolean: 'true or false',
   }
   return names[expected] ?? expected
@@ -142,15 +142,15 @@ function offsetOf(document: Document.Parsed, path: Path): number | null {
 
 const yamlReasons: Readonly<Record<string, string>> = {
   BAD_INDENT: 'the indentation is not consistent',
-  TAB_AS_INDENT: 'a tab stands where blanks must, YAML indents with blanks only',
-  MULTIPLE_DOCS: 'a second document begins here (---); write one file with one document',
-  BAD_SCALAR_START: 'a text that begins with a special character such as % or @ needs quotes around it',
-  BAD_DIRECTIVE: 'a line that begins with % is an instruction to YAML; put the text in quotes',
-  DUPLICATE_KEY: 'the same key stands twice',
+  TAB_AS_INDENT: 'tabs are not allowed for indentation. Use spaces',
+  MULTIPLE_DOCS: 'a second document (---) begins here. The file must contain only one document',
+  BAD_SCALAR_START: 'strings that begin with a special character such as % or @ must be quoted',
+  BAD_DIRECTIVE: 'a line that begins with % is a YAML directive. Put the text in quotes',
+  DUPLICATE_KEY: 'duplicate key',
   MISSING_CHAR: 'a character such as a colon or a closing quote is missing',
-  UNEXPECTED_TOKEN: 'something stands here that does not belong',
+  UNEXPECTED_TOKEN: 'unexpected token',
   BAD_ALIAS: 'an alias is not valid',
-  BLOCK_AS_IMPLICIT_KEY: 'a second colon stands in one line; put the text in quotes',
+  BLOCK_AS_IMPLICIT_KEY: 'the line contains a second colon. Put the value in quotes',
 }
 
 function yamlReason({ code }: { readonly code: string }): string {

@@ -31,7 +31,7 @@ function checkServer(subject: string, written: string): string {
   if (server.test(written)) return written
   throw badSetting(
     subject,
-    `${subject} must name a server and a database, as postgresql://USER:PASSWORD@HOST/DATABASE; in a password, %40 is @, %2F is /.`,
+    `${subject} must have the form postgresql://USER:PASSWORD@HOST/DATABASE. In the password, write @ as %40 and / as %2F.`,
   )
 }
 
@@ -43,10 +43,10 @@ export function shownDatabase(databaseUrl: string): string {
 }
 
 function pathOf(subject: string, written: string): string {
-  if (written.includes('?')) throw badSetting(subject, `${subject} takes no parameters after "?".`)
+  if (written.includes('?')) throw badSetting(subject, `${subject} does not support parameters after "?".`)
   if (!written.startsWith('file://')) return written.slice('file:'.length)
   if (!URL.canParse(written) || new URL(written).host !== '') {
-    throw badSetting(subject, `${subject} must name a file of this machine, such as file:./data/etcdscope.db.`)
+    throw badSetting(subject, `${subject} must name a local file, such as file:./data/etcdscope.db.`)
   }
   return fileURLToPath(written)
 }

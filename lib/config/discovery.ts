@@ -34,7 +34,7 @@ async function discovered(cluster: ClusterSettings, resolveSrv: ResolveSrv): Pro
       try {
         return await resolveSrv(service)
       } catch (error) {
-        failures.push(error instanceof Error && 'code' in error ? String(error.code) : 'no answer')
+        failures.push(error instanceof Error && 'code' in error ? String(error.code) : 'no response')
         return []
       }
     }),
@@ -44,14 +44,14 @@ async function discovered(cluster: ClusterSettings, resolveSrv: ResolveSrv): Pro
     const why = failures.length === 0 ? 'no record' : [...new Set(failures)].join(', ')
     throw new ScopeError(
       'UNREACHABLE',
-      `${discovery.subject} leads to no endpoint: looked up ${services.join(' and ')} (${why}).`,
+      `${discovery.subject} did not resolve to any endpoint. Looked up ${services.join(' and ')} (${why}).`,
       { subject: discovery.subject },
     )
   }
   if (scheme === 'http' && cluster.tls?.ca) {
     throw badSetting(
       discovery.subject,
-      `${discovery.subject} leads to http endpoints only, although TLS files are given.`,
+      `${discovery.subject} resolved only to http endpoints, but TLS files are configured.`,
     )
   }
   const endpoints = records.map(({ name, port }) => `${scheme}://${name.replace(/\.$/, '').toLowerCase()}:${port}`)

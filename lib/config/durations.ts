@@ -10,6 +10,6 @@ export function boundedDurationMs(
   const read = readDuration(written)
   if ('fault' in read) throw badSetting(where(), `${where()} ${read.fault}.`)
   const valueMs = Math.round(read.value)
-  if (valueMs < min || valueMs > max) throw badSetting(where(), `${where()} must lie between ${min}ms and ${max}ms.`)
+  if (valueMs < min || valueMs > max) throw badSetting(where(), `${where()} must be between ${min}ms and ${max}ms.`)
   return valueMs
 }

@@ -12,13 +12,13 @@ const defaultPort = 2379
  */
 export function normaliseEndpoints(subject: string, written: readonly string[], tlsGiven: boolean): string[] {
   const entries = written.flatMap(entriesOf)
-  if (entries.length === 0) throw badSetting(subject, `${subject} names no endpoint; give host:port or a URL.`)
+  if (entries.length === 0) throw badSetting(subject, `${subject} contains no endpoints. Use host:port or a URL.`)
   const endpoints = [...new Set(entries.map((entry) => normaliseEndpoint(subject, entry, tlsGiven)))]
   if (endpoints.length > maxEndpoints) {
-    throw badSetting(subject, `${subject} names ${endpoints.length} endpoints; at most ${maxEndpoints} are taken.`)
+    throw badSetting(subject, `${subject} lists ${endpoints.length} endpoints. The maximum is ${maxEndpoints}.`)
   }
   if (new Set(endpoints.map((endpoint) => endpoint.startsWith('https:'))).size > 1) {
-    throw badSetting(subject, `${subject} mixes http and https endpoints; one cluster speaks one of the two.`)
+    throw badSetting(subject, `${subject} mixes http and https endpoints. Use the same scheme for all of them.`)
   }
   return endpoints
 }
@@ -44,12 +44,15 @@ function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): s
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
     // Behind k3s stands kine: it speaks too little of etcd's interface, and its address often holds a password.
     const instead = /^(unixs?|mysql|postgres(ql)?|sqlite3?|nats)$/.test(scheme)
-      ? 'this is kine, as behind k3s, which is recorded through its apiserver: set ETCDSCOPE_KUBECONFIG instead'
-      : 'use http or https'
-    throw badSetting(subject, `${subject} has a ${scheme}:// address; ${instead}.`)
+      ? 'Clusters backed by kine, such as k3s, are recorded through the API server. Set ETCDSCOPE_KUBECONFIG instead'
+      : 'Use http or https'
+    throw badSetting(subject, `${subject} has a ${scheme}:// address. ${instead}.`)
   }
   if (entry.includes('@')) {
-    throw badSetting(subject, `${subject} has an endpoint with a user in it; give user and password on their own.`)
+    throw badSetting(
+      subject,
+      `${subject} has an endpoint that contains credentials. Set the user and password separately.`,
+    )
   }
   const authority = entry.slice(scheme === undefined ? 0 : scheme.length + 3).replace(/\/+$/, '')
   if (isIPv6(authority)) {
@@ -60,7 +63,7 @@ function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): s
   const written = `${scheme ?? (tlsGiven ? 'https' : 'http')}://${authority}${port === undefined ? `:${defaultPort}` : ''}`
   const url = parseUrl(written)
   if (url !== null && (/[/?#]/.test(authority) || url.pathname !== '/')) {
-    throw badSetting(subject, `${subject} has ${shown}: an endpoint ends after its port.`)
+    throw badSetting(subject, `${subject} has ${shown} with a path or query. Remove everything after the port.`)
   }
   if (url === null || url.hostname === '' || port === '0') {
     throw badSetting(subject, `${subject} has ${shown}, which is not host:port or a URL.`)
@@ -81,7 +84,7 @@ export function normaliseMetricsUrl(subject: string, written: string): string {
     throw badSetting(subject, `${subject} needs an http or https URL such as http://10.0.0.1:2381.`)
   }
   if (url.username !== '' || url.password !== '') {
-    throw badSetting(subject, `${subject} has a URL with a user in it, which is not supported.`)
+    throw badSetting(subject, `${subject} has a URL that contains credentials, which is not supported.`)
   }
   return `${url.origin}${url.pathname}`.replace(/\/+$/, '').replace(/\/metrics$/, '')
 }

@@ -22,7 +22,7 @@ const known = /^(ETCDCTL_\w+|ETCDSCOPE_\w+|ETCD_BIN|DATABASE_URL|PORT|HOST)$/
 export function readEnvFile(env: Environment, cwd: string): EnvFile {
   const path = join(cwd, '.env')
   if (!existsSync(path)) return { env, others: {}, used: [] }
-  const variables = parseEnvText(readTextFile({ subject: 'The working folder', path }, cwd))
+  const variables = parseEnvText(readTextFile({ subject: 'The working directory', path }, cwd))
   const missing = variables.filter(([name]) => (env[name] ?? '').trim() === '')
   const [ours, others] = [true, false].map((isOurs) => missing.filter(([name]) => known.test(name) === isOurs))
   return {
@@ -58,7 +58,8 @@ export function parseEnvText(text: string): [name: string, value: string][] {
       end = endOf(value, quote)
     }
     if (end === -1) throw badSetting(at, `${at} has a quote that is not closed.`)
-    if (!/^\s*(#.*)?$/.test(value.slice(end + 1))) throw badSetting(at, `${at} goes on behind its closing quote.`)
+    if (!/^\s*(#.*)?$/.test(value.slice(end + 1)))
+      throw badSetting(at, `${at} has unexpected text after the closing quote.`)
     const inner = value.slice(0, end)
     found.push([name, quote === '"' ? inner.replace(/\\(["\\$`])/g, '$1') : inner])
   }

@@ -13,7 +13,7 @@ export function environmentLabels(env: Environment): Readonly<Record<string, str
       if (!labelNamePattern.test(name) || value === '' || value.length > maxLabelChars) {
         throw badSetting(
           variable,
-          `${variable} has ${JSON.stringify(part.trim())} where a label as name=value belongs.`,
+          `${variable} contains the invalid label ${JSON.stringify(part.trim())}. Use name=value.`,
         )
       }
       return [name, value]

@@ -35,7 +35,7 @@ export function etcdctlCluster(env: Environment, name: string, cwd: string): Clu
   if (!encrypted && (ca !== null || cert !== null)) {
     throw badSetting(
       'ETCDCTL_ENDPOINTS',
-      'ETCDCTL_ENDPOINTS says http:// although ETCDCTL_CACERT or ETCDCTL_CERT is given; write https:// or no scheme.',
+      'ETCDCTL_ENDPOINTS uses http://, but ETCDCTL_CACERT or ETCDCTL_CERT is set. Use https:// or omit the scheme.',
     )
   }
   const serverName = discovery?.onlySecure === true ? discovery.domain : null
@@ -88,7 +88,7 @@ function etcdctlAuth(env: Environment): ClusterSettings['auth'] {
   const given = env.ETCDCTL_PASSWORD ?? ''
   if (written === null) {
     if (given === '') return null
-    throw badSetting('ETCDCTL_PASSWORD', 'ETCDCTL_PASSWORD is given without ETCDCTL_USER.')
+    throw badSetting('ETCDCTL_PASSWORD', 'ETCDCTL_PASSWORD is set without ETCDCTL_USER.')
   }
   const colon = written.indexOf(':')
   const user = colon === -1 ? written : written.slice(0, colon)

@@ -21,7 +21,7 @@ export function externalAddress(env: Environment, config: ReadConfig | null): Ex
     externalUrls: urls.map(([typed, subject]) => urlOf(typed, subject)),
     trustedProxies: proxies.map(([typed, subject]) => {
       if (isProxyName(typed)) return typed
-      throw badSetting(subject, `${subject} must hold addresses or networks such as 10.0.0.7 or 10.0.0.0/8.`)
+      throw badSetting(subject, `${subject} must contain IP addresses or networks, such as 10.0.0.7 or 10.0.0.0/8.`)
     }),
   }
 }
@@ -46,10 +46,13 @@ function urlOf(typed: string, subject: string): string {
   const written = /^https?:\/\//i.test(typed) ? typed : `https://${typed}`
   const url = URL.canParse(written) ? new URL(written) : null
   if (url === null || url.hostname === '' || url.username !== '' || url.search !== '' || url.hash !== '') {
-    throw badSetting(subject, `${subject} must be an address such as https://etcdscope.example.`)
+    throw badSetting(subject, `${subject} must be a URL such as https://etcdscope.example.`)
   }
   if (url.pathname !== '/') {
-    throw badSetting(subject, `${subject} has a path, but the pages are served at the root of a host name.`)
+    throw badSetting(
+      subject,
+      `${subject} must not have a path. The web UI can only be served at the root of a host name.`,
+    )
   }
   return url.origin
 }

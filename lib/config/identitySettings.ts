@@ -26,14 +26,14 @@ export function identitySettings(
   if (proxy !== undefined && around.trustedProxies.length === 0) {
     throw badSetting(
       proxyAt,
-      `${proxyAt} believes a header that everybody can send: name in trustedProxies the proxies that it may come from.`,
+      `${proxyAt} requires trustedProxies. Otherwise, any client could forge the identity header.`,
     )
   }
   if ((oidc !== null || proxy !== undefined) && groups.length === 0) {
     const at = oidc?.at ?? proxyAt
     throw badSetting(
       at,
-      `${at} lets nobody in yet: say in access.groups, or in ETCDSCOPE_ADMIN_GROUPS, what the members of a group may do.`,
+      `${at} is set, but no group has access. Assign roles in access.groups or ETCDSCOPE_ADMIN_GROUPS.`,
     )
   }
   return {
@@ -52,11 +52,11 @@ function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: Oi
   if (issuer === undefined) return null
   const at = written === undefined ? 'ETCDSCOPE_OIDC_ISSUER' : (config?.where(['access', 'oidc', 'issuer']) ?? '')
   const clientId = readText(around.env, 'ETCDSCOPE_OIDC_CLIENT_ID') ?? written?.clientId
-  if (clientId === undefined) throw badSetting(at, `${at} needs ETCDSCOPE_OIDC_CLIENT_ID, too.`)
-  if (!URL.canParse(issuer)) throw badSetting(at, `${at} must be an address such as https://login.example.`)
+  if (clientId === undefined) throw badSetting(at, `${at} requires ETCDSCOPE_OIDC_CLIENT_ID.`)
+  if (!URL.canParse(issuer)) throw badSetting(at, `${at} must be a URL such as https://login.example.`)
   const url = new URL(issuer)
   if (url.protocol !== 'https:' && !(url.protocol === 'http:' && isLoopback(url.hostname.replace(/[[\]]/g, '')))) {
-    throw badSetting(at, `${at} must begin with https://, since passwords and tokens travel there.`)
+    throw badSetting(at, `${at} must begin with https:// to protect passwords and tokens.`)
   }
   const settings = {
     name: written?.name ?? url.hostname,
@@ -74,7 +74,10 @@ function secretOf(config: ReadConfig | null, { env, folder }: Surroundings): str
   const where = (name: string) => config?.where(['access', 'oidc', name]) ?? name
   if ([clientSecret, clientSecretFile, clientSecretEnv].filter((source) => source !== undefined).length > 1) {
     const at = where('clientSecret')
-    throw badSetting(at, `${at} must be given once: as itself, by clientSecretFile or by clientSecretEnv.`)
+    throw badSetting(
+      at,
+      `${at} is set more than once. Use only one of clientSecret, clientSecretFile and clientSecretEnv.`,
+    )
   }
   if (clientSecretFile !== undefined) {
     return readSecretFile({ subject: where('clientSecretFile'), path: clientSecretFile }, folder)
@@ -83,7 +86,7 @@ function secretOf(config: ReadConfig | null, { env, folder }: Surroundings): str
   const secret = readText(env, clientSecretEnv)
   if (secret !== null) return secret
   const at = where('clientSecretEnv')
-  throw badSetting(at, `${at} names the variable ${clientSecretEnv}, which is not set.`)
+  throw badSetting(at, `${at} refers to the environment variable ${clientSecretEnv}, which is not set.`)
 }
 
 function groupsOfFile(config: ReadConfig | null): GroupGrant[] {
@@ -96,7 +99,7 @@ function groupsOfFile(config: ReadConfig | null): GroupGrant[] {
     if (given.success) return { group, ...given.data }
     const issue = given.error.issues[0]
     const at = config?.where(['access', 'groups', index, ...(issue?.path.map(String) ?? [])]) ?? 'access.groups'
-    throw badSetting(at, `${at} must be ${issue?.message ?? 'a role with its limits'}.`)
+    throw badSetting(at, `${at} must be ${issue?.message ?? 'a role with optional clusters and namespaces'}.`)
   })
 }
 

@@ -38,7 +38,10 @@ export function kubernetesSource(
 ): KubernetesSettings {
   const { kubeconfig, inCluster, subject } = written
   if (kubeconfig !== null && inCluster) {
-    throw badSetting(subject('inCluster'), `${subject('inCluster')} and ${subject('kubeconfig')} exclude each other.`)
+    throw badSetting(
+      subject('inCluster'),
+      `${subject('inCluster')} and ${subject('kubeconfig')} are mutually exclusive.`,
+    )
   }
   if (kubeconfig !== null)
     return { kubeconfig: checkedFile(written, kubeconfig, around.folder), context: written.context }
@@ -57,7 +60,7 @@ export function kubernetesSource(
 
 function checkAccount(at: string, env: Environment): void {
   if ((env.KUBERNETES_SERVICE_HOST ?? '') === '' || (env.KUBERNETES_SERVICE_PORT ?? '') === '') {
-    throw badSetting(at, `${at} is set, but this does not run in a pod: KUBERNETES_SERVICE_HOST is not set.`)
+    throw badSetting(at, `${at} is set, but etcdscope is not running in a pod: KUBERNETES_SERVICE_HOST is not set.`)
   }
   try {
     accessSync(`${accountFolder}/token`, constants.R_OK)
@@ -73,31 +76,34 @@ function checkedFile(written: WrittenKubernetes, path: string, folder: string): 
   const text = readTextFile({ subject: at, path }, folder)
   const { document, fault } = parseYaml(text)
   if (fault !== null) {
-    throw badSetting(at, `${at} names ${path}, which is not valid YAML in ${fault.at}: ${fault.reason}.`)
+    throw badSetting(at, `${at} points to ${path}, which is not valid YAML at ${fault.at}: ${fault.reason}.`)
   }
   const parsed = kubeconfigFile.safeParse(document.toJS({ maxAliasCount: 50 }))
   if (!parsed.success) {
     const place = parsed.error.issues[0]?.path.join('.') ?? ''
-    throw badSetting(at, `${at} names ${path}, which is no kubeconfig${place === '' ? '' : ` (at ${place})`}.`)
+    throw badSetting(
+      at,
+      `${at} points to ${path}, which is not a valid kubeconfig${place === '' ? '' : ` (at ${place})`}.`,
+    )
   }
   const { clusters, contexts, users } = parsed.data
   const wanted = written.context ?? parsed.data['current-context']
   const asked = written.context === null ? at : subject('context')
   if (wanted === '')
-    throw badSetting(at, `${at} names ${path}, which has no current-context; set ${subject('context')}.`)
+    throw badSetting(at, `${at} points to ${path}, which has no current-context. Set ${subject('context')}.`)
   const chosen = contexts.find(({ name }) => name === wanted)
   if (chosen === undefined) {
     const names = contexts.map(({ name }) => name)
     const nearest = nearestName(wanted, names)
-    const advice = nearest === null ? '' : `, did you mean ${nearest}?`
-    throw badSetting(asked, `${asked} asks for the context ${wanted}, which ${path} does not have${advice || '.'}`)
+    const advice = nearest === null ? '' : `. Did you mean ${nearest}?`
+    throw badSetting(asked, `${asked} selects the context ${wanted}, which is not defined in ${path}${advice || '.'}`)
   }
   const found = clusters.find(({ name }) => name === chosen.context.cluster)
   const { user = '' } = chosen.context
   const missing =
     found === undefined ? chosen.context.cluster : user === '' || users?.some(({ name }) => name === user) ? null : user
   if (found === undefined || missing !== null) {
-    throw badSetting(at, `${at}: the context ${wanted} names ${missing}, which ${path} does not have.`)
+    throw badSetting(at, `${at}: the context ${wanted} refers to ${missing}, which is not defined in ${path}.`)
   }
   checkServer(at, wanted, found.cluster)
   return localPath(path, folder)
@@ -106,12 +112,12 @@ function checkedFile(written: WrittenKubernetes, path: string, folder: string): 
 function checkServer(at: string, context: string, { server, ...rest }: z.infer<typeof cluster>): void {
   const url = URL.canParse(server) ? new URL(server) : null
   if (url === null || (url.protocol !== 'https:' && url.protocol !== 'http:')) {
-    throw badSetting(at, `${at}: the server of the context ${context} is no http or https address.`)
+    throw badSetting(at, `${at}: the server of the context ${context} is not an http or https URL.`)
   }
   if (url.protocol === 'http:' && rest['insecure-skip-tls-verify'] !== true) {
     throw badSetting(
       at,
-      `${at}: the server of the context ${context} is http, which is taken only with insecure-skip-tls-verify: true beside it.`,
+      `${at}: the server of the context ${context} uses http, which requires insecure-skip-tls-verify: true.`,
     )
   }
 }

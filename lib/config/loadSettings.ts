@@ -100,7 +100,7 @@ function findClusters(
       (variable) => readText(env, variable) !== null,
     )
     if (other !== undefined) {
-      throw badSetting('ETCDSCOPE_CONFIG', `ETCDSCOPE_CONFIG and ${other} both name clusters; unset one of the two.`)
+      throw badSetting('ETCDSCOPE_CONFIG', `ETCDSCOPE_CONFIG and ${other} both define clusters. Unset one of them.`)
     }
     return configClusters(config, { env, folder: dirname(localPath(configPath, cwd)) })
   }

@@ -29,35 +29,38 @@ export function localPath(typed: string, folder: string, home = homedir()): stri
 export function readNamedFile(file: NamedFile, folder: string): Buffer {
   // What stands where a path belongs may be the secret itself: it is told only when it looks like a path.
   if (/-----BEGIN|[\r\n]/.test(file.path)) {
-    throw badSetting(file.subject, `${file.subject} holds the text itself; write it to a file and give its path.`)
+    throw badSetting(
+      file.subject,
+      `${file.subject} must be a file path, not the file contents. Save the contents to a file and use its path.`,
+    )
   }
   try {
     return readFileSync(localPath(file.path, folder))
   } catch (error) {
     const named = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
     const what = named ? `${file.path}, which cannot be read` : 'a file that cannot be read'
-    throw badSetting(file.subject, `${file.subject} names ${what}: ${reasonOf(error)}.`)
+    throw badSetting(file.subject, `${file.subject} points to ${what}: ${reasonOf(error)}.`)
   }
 }
 
 export function readTextFile(file: NamedFile, folder: string): string {
   const text = decodeText(readNamedFile(file, folder))
   if ('value' in text) return text.value
-  throw badSetting(file.subject, `${file.subject} names ${file.path}, which ${text.fault}.`)
+  throw badSetting(file.subject, `${file.subject} points to ${file.path}, which ${text.fault}.`)
 }
 
 /** A password, token or key on its own in a file. Editors and `echo` end it with a newline that is not part of it. */
 export function readSecretFile(file: NamedFile, folder: string): string {
   const secret = readTextFile(file, folder).replace(/\r?\n$/, '')
-  if (secret === '') throw badSetting(file.subject, `${file.subject} names an empty file.`)
+  if (secret === '') throw badSetting(file.subject, `${file.subject} points to an empty file.`)
   return secret
 }
 
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file',
   EACCES: 'permission denied',
-  EISDIR: 'it is a folder, name the file in it',
-  ENOTDIR: 'a part of its path is not a folder',
+  EISDIR: 'it is a directory',
+  ENOTDIR: 'part of the path is not a directory',
 }
 
 /** The system's reason in words; the path is left to the caller. */

@@ -7,9 +7,9 @@ import type { RedactSettings } from './settings'
 
 type Where = (...path: (string | number)[]) => string
 
-const resourceExample = 'no kind such as Token, tokens.example.io or example.io/v1/tokens'
-const prefixExample = 'no prefix such as /app/tokens/: a star may stand only at its end'
-const pathExample = "no path such as spec.users[*].password or data['db.url']"
+const resourceExample = 'not a valid kind. Use a form such as Token, tokens.example.io or example.io/v1/tokens'
+const prefixExample = 'not a valid prefix. Use a form such as /app/tokens/, with * only at the end'
+const pathExample = "not a valid path. Use a form such as spec.users[*].password or data['db.url']"
 
 /**
  * The `redact` section of a cluster, read as people type it. What cannot be understood ends the start with its place:

@@ -19,7 +19,7 @@ export function retentionOf(
     if (read.value >= minKeptMs && read.value <= maxKeptMs) return Math.round(read.value)
     throw badSetting(
       where(name),
-      `${where(name)} must be an age from 1h to 100y, such as 12h, 7d, 4w or 2y, or forever.`,
+      `${where(name)} must be a duration from 1h to 100y, such as 12h, 7d, 4w or 2y, or forever.`,
     )
   }
   return {
@@ -36,5 +36,5 @@ function sizeOf(text: string | undefined, where: () => string): number | null {
   const read = readSize(text)
   if ('fault' in read) throw badSetting(where(), `${where()} ${read.fault}.`)
   if (read.value >= minDatabaseBytes && read.value <= Number.MAX_SAFE_INTEGER) return read.value
-  throw badSetting(where(), `${where()} must be a size from 16MiB on, such as 500MiB or 20GiB.`)
+  throw badSetting(where(), `${where()} must be a size of at least 16MiB, such as 500MiB or 20GiB.`)
 }

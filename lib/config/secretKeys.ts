@@ -28,7 +28,8 @@ export function fingerprintKey(env: Environment, cwd: string): Uint8Array | null
   if (others.length === 0) return first
   throw badSetting(
     fingerprintVariable,
-    `${fingerprintVariable} holds ${others.length + 1} keys; it takes one, because with another all secrets would seem changed.`,
+    `${fingerprintVariable} contains ${others.length + 1} keys, but only one is allowed. With a different ` +
+      'key, every Secret would appear changed.',
   )
 }
 
@@ -36,7 +37,7 @@ function keysIn(env: Environment, variable: string, cwd: string): Uint8Array[] |
   const text = readText(env, variable)
   const file = readText(env, `${variable}_FILE`)
   if (text !== null && file !== null) {
-    throw badSetting(variable, `${variable} and ${variable}_FILE both hold keys; unset one of the two.`)
+    throw badSetting(variable, `${variable} and ${variable}_FILE are both set. Unset one of them.`)
   }
   if (text !== null) return keysOf(text, variable)
   return file === null ? null : keysOfFile(file, `${variable}_FILE`, cwd)
@@ -52,9 +53,10 @@ function keysOf(text: string, subject: string): Uint8Array[] {
   const written = text.split(/[\s,;]+/).filter((key) => key !== '')
   const keys = written.map((key) => Buffer.from(key, /^[0-9a-f]{64}$/i.test(key) ? 'hex' : 'base64'))
   if (keys.length > 0 && keys.every((key) => key.length === keyBytes)) return keys
-  const which = keys.length > 1 ? `key ${keys.findIndex((key) => key.length !== keyBytes) + 1}` : 'what it holds'
+  const which = keys.length > 1 ? `key ${keys.findIndex((key) => key.length !== keyBytes) + 1}` : 'its value'
   throw badSetting(
     subject,
-    `${subject} needs keys of ${keyBytes} bytes, as "openssl rand -base64 32" makes them, and ${which} is none.`,
+    `${subject} requires keys of ${keyBytes} bytes, but ${which} is not a valid key. Generate one with ` +
+      '"openssl rand -base64 32".',
   )
 }

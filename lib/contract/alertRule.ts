@@ -21,7 +21,7 @@ const forMs = z
 export const ruleThreshold = z.object({
   severity,
   value: z.number(),
-  forMs: forMs.default(0).describe('how long the comparison must hold before the alert fires'),
+  forMs: forMs.default(0).describe('How long the comparison must be true before the alert fires, in milliseconds.'),
 })
 
 const text = z.string().max(4_000)
@@ -37,13 +37,21 @@ export const alertRuleInput = z.strictObject({
   enabled: z.boolean().default(true),
   measure: alertMeasure,
   comparison,
-  thresholds: z.array(ruleThreshold).min(1).max(3).describe('one a severity; the graver one is the farther one'),
-  groupBy: z.array(labelName).max(10).default([]).describe('labels by which notifications are gathered into one'),
-  clusters: z.array(clusterName).max(200).default([]).describe('empty: every cluster'),
+  thresholds: z
+    .array(ruleThreshold)
+    .min(1)
+    .max(3)
+    .describe('One threshold per severity. A higher severity needs a more extreme value.'),
+  groupBy: z.array(labelName).max(10).default([]).describe('Labels used to group alerts into one notification.'),
+  clusters: z
+    .array(clusterName)
+    .max(200)
+    .default([])
+    .describe('Clusters that the rule applies to. Empty means all clusters.'),
   missingData: z
     .enum(['keep', 'resolve', 'fire'])
     .default('resolve')
-    .describe('what a series that ends does to its alert; fire: missing data counts as trouble'),
+    .describe('What happens to an alert when its series has no data.'),
   labels: z.record(labelName, text).default({}),
   annotations: z
     .record(labelName, text)
@@ -71,22 +79,24 @@ export const alertRule = z.object({
   ...alertRuleInput.shape,
   id: z.string(),
   source: z.enum(['builtin', 'database', 'settings']),
-  readOnly: z.boolean().describe('a rule of the settings file: change it there'),
-  modified: z.boolean().describe('a built-in rule that was edited here; DELETE brings the original back'),
+  readOnly: z.boolean().describe('True if the rule is defined in the configuration file.'),
+  modified: z.boolean().describe('True if this built-in rule was edited. DELETE restores the original.'),
   runbook: runbook.nullable().describe('The runbook of a built-in rule.'),
-  unit: z.string().describe('of value and thresholds, as in the metric catalogue'),
-  expression: z.string().describe('the measure in PromQL, or in words where PromQL cannot say it'),
-  promql: z.boolean().describe('whether Prometheus can evaluate it'),
-  state: z.enum(['inactive', 'pending', 'firing', 'disabled']).describe('the gravest of its alerts'),
+  unit: z.string().describe('Unit of the value and thresholds, as in the metric catalogue.'),
+  expression: z.string().describe('The measure in PromQL, or a description if it has no PromQL equivalent.'),
+  promql: z.boolean().describe('Whether Prometheus can evaluate the rule.'),
+  state: z
+    .enum(['inactive', 'pending', 'firing', 'disabled'])
+    .describe('The most urgent state among the alerts of this rule.'),
   firing: z.number().int(),
   evaluatedAt: time.nullable(),
-  error: z.string().nullable().describe('one sentence while it cannot be evaluated'),
+  error: z.string().nullable().describe('Why the rule cannot be evaluated.'),
   updatedAt: time.nullable(),
 })
 export type AlertRule = z.infer<typeof alertRule>
 
 export const alertRulesQuery = z.object({
-  cluster: clusterName.optional().describe('only rules that apply to it'),
+  cluster: clusterName.optional().describe('Returns only rules that apply to this cluster.'),
   state: z.enum(['inactive', 'pending', 'firing', 'disabled']).optional(),
 })
 
@@ -94,24 +104,26 @@ export const alertRulesQuery = z.object({
 export const backtestPointsLimit = 100_000
 
 export const backtestInput = z.strictObject({
-  rule: z.union([ruleName, alertRuleInput]).describe('the name of a rule, or a whole rule'),
+  rule: z.union([ruleName, alertRuleInput]).describe('A rule name or a complete rule definition.'),
   cluster: clusterName,
   from: instantParam,
   to: instantParam.default('now'),
   intervalMs: z.number().int().min(1_000).max(86_400_000).default(60_000),
-  series: z.boolean().default(false).describe('answer with the measured values too, to draw them'),
-  thresholds: z.array(z.number()).max(12).default([]).describe('count the firings at these thresholds as well'),
+  series: z.boolean().default(false).describe('Includes the measured values in the response.'),
+  thresholds: z.array(z.number()).max(12).default([]).describe('Additional thresholds to count firings for.'),
 })
 
 export type BacktestInput = z.input<typeof backtestInput>
 
 export const firing = z.object({
-  labels: z.record(z.string(), z.string()).describe('of the measured series, with the severity and the rule’s labels'),
+  labels: z.record(z.string(), z.string()).describe('Labels of the series and the rule, plus the severity.'),
   severity,
-  from: time.describe('when it would have fired: after the hold'),
-  to: time.nullable().describe('when it would have resolved; null while it still fires at the end'),
-  peak: z.number().nullable().describe('the value farthest beyond the threshold; null when data was missing'),
-  activeFrom: time.describe('since when the condition held'),
+  from: time.describe('When the alert would have fired, after the pending period.'),
+  to: time
+    .nullable()
+    .describe('When the alert would have resolved. Null if it is still firing at the end of the range.'),
+  peak: z.number().nullable().describe('The value farthest beyond the threshold. Null if data was missing.'),
+  activeFrom: time.describe('When the condition became true.'),
 })
 
 export const backtestAnswer = z.object({
@@ -120,13 +132,13 @@ export const backtestAnswer = z.object({
   to: time,
   intervalMs: z.number().int(),
   evaluations: z.number().int(),
-  openMs: z.number().describe('time in which at least one alert fired'),
+  openMs: z.number().describe('Total time during which at least one alert was firing.'),
   longestMs: z.number(),
   unit: z.string(),
   series: z
     .array(z.object({ labels: z.record(z.string(), z.string()), points: z.array(point) }))
     .optional()
-    .describe('at most 2,000 points each: of the evaluations between two points the one nearest to firing'),
+    .describe('At most 2,000 points per series. Downsampling keeps the value closest to firing.'),
   atThresholds: z.array(z.object({ value: z.number(), firings: z.number().int(), openMs: z.number() })),
   tookMs: z.number(),
 })
@@ -135,8 +147,8 @@ export type BacktestAnswer = z.infer<typeof backtestAnswer>
 
 const names = z.array(z.string())
 export const ruleCodeInput = z.strictObject({
-  yaml: z.string().min(1).max(1_000_000).describe('alerts.rules, as the settings file has it'),
-  check: z.boolean().default(false).describe('only say what would change'),
-  replace: z.boolean().default(false).describe('also remove the rules made here that it does not name'),
+  yaml: z.string().min(1).max(1_000_000).describe('Rules in the format of alerts.rules in the configuration file.'),
+  check: z.boolean().default(false).describe('Dry run: reports the changes without applying them.'),
+  replace: z.boolean().default(false).describe('Also deletes rules created in the UI or API that are not in the YAML.'),
 })
 export const ruleCodeAnswer = z.object({ created: names, changed: names, unchanged: names, removed: names })

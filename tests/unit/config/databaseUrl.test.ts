@@ -18,7 +18,7 @@ describe('the address of a PostgreSQL database', () => {
     '%s is refused without repeating it',
     (written) => {
       const refused = () => resolveDatabaseUrl('DATABASE_URL', written, place)
-      expect(refused).toThrow(/must name a server and a database/)
+      expect(refused).toThrow(/must have the form postgresql:/)
       expect(refused).not.toThrow(/hu/)
     },
   )

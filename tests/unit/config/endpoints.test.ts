@@ -42,15 +42,15 @@ describe('endpoints are read as people type and paste them', () => {
 
   it.each([
     ['::1', /IPv6 address without brackets; write it as \[::1\]:2379/],
-    ['unix:///var/lib/rancher/k3s/server/kine.sock', /set ETCDSCOPE_KUBECONFIG instead/],
-    ['unixs://kine.sock', /set ETCDSCOPE_KUBECONFIG instead/],
-    ['mysql://root:hunter2@tcp(db:3306)/kine', /set ETCDSCOPE_KUBECONFIG instead/],
-    ['http://root:hunter2@10.0.0.1:2379', /an endpoint with a user in it/],
+    ['unix:///var/lib/rancher/k3s/server/kine.sock', /Set ETCDSCOPE_KUBECONFIG instead/],
+    ['unixs://kine.sock', /Set ETCDSCOPE_KUBECONFIG instead/],
+    ['mysql://root:hunter2@tcp(db:3306)/kine', /Set ETCDSCOPE_KUBECONFIG instead/],
+    ['http://root:hunter2@10.0.0.1:2379', /an endpoint that contains credentials/],
     ['root:hunter2', /has an entry, which is not host:port/],
-    ['10.0.0.1:2379/v3', /an endpoint ends after its port/],
+    ['10.0.0.1:2379/v3', /Remove everything after the port/],
     ['a:0', /is not host:port/],
     ['a:99999', /is not host:port/],
-    [' ; ', /names no endpoint/],
+    [' ; ', /contains no endpoints/],
   ])('%s is refused without repeating a credential', (written, reason) => {
     expect(() => read(written)).toThrow(reason)
     expect(() => read(written)).not.toThrow(/hunter2/)
@@ -91,13 +91,13 @@ describe('a domain whose SRV records name the endpoints', () => {
     const { clusters } = await withDiscoveredEndpoints(settings(env), resolveSrv)
     expect(clusters[0]).toMatchObject({ endpoints: ['http://m1:4001'], tls: null })
     const strict = settings({ ...env, ETCDCTL_INSECURE_DISCOVERY: 'false' })
-    await expect(withDiscoveredEndpoints(strict, resolveSrv)).rejects.toThrow(/leads to no endpoint/)
+    await expect(withDiscoveredEndpoints(strict, resolveSrv)).rejects.toThrow(/did not resolve to any endpoint/)
   })
 
   it('without records is refused with what was looked up', async () => {
     const found = withDiscoveredEndpoints(settings({ ETCDCTL_DISCOVERY_SRV: 'example.org' }), records({}).resolveSrv)
     await expect(found).rejects.toThrow(
-      'ETCDCTL_DISCOVERY_SRV leads to no endpoint: looked up _etcd-client-ssl._tcp.example.org and _etcd-client._tcp.example.org (ENOTFOUND).',
+      'ETCDCTL_DISCOVERY_SRV did not resolve to any endpoint. Looked up _etcd-client-ssl._tcp.example.org and _etcd-client._tcp.example.org (ENOTFOUND).',
     )
   })
 })

@@ -27,7 +27,7 @@ describe('the lines of a .env file', () => {
   it.each([
     ['A=1\nhunter2', '.env line 2 is not NAME=value.'],
     ['A="hunter2\nB=1', '.env line 1 has a quote that is not closed.'],
-    ['A="b" hunter2', '.env line 1 goes on behind its closing quote.'],
+    ['A="b" hunter2', '.env line 1 has unexpected text after the closing quote.'],
   ])('%j is refused with its line', (text, sentence) => {
     expect(() => parseEnvText(text)).toThrow(sentence)
   })

@@ -45,12 +45,11 @@ function refusal(run: () => unknown): ScopeError {
   throw new Error('was accepted')
 }
 
-/** One sentence: it ends with one full stop or question mark, on one line. */
-function expectOneSentence(error: ScopeError) {
+/** A configuration error is a single log line that ends with a full stop or a question mark. */
+function expectOneLine(error: ScopeError) {
   expect(error.code).toBe('BAD_SETTING')
   expect(error.message).not.toContain('\n')
   expect(error.message).toMatch(/[.?]$/)
-  expect(error.message.replace(/[.?]$/, '')).not.toMatch(/[.?] [A-Z]/)
 }
 
 describe('nothing configured', () => {
@@ -172,7 +171,7 @@ describe('files that settings name', () => {
     expect(() => withTls('one.crt', 'one.crt', 'locked.key')).toThrow(/a key with a passphrase/)
     const pasted = readFileSync(join(cwd, 'one.key'), 'utf8')
     expect(refusal(() => withTls('one.crt', 'one.crt', pasted)).message).toBe(
-      'ETCDCTL_KEY holds the text itself; write it to a file and give its path.',
+      'ETCDCTL_KEY must be a file path, not the file contents. Save the contents to a file and use its path.',
     )
   })
 
@@ -193,35 +192,43 @@ describe('files that settings name', () => {
     expect(settings.clusters[0]).toMatchObject({ endpoints: ['http://a:2379'], auth: { password: 'Grüße 7' } })
     write('typed.yaml', Buffer.from(yaml, 'latin1'))
     const error = refusal(() => load({ ETCDSCOPE_CONFIG: 'typed.yaml' }))
-    expectOneSentence(error)
-    expect(error.message).toMatch(/^ETCDSCOPE_CONFIG names typed\.yaml, which is not valid UTF-8 on line 2/)
+    expectOneLine(error)
+    expect(error.message).toMatch(/^ETCDSCOPE_CONFIG points to typed\.yaml, which is not valid UTF-8 on line 2/)
   })
 })
 
 const secret = 'p4ssw0rd-never-shown'
 
-describe('a wrong variable is refused with one sentence that names it', () => {
+describe('a wrong variable is rejected with a message that names it', () => {
   it.each<[string, Record<string, string>, RegExp]>([
-    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: ',' }, /names no endpoint/],
-    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: `https://me:${secret}@scope.example` }, /must be an address/],
-    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: 'https://tools.example/scope' }, /has a path/],
-    ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: secret }, /needs keys of 32 bytes, as "openssl rand -base64 32"/],
+    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: ',' }, /contains no endpoints/],
+    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: `https://me:${secret}@scope.example` }, /must be a URL/],
+    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: 'https://tools.example/scope' }, /must not have a path/],
+    [
+      'ETCDSCOPE_SECRET_KEY',
+      { ETCDSCOPE_SECRET_KEY: secret },
+      /requires keys of 32 bytes, .* "openssl rand -base64 32"/,
+    ],
     ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: `${'ab'.repeat(32)} ${secret}` }, /and key 2 is none/],
-    ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: 'a', ETCDSCOPE_SECRET_KEY_FILE: 'b' }, /both hold keys/],
-    ['ETCDSCOPE_SECRET_KEY_FILE', { ETCDSCOPE_SECRET_KEY_FILE: 'password' }, /needs keys of 32 bytes/],
-    ['ETCDSCOPE_TRUSTED_PROXIES', { ETCDSCOPE_TRUSTED_PROXIES: '10.0.0.1, nginx' }, /addresses or networks such as/],
+    ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: 'a', ETCDSCOPE_SECRET_KEY_FILE: 'b' }, /are both set/],
+    ['ETCDSCOPE_SECRET_KEY_FILE', { ETCDSCOPE_SECRET_KEY_FILE: 'password' }, /requires keys of 32 bytes/],
+    ['ETCDSCOPE_TRUSTED_PROXIES', { ETCDSCOPE_TRUSTED_PROXIES: '10.0.0.1, nginx' }, /addresses or networks, such as/],
     ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'etcd:99999' }, /not host:port/],
-    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://etcd:2379/v3' }, /ends after its port/],
+    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://etcd:2379/v3' }, /Remove everything after the port/],
     [
       'ETCDCTL_ENDPOINTS',
       { ETCDCTL_ENDPOINTS: 'unix:///run/etcd.sock' },
       /unix:\/\/ address; .* set ETCDSCOPE_KUBECONFIG/,
     ],
-    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: `http://root:${secret}@etcd:2379` }, /with a user in it/],
+    [
+      'ETCDCTL_ENDPOINTS',
+      { ETCDCTL_ENDPOINTS: `http://root:${secret}@etcd:2379` },
+      /an endpoint that contains credentials/,
+    ],
     ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://a:1,https://b:2' }, /mixes http and https/],
-    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://a:1', ETCDCTL_CACERT: 'one.crt' }, /says http/],
+    ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://a:1', ETCDCTL_CACERT: 'one.crt' }, /uses http/],
     ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: 'nowhere.crt' }, /nowhere\.crt.*no such file/],
-    ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: '.' }, /it is a folder/],
+    ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: '.' }, /it is a directory/],
     ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: 'password' }, /no PEM certificate/],
     ['ETCDCTL_CERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CERT: 'one.crt' }, /without its key/],
     ['ETCDCTL_KEY', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_KEY: 'one.key' }, /without its certificate/],
@@ -238,24 +245,24 @@ describe('a wrong variable is refused with one sentence that names it', () => {
       { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_INSECURE_SKIP_TLS_VERIFY: 'maybe' },
       /1 or 0/,
     ],
-    ['DATABASE_URL', { DATABASE_URL: `postgresql://me:${secret}@db` }, /must name a server and a database/],
+    ['DATABASE_URL', { DATABASE_URL: `postgresql://me:${secret}@db` }, /must have the form postgresql:/],
     ['DATABASE_URL', { DATABASE_URL: `mysql://me:${secret}@db/scope` }, /must start with file:/],
     ['DATABASE_URL', { DATABASE_URL: 'file:' }, /must name a database file/],
     ['DATABASE_URL', { DATABASE_URL: 'file:./data/' }, /must name a database file/],
-    ['DATABASE_URL', { DATABASE_URL: 'file:./a.db?mode=ro' }, /no parameters/],
+    ['DATABASE_URL', { DATABASE_URL: 'file:./a.db?mode=ro' }, /does not support parameters/],
     ['PORT', { PORT: 'http' }, /0 to 65535/],
     ['PORT', { PORT: '70000' }, /0 to 65535/],
-    ['ETCDSCOPE_SIGN_IN', { ETCDSCOPE_SIGN_IN: '1', ETCDSCOPE_INSECURE: '1' }, /unset one of the two/],
+    ['ETCDSCOPE_SIGN_IN', { ETCDSCOPE_SIGN_IN: '1', ETCDSCOPE_INSECURE: '1' }, /Unset one of them/],
     ['HOST', { HOST: 'a b' }, /not a host name/],
     ['ETCDSCOPE_ROLE', { ETCDSCOPE_ROLE: 'worker' }, /all, web or collector, not "worker"/],
     ['ETCDSCOPE_INSECURE', { ETCDSCOPE_INSECURE: 'perhaps' }, /1 or 0/],
     ['ETCDSCOPE_DEMO', { ETCDSCOPE_DEMO: '2' }, /1 or 0/],
     ['ETCDSCOPE_CLUSTER', { ETCDSCOPE_CLUSTER: 'a/b' }, /letters, digits/],
-    ['ETCDSCOPE_LABELS', { ETCDCTL_ENDPOINTS: 'a', ETCDSCOPE_LABELS: 'production' }, /"production" where a label/],
+    ['ETCDSCOPE_LABELS', { ETCDCTL_ENDPOINTS: 'a', ETCDSCOPE_LABELS: 'production' }, /invalid label "production"/],
     ['ETCDSCOPE_CONFIG', { ETCDSCOPE_CONFIG: 'nowhere.yaml' }, /nowhere\.yaml, which cannot be read/],
   ])('%s %#', (name, env, reason) => {
     const error = refusal(() => load(env))
-    expectOneSentence(error)
+    expectOneLine(error)
     expect(error.message).toContain(name)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain(secret)
@@ -509,7 +516,7 @@ role: collector
   it.each<[string, string, RegExp]>([
     ['broken YAML', 'clusters: [\n', /^scope\.yaml line \d+ column \d+ is not valid YAML/],
     ['a tab', 'clusters:\n\t- name: a\n', /^scope\.yaml line 2 column \d+ is not valid YAML/],
-    ['an empty file', '', /^scope\.yaml must be a section/],
+    ['an empty file', '', /^scope\.yaml must be a mapping/],
     ['no clusters', 'port: 1\n', /scope\.yaml, clusters is missing/],
     [
       'an age without its unit',
@@ -519,17 +526,17 @@ role: collector
     [
       'an age below an hour',
       'clusters: [{ name: a, endpoints: [a:1] }]\nretention: { heartbeats: 30m }\n',
-      /line 2 column \d+, retention\.heartbeats must be an age from 1h to 100y/,
+      /line 2 column \d+, retention\.heartbeats must be a duration from 1h to 100y/,
     ],
     [
       'a size that holds nothing',
       'clusters: [{ name: a, endpoints: [a:1], retention: { maxDatabaseSize: 1MiB } }]\n',
-      /clusters\[0\]\.retention\.maxDatabaseSize must be a size from 16MiB on/,
+      /clusters\[0\]\.retention\.maxDatabaseSize must be a size of at least 16MiB/,
     ],
     [
       'a class that there is not',
       'clusters: [{ name: a, endpoints: [a:1] }]\nretention: { heartbeat: 7d }\n',
-      /retention\.heartbeat is not a setting; did you mean heartbeats\?/,
+      /retention\.heartbeat is not a known setting\. Did you mean heartbeats\?/,
     ],
     ['an empty list', 'clusters: []\n', /line 1 column 11, clusters must not be empty/],
     ['clusters is text', 'clusters: prod\n', /clusters must be a list/],
@@ -537,27 +544,27 @@ role: collector
     [
       'a mistyped key',
       cluster('    endpoint: a:1\n'),
-      /line 4 column 15, clusters\[0\]\.endpoint is not a setting; did you mean endpoints\?/,
+      /line 4 column 15, clusters\[0\]\.endpoint is not a known setting\. Did you mean endpoints\?/,
     ],
     [
       'a mistyped key in tls',
       cluster('    tls: { cafile: a }\n'),
-      /clusters\[0\]\.tls\.cafile is not a setting; did you mean caFile\?/,
+      /clusters\[0\]\.tls\.cafile is not a known setting\. Did you mean caFile\?/,
     ],
-    ['an unknown key', cluster('    colour: red\n'), /colour is not a setting; known here: name, endpoints/],
-    ['an unknown top key', `${cluster('')}prot: 1\n`, /prot is not a setting; did you mean port\?/],
+    ['an unknown key', cluster('    colour: red\n'), /colour is not a known setting\. Valid keys: name, endpoints/],
+    ['an unknown top key', `${cluster('')}prot: 1\n`, /prot is not a known setting\. Did you mean port\?/],
     [
       'the same name twice',
       `${cluster('')}  - name: prod\n    endpoints: [ "b:1" ]\n`,
       /clusters\[1\]\.name repeats the name "prod"/,
     ],
-    ['the same key twice', 'clusters: []\nclusters: []\n', /line 2 .*the same key stands twice/],
+    ['the same key twice', 'clusters: []\nclusters: []\n', /line 2 .*duplicate key/],
     ['a duration without unit', cluster('    intervals: { status: 5 }\n'), /intervals\.status has no unit: use/],
     ['a duration in words', cluster('    intervals: { status: often }\n'), /intervals\.status must be a duration/],
     [
       'a duration out of bounds',
       cluster('    intervals: { status: 1ms }\n'),
-      /intervals\.status must lie between 100ms and 60000ms/,
+      /intervals\.status must be between 100ms and 60000ms/,
     ],
     [
       'two passwords',
@@ -570,32 +577,44 @@ role: collector
       cluster('    auth: { user: a, passwordEnv: NOT_SET_AT_ALL }\n'),
       /NOT_SET_AT_ALL, which is not set/,
     ],
-    ['an empty password file', cluster('    auth: { user: a, passwordFile: empty }\n'), /names an empty file/],
+    ['an empty password file', cluster('    auth: { user: a, passwordFile: empty }\n'), /points to an empty file/],
     [
       'a password that is a list',
       cluster(`    auth: { user: a, password: [${secret}] }\n`),
-      /auth\.password must be text/,
+      /auth\.password must be a string/,
     ],
     [
       'a missing CA',
       cluster('    tls: { caFile: nowhere.crt }\n'),
-      /line 4 column 20, clusters\[0\]\.tls\.caFile names nowhere\.crt.*no such file/,
+      /line 4 column 20, clusters\[0\]\.tls\.caFile points to nowhere\.crt.*no such file/,
     ],
     [
       'a bad endpoint',
       'clusters:\n  - name: a\n    endpoints: [etcd/x]\n',
-      /clusters\[0\]\.endpoints has "etcd\/x": an endpoint ends after its port/,
+      /clusters\[0\]\.endpoints has "etcd\/x" with a path or query/,
     ],
-    ['a text that begins with %', `${cluster('')}host: %x\n`, /line 4 column 7 is not valid YAML: .* needs quotes/],
+    ['a text that begins with %', `${cluster('')}host: %x\n`, /line 4 column 7 is not valid YAML: .* must be quoted/],
     [
       'a password that begins with *',
       cluster(`    auth: { user: a, password: *${secret} }\n`),
-      /line 4 .*needs quotes/,
+      /line 4 .*Quote strings/,
     ],
-    ['a blank copied from a web page', 'clusters:\n\u00a0\u00a0- name: a\n', /line 2 .*: a no-break space/],
-    ['a fence copied from a chat', '```yaml\nclusters: []\n```\n', /line 1 is not valid YAML: the ``` around/],
+    [
+      'a blank copied from a web page',
+      'clusters:\n\u00a0\u00a0- name: a\n',
+      /line 2 .*: the line contains a non-breaking/,
+    ],
+    [
+      'a fence copied from a chat',
+      '```yaml\nclusters: []\n```\n',
+      /line 1 is not valid YAML: remove the Markdown code fence/,
+    ],
     ['a second document', `${cluster('')}---\nport: 1\n`, /line 4 .*a second document begins here/],
-    ['a name that is a number', 'clusters: [{ name: 1.10, endpoints: [a] }]\n', /name must be text: put it in quotes/],
+    [
+      'a name that is a number',
+      'clusters: [{ name: 1.10, endpoints: [a] }]\n',
+      /name must be a string\. Put it in quotes/,
+    ],
     ['a domain beside endpoints', cluster('    discoverySrv: example.org\n'), /discoverySrv and endpoints exclude/],
     ['a bad metrics URL', cluster('    metricsUrls: [ "ftp://a" ]\n'), /metricsUrls\[0\] needs an http or https URL/],
     [
@@ -606,7 +625,7 @@ role: collector
     [
       'a path that is none',
       cluster('    redact: { paths: [ { resource: configmaps, path: data..x } ] }\n'),
-      /redact\.paths\[0\]\.path is no path such as/,
+      /redact\.paths\[0\]\.path is not a valid path/,
     ],
     [
       'a star inside a prefix',
@@ -626,9 +645,13 @@ role: collector
     [
       'an evaluation interval',
       `${cluster('')}alerts: { interval: 1ms }\n`,
-      /alerts\.interval must lie between 500ms and/,
+      /alerts\.interval must be between 500ms and/,
     ],
-    ['an unknown key of alerts', `${cluster('')}alerts: { rule: [] }\n`, /rule is not a setting; did you mean rules\?/],
+    [
+      'an unknown key of alerts',
+      `${cluster('')}alerts: { rule: [] }\n`,
+      /rule is not a known setting\. Did you mean rules\?/,
+    ],
     [
       'a rule without thresholds',
       `${cluster('')}alerts: { rules: [ { name: A, comparison: '>', measure: { kind: state, state: alarm } } ] }\n`,
@@ -637,7 +660,7 @@ role: collector
     [
       'a mistyped key of a rule',
       `${cluster('')}alerts: { rules: [ ${alarmRule.replace(/}$/, ', label: {} }')} ] }\n`,
-      /alerts\.rules\[0\]\.label is not a setting; did you mean labels\?/,
+      /alerts\.rules\[0\]\.label is not a known setting\. Did you mean labels\?/,
     ],
     [
       'a rule about a state that there is not',
@@ -657,17 +680,17 @@ role: collector
     [
       'a mistyped key of a channel',
       `${cluster('')}alerts: { channels: [ { name: a, target: { kind: slack, url: "https://s.example" }, minSeverty: info } ] }\n`,
-      /alerts\.channels\[0\]\.minSeverty is not a setting; did you mean minSeverity\?/,
+      /alerts\.channels\[0\]\.minSeverty is not a known setting\. Did you mean minSeverity\?/,
     ],
     [
       'a secret in two places',
       `${cluster('')}alerts: { channels: [ { name: a, target: { kind: slack, url: "https://s.example/hunter2", urlEnv: X } } ] }\n`,
-      /alerts\.channels\[0\]\.target needs only one of url and urlEnv/,
+      /alerts\.channels\[0\]\.target must set only one of url and urlEnv/,
     ],
     [
       'a secret in an unset variable',
       `${cluster('')}alerts: { channels: [ { name: a, target: { kind: slack, urlEnv: NOT_SET } } ] }\n`,
-      /target\.urlEnv names the variable NOT_SET, which is not set/,
+      /target\.urlEnv refers to the environment variable NOT_SET, which is not set/,
     ],
     [
       'a channel without its secret',
@@ -690,17 +713,17 @@ role: collector
     [
       'a length of sessions',
       `${cluster('')}access: { sessions: { idle: 1s } }\n`,
-      /access\.sessions\.idle must lie between/,
+      /access\.sessions\.idle must be between/,
     ],
     [
       'a provider whose people may do nothing',
       `${cluster('')}access: { oidc: { issuer: https://login.example, clientId: scope } }\n`,
-      /access\.oidc\.issuer lets nobody in yet/,
+      /access\.oidc\.issuer is set, but no group has access/,
     ],
     [
       'a header that everybody could send',
       `${cluster('')}access: { proxyIdentity: { userHeader: Remote-User }, groups: [{ group: '*', role: viewer }] }\n`,
-      /access\.proxyIdentity believes a header that everybody can send/,
+      /access\.proxyIdentity requires trustedProxies/,
     ],
     [
       'a provider without TLS',
@@ -710,19 +733,19 @@ role: collector
     [
       'a database',
       `${cluster('')}databaseUrl: postgresql://a:${secret}@b/\n`,
-      /databaseUrl must name a server and a database/,
+      /databaseUrl must have the form postgresql:/,
     ],
-  ])('%s is refused with one sentence that names the place', (_name, yaml, reason) => {
+  ])('%s is rejected with a message that names the place', (_name, yaml, reason) => {
     const error = refusal(() => loadYaml(yaml))
-    expectOneSentence(error)
+    expectOneLine(error)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain(secret)
   })
 
   it('and ETCDCTL_ENDPOINTS together are refused', () => {
     const error = refusal(() => loadYaml(cluster(''), { ETCDCTL_ENDPOINTS: 'a:1' }))
-    expectOneSentence(error)
-    expect(error.message).toContain('both name clusters')
+    expectOneLine(error)
+    expect(error.message).toContain('both define clusters')
   })
 })
 
@@ -774,39 +797,43 @@ describe('an apiserver', () => {
   })
 
   it.each([
-    ['no such file', { ETCDSCOPE_KUBECONFIG: 'missing' }, /ETCDSCOPE_KUBECONFIG names missing.*no such file/],
-    ['no YAML', { ETCDSCOPE_KUBECONFIG: 'broken' }, /ETCDSCOPE_KUBECONFIG names broken, which is not valid YAML/],
+    ['no such file', { ETCDSCOPE_KUBECONFIG: 'missing' }, /ETCDSCOPE_KUBECONFIG points to missing.*no such file/],
+    ['no YAML', { ETCDSCOPE_KUBECONFIG: 'broken' }, /ETCDSCOPE_KUBECONFIG points to broken, which is not valid YAML/],
     [
       'no kubeconfig',
       { ETCDSCOPE_KUBECONFIG: 'other' },
-      /ETCDSCOPE_KUBECONFIG names other, which is no kubeconfig \(at clusters\)/,
+      /ETCDSCOPE_KUBECONFIG points to other, which is not a valid kubeconfig \(at clusters\)/,
     ],
-    ['no current context', { ETCDSCOPE_KUBECONFIG: 'undecided' }, /no current-context; set ETCDSCOPE_KUBE_CONTEXT/],
+    ['no current context', { ETCDSCOPE_KUBECONFIG: 'undecided' }, /no current-context\. Set ETCDSCOPE_KUBE_CONTEXT/],
     [
       'a mistyped context',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'prd' },
-      /ETCDSCOPE_KUBE_CONTEXT asks for the context prd, .* did you mean prod\?/,
+      /ETCDSCOPE_KUBE_CONTEXT selects the context prd, .* Did you mean prod\?/,
     ],
     [
       'a lost cluster',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'lost' },
-      /names two, which kube does not have/,
+      /refers to two, which is not defined in kube/,
     ],
     [
       'a lost user',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'nobody' },
-      /names you, which kube does not have/,
+      /refers to you, which is not defined in kube/,
     ],
-    ['plain http', { ETCDSCOPE_KUBECONFIG: 'plain' }, /is http, which is taken only with insecure-skip-tls-verify/],
+    ['plain http', { ETCDSCOPE_KUBECONFIG: 'plain' }, /uses http, which requires insecure-skip-tls-verify/],
     ['a context alone', { ETCDSCOPE_KUBE_CONTEXT: 'prod' }, /ETCDSCOPE_KUBE_CONTEXT needs ETCDSCOPE_KUBECONFIG/],
-    ['not in a pod', { ETCDSCOPE_IN_CLUSTER: '1' }, /ETCDSCOPE_IN_CLUSTER is set, but this does not run in a pod/],
-    ['both', { ETCDSCOPE_IN_CLUSTER: '1', ETCDSCOPE_KUBECONFIG: 'kube' }, /exclude each other/],
+    [
+      'not in a pod',
+      { ETCDSCOPE_IN_CLUSTER: '1' },
+      /ETCDSCOPE_IN_CLUSTER is set, but etcdscope is not running in a pod/,
+    ],
+    ['both', { ETCDSCOPE_IN_CLUSTER: '1', ETCDSCOPE_KUBECONFIG: 'kube' }, /are mutually exclusive/],
     [
       'two places',
       { ETCDSCOPE_CONFIG: 'scope.yaml', ETCDSCOPE_KUBECONFIG: 'kube' },
       /ETCDSCOPE_CONFIG and ETCDSCOPE_KUBECONFIG both/,
     ],
-  ])('%s is refused with one sentence that names the setting', (_name, env, reason) => {
+  ])('%s is rejected with a message that names the setting', (_name, env, reason) => {
     file('kube', kubeconfig())
     file('broken', 'a: [')
     file('other', 'colour: red')
@@ -814,14 +841,14 @@ describe('an apiserver', () => {
     file('plain', kubeconfig({ clusters: [{ name: 'one', cluster: { server: 'http://10.0.0.1:8001' } }] }))
     file('scope.yaml', 'clusters:\n  - name: a\n    endpoints: [b]\n')
     const error = refusal(() => load(env as Record<string, string>))
-    expectOneSentence(error)
+    expectOneLine(error)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain('c4n4ry')
   })
 
   it('a cluster with neither is refused', () => {
     const error = refusal(() => loadYaml('clusters:\n  - name: a\n'))
-    expectOneSentence(error)
+    expectOneLine(error)
     expect(error.message).toMatch(/endpoints is missing; give it, or kubernetes, or both/)
   })
 })
@@ -847,8 +874,8 @@ describe('how long a member may take to answer', () => {
   })
 
   it('is refused where it cannot be meant', () => {
-    expectOneSentence(refusal(() => ofFile('10ms')))
-    expect(refusal(() => ofFile('10ms')).message).toMatch(/timeouts\.answer must lie between 100ms and 60000ms/)
+    expectOneLine(refusal(() => ofFile('10ms')))
+    expect(refusal(() => ofFile('10ms')).message).toMatch(/timeouts\.answer must be between 100ms and 60000ms/)
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_COMMAND_TIMEOUT: 'soon' }
     expect(refusal(() => load(env)).message).toMatch(/^ETCDCTL_COMMAND_TIMEOUT must be a duration such as /)
   })
