@@ -12,6 +12,7 @@ import { createApiView } from './apiserver/apiView'
 import { watchKinds } from './apiserver/watchKinds'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
 import { createEtcdSource } from './etcd/etcdSource'
+import { Membership } from './etcd/membership'
 import { type MembersView, startMembers } from './members'
 import { isOwnerGone } from './ownerName'
 import { recordingSamples } from './recordingSamples'
@@ -73,6 +74,7 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
   const own = new AbortController()
   const signal = AbortSignal.any([context.signal, own.signal])
   let ownership = first
+  const membership = new Membership(settings.endpoints, await writer.snapshotDocument(cluster))
 
   const status = createCollectorStatus(
     () => clock.nowMs(),
@@ -83,13 +85,14 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
   )
   const snapshot = createSnapshotWriter(context, cluster, () => ({
     ...snapshotOf(members.view(), status, members.headRevision()),
+    membership: membership.toStored(),
     labels: settings.labels ?? {},
   }))
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
   const members =
     api ??
     startMembers({
-      ...{ settings, cluster, writer, clock, log, troubles },
+      ...{ settings, cluster, writer, clock, log, troubles, membership },
       onView: () => {
         if (snapshot.hasNews()) moments.now()
       },
@@ -168,6 +171,7 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
       api === null
         ? createEtcdSource({
             ...recording,
+            membership,
             headRevision: members.headRevision,
             newestRevision: members.newestRevision,
             hasDiverged: members.hasDiverged,

@@ -11,6 +11,7 @@ import type { Environment } from './environment'
 import { kubernetesSource } from './kubernetesSource'
 import { type NamedFile, readSecretFile } from './namedFile'
 import { redactOf } from './redactSettings'
+import { reloading } from './reloading'
 import { retentionOf } from './retentionSettings'
 import type { AuditSettings, ClusterSettings, DiscoverySettings, RetentionSettings, TlsSettings } from './settings'
 import { readTls } from './tlsFiles'
@@ -148,7 +149,16 @@ function clusterAuth(cluster: ConfigCluster, where: Where, around: Surroundings)
     const at = where('auth')
     throw badSetting(at, `${at} needs exactly one of password, passwordFile and passwordEnv.`)
   }
-  return { user: auth.user, password: passwordOf(auth, where, around) }
+  const current = reloading(() => passwordOf(auth, where, around))
+  return {
+    user: auth.user,
+    get password() {
+      return current().value
+    },
+    get reloadError() {
+      return current().error
+    },
+  }
 }
 
 function passwordOf(auth: NonNullable<ConfigCluster['auth']>, where: Where, around: Surroundings): string {

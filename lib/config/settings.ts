@@ -4,10 +4,12 @@ import type { RedactionRule } from '../core/redactionRule'
 /** The settings as the rest of the program sees them: checked, complete, every limit with its unit. */
 
 export interface TlsSettings {
-  /** PEM contents, read at start. */
+  /** PEM contents. They change when the files do, so read them for each connection. */
   readonly ca: Buffer | null
   readonly cert: Buffer | null
   readonly key: Buffer | null
+  /** Why the files cannot be used at present. The last valid contents apply meanwhile. */
+  readonly reloadError?: string | undefined
   /** Name to check in the server's certificate when it is not the endpoint's host. */
   readonly serverName: string | null
   /** True: the server's certificate is not checked at all, as with etcdctl's own switch. */
@@ -48,7 +50,8 @@ export interface ClusterSettings {
   readonly discovery?: DiscoverySettings | null
   /** Null for plain http. */
   readonly tls: TlsSettings | null
-  readonly auth: { readonly user: string; readonly password: string } | null
+  /** A password from a file is reloaded like the TLS files. */
+  readonly auth: { readonly user: string; readonly password: string; readonly reloadError?: string | undefined } | null
   /** Base URLs of `/metrics` when it is not served on the client URLs; empty: the members' client URLs. */
   readonly metricsUrls: readonly string[]
   readonly statusIntervalMs: number

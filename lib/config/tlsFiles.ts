@@ -2,6 +2,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { decodeText } from '../core/decodeText'
 import { badSetting } from './badSetting'
 import { type NamedFile, readNamedFile } from './namedFile'
+import { reloading } from './reloading'
 import type { TlsSettings } from './settings'
 
 export interface TlsFiles {
@@ -14,6 +15,26 @@ export interface TlsFiles {
 
 /** Reads and checks the files now, so that a wrong one stops the start and not the first connection. */
 export function readTls(files: TlsFiles, folder: string): TlsSettings {
+  const current = reloading(() => readPems(files, folder))
+  return {
+    get ca() {
+      return current().value.ca
+    },
+    get cert() {
+      return current().value.cert
+    },
+    get key() {
+      return current().value.key
+    },
+    get reloadError() {
+      return current().error
+    },
+    serverName: files.serverName,
+    insecureSkipVerify: files.insecureSkipVerify,
+  }
+}
+
+function readPems(files: TlsFiles, folder: string): Pick<TlsSettings, 'ca' | 'cert' | 'key'> {
   if (files.cert !== null && files.key === null) {
     throw badSetting(files.cert.subject, `${files.cert.subject} is given without its key.`)
   }
@@ -31,8 +52,6 @@ export function readTls(files: TlsFiles, folder: string): TlsSettings {
     ca: ca?.pem ?? null,
     cert: cert?.pem ?? null,
     key: key?.pem ?? null,
-    serverName: files.serverName,
-    insecureSkipVerify: files.insecureSkipVerify,
   }
 }
 
@@ -44,6 +63,10 @@ export function readCertificate(file: NamedFile, folder: string): { pem: Buffer;
     if (text.includes('PRIVATE KEY-----')) throw wrong(file, 'holds a private key where a certificate belongs')
     if (text.includes('CERTIFICATE REQUEST-----'))
       throw wrong(file, 'holds a request for a certificate, not the certificate')
+  }
+  // Only the first certificate of a bundle is parsed below.
+  if (text?.includes('-----END') && text.match(/-----BEGIN /g)?.length !== text.match(/-----END [^-]+-----/g)?.length) {
+    throw wrong(file, 'is truncated in the middle of a PEM block')
   }
   try {
     const certificate = new X509Certificate(text ?? bytes)

@@ -3,6 +3,19 @@ import { alarm, backfill, clusterLabels, collectorState, restriction } from './c
 import { int64, time } from './common'
 import { member } from './member'
 
+const urls = z.array(z.string()).readonly()
+
+/** What the collector needs to find the cluster again after a restart. */
+const storedMembership = z.object({
+  configured: urls,
+  clusterId: z.string().nullable(),
+  members: z
+    .array(z.object({ id: z.string(), name: z.string(), peerUrls: urls, clientUrls: urls, isLearner: z.boolean() }))
+    .readonly(),
+  reached: z.record(z.string(), z.string().nullable()),
+})
+export type StoredMembership = z.infer<typeof storedMembership>
+
 /** What the collector knows now of a cluster, written every two seconds at least and read by every web process. */
 export const clusterSnapshot = z.object({
   state: collectorState,
@@ -25,6 +38,7 @@ export const clusterSnapshot = z.object({
   endpoint: z.string().nullable().describe('the endpoint that the watch reads from'),
   // Snapshots of earlier versions are without it.
   restrictions: z.array(restriction).default([]),
+  membership: storedMembership.optional(),
   labels: clusterLabels.default({}),
 })
 export type ClusterSnapshot = z.infer<typeof clusterSnapshot>

@@ -2,7 +2,7 @@ import { status as code, type ServiceError } from '@grpc/grpc-js'
 import type { ClusterSettings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
-import type { Endpoint } from './endpoint'
+import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
 
 /** Turns every failure of a call into one sentence that names the endpoint and the cause. */
@@ -28,6 +28,27 @@ interface Failure {
 
 export function noAnswer({ authority }: Endpoint, deadlineMs: number): ScopeError {
   return new ScopeError('UNREACHABLE', `No answer from ${authority} within ${deadlineMs / 1000} s.`)
+}
+
+export function foreignCluster(endpointUrl: string, foundId: string, expectedId: string): ScopeError {
+  const { authority } = parseEndpoint(endpointUrl)
+  const message = `${authority} belongs to etcd cluster ${foundId}, not to cluster ${expectedId}. Nothing is recorded from it.`
+  return new ScopeError('UNREACHABLE', message, { detail: { foreignClusterId: foundId } })
+}
+
+/** Picks the cause to report when several endpoints failed. One dead endpoint must not hide a rejected password. */
+export function mostSpecific(failures: readonly ScopeError[]): ScopeError {
+  const rank = (error: ScopeError): number => {
+    // A learner or an old version says nothing about why the other members failed.
+    if (error.code === 'UNSUPPORTED') return 0
+    if (error.code !== 'UNREACHABLE') return 4
+    if (error.detail?.foreignClusterId !== undefined) return 3
+    // Socket errors have a cause. What a running member reports is more useful.
+    return error.cause === undefined ? 2 : 1
+  }
+  return (
+    failures.toSorted((a, b) => rank(b) - rank(a))[0] ?? new ScopeError('BAD_SETTING', 'No endpoint is configured.')
+  )
 }
 
 /**

@@ -24,3 +24,24 @@ export function parseEndpoint(url: string): Endpoint {
   const host = parsed.hostname.replace(/^\[(.*)\]$/, '$1')
   return { url, secure, host, port, authority: `${parsed.hostname}:${port}` }
 }
+
+/** One spelling per endpoint, so that URLs can be compared. */
+export function normalUrl(url: string): string {
+  return URL.canParse(url) ? new URL(url).origin : url
+}
+
+/**
+ * Whether a URL that a member advertises may be contacted. Credentials configured for TLS are never sent without it.
+ * A loopback address advertised by a remote cluster would lead to this machine, not to the member.
+ */
+export function mayContact(advertised: string, configured: readonly string[]): boolean {
+  if (!URL.canParse(advertised)) return false
+  const { protocol } = new URL(advertised)
+  const allowsPlain = configured.every((url) => url.startsWith('http:'))
+  if (protocol !== 'https:' && !(protocol === 'http:' && allowsPlain)) return false
+  return !isLocal(advertised) || configured.some(isLocal)
+}
+
+function isLocal(url: string): boolean {
+  return /^(localhost\.?|127(\.\d+){3}|0\.0\.0\.0|::1?)$/.test(parseEndpoint(url).host)
+}

@@ -262,6 +262,21 @@ export function connectMember(
   }
 }
 
+/** Runs `work` on a connection of its own, and closes the connection afterwards. */
+export async function withMember<T>(
+  endpointUrl: string,
+  settings: ClusterSettings,
+  clock: Clock,
+  work: (connection: MemberConnection) => Promise<T>,
+): Promise<T> {
+  const connection = connectMember(endpointUrl, settings, clock)
+  try {
+    return await work(connection)
+  } finally {
+    connection.close()
+  }
+}
+
 function metadataWith(token: string | null): Metadata {
   const metadata = new Metadata()
   if (token) metadata.set('token', token)

@@ -3,7 +3,7 @@ import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { maxBigInt } from '../core/int64'
-import { explainAnswer, isStaleToken } from './callFailure'
+import { explainAnswer, foreignCluster, isStaleToken } from './callFailure'
 import { parseEndpoint } from './endpoint'
 import type { FragmentPlan } from './fragments'
 import { heldAlone, type Others } from './heldByMost'
@@ -112,6 +112,12 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   stream = await connection.openWatch({
     onResponse: (response) => {
       try {
+        // A load balancer can send the stream to another backend than the read before it. Proxies may omit the ID.
+        const { clusterId } = response.header
+        if (clusterId !== '0' && clusterId !== header.clusterId) {
+          stream?.close()
+          return failed(foreignCluster(connection.endpoint, clusterId, header.clusterId))
+        }
         if (response.created && !response.canceled && !opened.value) {
           opened.value = true
           stay.onOpen(header)

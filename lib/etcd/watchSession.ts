@@ -2,6 +2,7 @@ import type { ClusterSettings } from '../config/settings'
 import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { foreignCluster, mostSpecific } from './callFailure'
 import { parseEndpoint } from './endpoint'
 import { fragmentsAfter, noFragments, usualFragments } from './fragments'
 import { heldAlone, isHeldAlone, type Others } from './heldByMost'
@@ -24,7 +25,9 @@ import type { ResponseHeader } from './wire/header'
 export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   /** Where to watch, in order of preference; by default the settings' endpoints. */
-  readonly endpoints?: readonly string[]
+  readonly endpoints?: () => readonly string[]
+  /** Decides whether the cluster with this other ID has replaced the expected one. By default the endpoints vote. */
+  readonly isReplacedBy?: (clusterId: string) => Promise<boolean>
   /** Everything up to here is had already; 0n: from the beginning. */
   readonly afterRevision: bigint
   /** Hex; null before the first contact. */
@@ -72,8 +75,6 @@ class WatchSession {
   readonly queue: ItemQueue<WatchItem>
   readonly #options: WatchKeyspaceOptions
   readonly #limits: WatchLimits
-  readonly #endpoints: readonly string[]
-  readonly #others: Others
   #resume: () => void = () => undefined
   /** Revision of the last delivered event, or a genuine progress: the only resume point. */
   #cursor: bigint
@@ -84,13 +85,20 @@ class WatchSession {
   constructor(options: WatchKeyspaceOptions) {
     this.#options = options
     this.#limits = { ...defaultWatchLimits, ...options.limits }
-    this.#endpoints = options.endpoints ?? options.settings.endpoints
-    this.#others = { ...options, endpoints: this.#endpoints }
     this.#cursor = options.afterRevision
     this.#clusterId = options.expectedClusterId
     this.queue = new ItemQueue({ bytes: this.#limits.queueBytes, count: this.#limits.queueEvents }, () =>
       this.#resume(),
     )
+  }
+
+  /** Read each time, because members are added and removed while the session runs. */
+  get #endpoints(): readonly string[] {
+    return this.#options.endpoints?.() ?? this.#options.settings.endpoints
+  }
+
+  get #others(): Others {
+    return { ...this.#options, endpoints: this.#endpoints }
   }
 
   /** Never rejects: an error goes to the consumer, behind what was delivered before. */
@@ -108,12 +116,14 @@ class WatchSession {
     const backoff = createBackoff({ firstMs: 100, limitMs: 5_000 })
     let failures = 0
     let refusals = 0
+    const causes = new Map<string, ScopeError>()
     for (let turn = 0; !signal.aborted; turn++) {
       const endpoint = this.#endpoints[turn % this.#endpoints.length]
       if (endpoint === undefined) throw new ScopeError('BAD_SETTING', 'There is no endpoint to watch.')
       const end = await this.#stayAt(endpoint, () => {
         failures = 0
         refusals = 0
+        causes.clear()
         backoff.reset()
       })
       if (end.kind === 'aborted') return
@@ -125,12 +135,14 @@ class WatchSession {
       }
       if (end.kind === 'compacted' || end.kind === 'restored') return this.#finish(end)
       this.#fragments = fragmentsAfter(this.#fragments, end.error)
-      this.#connection('lost', endpoint, end.error)
+      causes.set(endpoint, end.error)
+      const cause = mostSpecific([end.error, ...this.#endpoints.flatMap((other) => causes.get(other) ?? [])])
+      this.#connection('lost', endpoint, cause)
       if (end.kind === 'missing' && this.#isMissingForGood(end)) return this.#finish(end)
       // A refusal on a watch that had been open is most often an expired token: the next stay logs in anew.
       if (end.kind === 'failed' && !end.opened && permanent.has(end.error.code)) refusals++
       else refusals = 0
-      if (refusals >= this.#endpoints.length) throw end.error
+      if (refusals >= this.#endpoints.length) throw cause
       failures++
       if (failures % this.#endpoints.length === 0) await clock.sleep(backoff.next(), signal)
     }
@@ -184,6 +196,11 @@ class WatchSession {
       const isLeft = hasNews && (await this.#isBetterElsewhere(endpoint, header))
       return isLeft ? { kind: 'passing', error: heldAlone(header, endpoint) } : null
     }
+    const { isReplacedBy } = this.#options
+    if (isReplacedBy && this.#clusterId !== null && header.clusterId !== this.#clusterId) {
+      if (await isReplacedBy(header.clusterId)) return { kind: 'restored', header, reason }
+      return { kind: 'passing', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
+    }
     let isRecordedPastAlive = false
     for (let look = 0; look < this.#limits.restoredLooks; look++) {
       await clock.sleep(1_000, signal)
@@ -218,6 +235,8 @@ class WatchSession {
     const connection = connectMember(endpoint, settings, clock)
     try {
       const header = await linearizableRead(connection, { signal, deadlineMs: 2_000 })
+      // A member of another cluster has no vote on the history of this one.
+      if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return null
       return (await this.#reasonAgainst(connection, header)) === null
     } catch (error) {
       if (error instanceof ScopeError) return null

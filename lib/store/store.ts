@@ -186,6 +186,8 @@ export interface RecordWriter
   newestLeader(cluster: ClusterRef): Promise<{ term: bigint; memberId: string; lastSeenMs: number } | null>
   /** `isNews` false: they say what the last ones said, and nobody needs to look because of them. */
   writeSamples(cluster: ClusterRef, atMs: number, samples: readonly SampleInput[], isNews?: boolean): Promise<void>
+  /** The document of the last snapshot, not validated. Null if none was written. */
+  snapshotDocument(cluster: ClusterRef): Promise<unknown>
   writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>
   /** Rolls raw samples up and drops those past their keeping time; returns what it did. Cheap to call each minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>

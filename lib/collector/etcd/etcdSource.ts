@@ -1,13 +1,16 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
 import {
   connectMember,
   findCompactRevision,
+  foreignCluster,
   heldAlone,
   historyTooLarge,
   isHeldAlone,
   linearizableRead,
   type MemberConnection,
+  mostSpecific,
   type Others,
   RevisionCompactedError,
   readKeyspace,
@@ -17,19 +20,25 @@ import {
 import type { ClusterRef, Cursor, RecordWriter } from '../../store'
 import type { RecordSource, WholeState } from '../recordSource'
 import type { KeyspacePage } from '../resync'
+import { identifyCluster } from './identifyCluster'
+import { Membership } from './membership'
 import { otherPast } from './otherPast'
 
 export interface EtcdSourceOptions extends Pick<Others, 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
   readonly cluster: ClusterRef
-  readonly writer: Pick<RecordWriter, 'cursor' | 'lastChanged'>
+  readonly writer: Pick<RecordWriter, 'cursor' | 'lastChanged' | 'newest'>
+  /** Without it, only the configured endpoints are used. */
+  readonly membership?: Membership
   /** The newest revision that most members have reached; null while it is unknown. */
   readonly headRevision: () => bigint | null
   readonly clock: Clock
 }
 
 interface Reach extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
-  /** Those of the settings, in the order in which they are tried. */
+  readonly clusterId: string
+  readonly membership: Membership
+  /** In the order in which they are tried. */
   readonly endpoints: readonly string[]
 }
 
@@ -39,13 +48,21 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   let leftOut: { readonly epoch: number; readonly through: bigint } | null = null
   /** Where the watch was last. What it found there is gone on with: another member may have diverged from it. */
   let last: string | null = null
+  const { membership = new Membership(options.settings.endpoints) } = options
   return {
-    async contact() {
-      const { endpoints } = options.settings
-      const inOrder = { ...options, endpoints: last === null ? endpoints : [...new Set([last, ...endpoints])] }
+    async contact(signal) {
+      const { clusterId, endpoints: responding } = await identifyCluster({ ...options, membership }, signal)
+      membership.follow(clusterId)
+      const preferred = [...responding.filter((endpoint) => endpoint === last), ...responding]
+      const inOrder = {
+        ...options,
+        membership,
+        clusterId,
+        endpoints: [...new Set([...preferred, ...membership.endpoints])],
+      }
       const { connection, header } = await reachMember(inOrder, options)
       connection.close()
-      const reach = { ...options, endpoints: [...new Set([connection.endpoint, ...inOrder.endpoints])] }
+      const reach = { ...inOrder, endpoints: [...new Set([connection.endpoint, ...inOrder.endpoints])] }
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
@@ -104,13 +121,15 @@ async function* watch(
   signal: AbortSignal,
   options: EtcdSourceOptions & Reach,
 ): AsyncGenerator<WatchItem> {
-  const { settings, cluster, writer, headRevision, newestRevision, hasDiverged, clock, endpoints } = options
+  const { settings, cluster, writer, headRevision, newestRevision, hasDiverged, clock, membership } = options
+  const [first] = options.endpoints
   // The first write of an etcd is revision 2, so an empty one is recorded whole.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
   const left = new AbortController()
   yield* watchKeyspace({
     settings,
-    endpoints,
+    endpoints: () => membership.endpoints.toSorted((a, b) => Number(b === first) - Number(a === first)),
+    isReplacedBy: async (clusterId) => (await identifyCluster(options, signal)).clusterId === clusterId,
     afterRevision: cursor.revision,
     expectedClusterId: cursor.etcdClusterId,
     clock,
@@ -134,23 +153,34 @@ async function* watch(
   })
 }
 
-/**
- * The first endpoint that answers, with a quorum behind it, and by its word also with what most of the others hold. The
- * last error tells why none did.
- */
-async function reachMember({ settings, clock, endpoints }: Reach, others?: Omit<Others, 'endpoints'>) {
-  let failure: unknown = null
+/** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */
+async function reachMember({ settings, clock, endpoints, clusterId }: Reach, others?: Omit<Others, 'endpoints'>) {
+  const failures: ScopeError[] = []
   for (const endpoint of endpoints) {
-    const connection: MemberConnection = connectMember(endpoint, settings, clock)
+    const connection = pinnedTo(clusterId, connectMember(endpoint, settings, clock))
     try {
       const header = await linearizableRead(connection)
       const isAlone = others && (await isHeldAlone(header, endpoint, { ...others, endpoints }))
       if (isAlone) throw heldAlone(header, endpoint)
       return { connection, header }
     } catch (error) {
-      failure = error
       connection.close()
+      if (!(error instanceof ScopeError)) throw error
+      failures.push(error)
     }
   }
-  throw failure
+  throw mostSpecific(failures)
+}
+
+/** Checks every read, because a load balancer can switch backends between two pages of the keyspace. */
+function pinnedTo(clusterId: string, connection: MemberConnection): MemberConnection {
+  return {
+    ...connection,
+    async range(request, call) {
+      const response = await connection.range(request, call)
+      const found = response.header.clusterId
+      if (found !== clusterId) throw foreignCluster(connection.endpoint, found, clusterId)
+      return response
+    },
+  }
 }

@@ -1,5 +1,4 @@
-import { revisionOfMost } from '../../etcd'
-import { normalUrl } from './memberRoutes'
+import { normalUrl, revisionOfMost } from '../../etcd'
 import type { ListedMember, StatusAnswer } from './memberTransport'
 import type { RouteAnswer } from './statusRound'
 
@@ -59,8 +58,12 @@ export interface Count {
 }
 
 /** Joins a round's answers with the member list. Answers of another cluster are left out, and said. Pure. */
-export function countMembers(answers: readonly RouteAnswer[], listed: readonly ListedMember[]): Count {
-  const clusterId = mostNamed(answers.flatMap((a) => (a.status === null ? [] : [a.status.clusterId])))
+export function countMembers(
+  answers: readonly RouteAnswer[],
+  listed: readonly ListedMember[],
+  recordedId: string | null = null,
+): Count {
+  const clusterId = recordedId ?? mostNamed(answers.flatMap((a) => (a.status === null ? [] : [a.status.clusterId])))
   const foreign = answers.filter((a) => a.status !== null && a.status.clusterId !== clusterId)
   const own = answers.filter((a) => !foreign.includes(a))
   const known = new Set(listed.map((m) => m.id))

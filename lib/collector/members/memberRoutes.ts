@@ -1,3 +1,4 @@
+import { mayContact, normalUrl } from '../../etcd'
 import type { ListedMember, MemberSource, MemberTransport, StatusAnswer } from './memberTransport'
 
 /**
@@ -67,7 +68,8 @@ export class MemberRoutes {
     const configured = new Set(this.#configured.map((r) => r.endpoint))
     const wanted = new Set<string>()
     for (const member of listed.filter((m) => !answered.has(m.id)).slice(0, advertisedMembersLimit)) {
-      for (const url of member.clientUrls.slice(0, advertisedUrlsLimit).map(normalUrl)) {
+      const allowed = member.clientUrls.filter((url) => mayContact(url, [...configured]))
+      for (const url of allowed.slice(0, advertisedUrlsLimit).map(normalUrl)) {
         if (!configured.has(url)) wanted.add(url)
       }
     }
@@ -122,9 +124,4 @@ export class MemberRoutes {
 /** The members behind an address: one, unless something stands in between that chooses. */
 export function membersBehind(route: Pick<Route, 'answeredMs'>, nowMs: number): readonly string[] {
   return [...route.answeredMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < behindForMs ? [id] : []))
-}
-
-/** The same endpoint written in two ways is asked once. */
-export function normalUrl(url: string): string {
-  return URL.canParse(url) ? new URL(url).origin : url
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
 import type { ClusterRef, LeaderChangeInput, RecordWriter, SampleInput } from '../../store'
+import type { Membership } from '../etcd/membership'
 import type { ReadLatency } from '../holdBack'
 import { type Compared, comparisonRestrictions } from './agreement'
 import { AlarmMemory, clusterAlarms } from './alarms'
@@ -57,6 +58,7 @@ export interface MemberWatchOptions {
   readonly log: Log
   /** The cluster's; by default its own. */
   readonly troubles?: Troubles
+  readonly membership?: Membership
   readonly onView: (view: MembersView) => void
   /** Samples are being stored: what else waits may be written with them. */
   readonly onWrite?: () => void
@@ -85,7 +87,7 @@ export interface MemberWatch {
 }
 
 export function startMembers(options: MemberWatchOptions): MemberWatch {
-  const { settings, cluster, writer, clock, onView } = options
+  const { settings, cluster, writer, clock, onView, membership } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
   const troubles = options.troubles ?? new Troubles(log)
   const own = new OwnTime(clock)
@@ -119,7 +121,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   async function pollLoop(): Promise<void> {
     const answerMs = settings.answerTimeoutMs ?? null
-    poller = new StatusPoller({ routes, vitals, timing, answerMs, pausedAfterMs, resumed: await resumed() })
+    poller = new StatusPoller({ routes, membership, vitals, timing, answerMs, pausedAfterMs, resumed: await resumed() })
     let quickLooks = 0
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
@@ -188,6 +190,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       alarms,
       restrictions: [
         ...said([
+          ...(membership?.notices() ?? []),
+          ...reloadNotices(settings),
           ...restrictionsOf(result, vitals),
           ...comparisonRestrictions(hashChecker.denied, isRefused(result) && !alarms.alarmsKnown, settings.auth?.user),
         ]),
@@ -333,6 +337,15 @@ function metricsRestriction([first, ...more]: readonly string[]): Restriction[] 
   if (first === undefined) return []
   const others = more.length === 0 ? '' : `. The same holds for ${more.length} more`
   return [{ what: `Metrics are not recorded: ${first.replace(/\.$/, '')}${others}`, remedy: null }]
+}
+
+function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {
+  return [tls?.reloadError, auth?.reloadError]
+    .filter((error) => error !== undefined)
+    .map((error) => ({
+      what: `Credentials could not be reloaded. ${error} The previous ones stay in use`,
+      remedy: null,
+    }))
 }
 
 const isRefused = ({ refusing }: PollResult) => refusing.length > 0

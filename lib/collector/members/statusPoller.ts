@@ -1,5 +1,7 @@
 import { ScopeError } from '../../core/errors'
+import { normalUrl } from '../../etcd'
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
+import type { Membership } from '../etcd/membership'
 import { type Census, countMembers, headOf, type KnownMember } from './knownMembers'
 import { deriveLeader, type LeaderState } from './leaderDerivation'
 import type { MemberLook } from './leaderView'
@@ -33,6 +35,8 @@ export interface PollResult {
 
 export interface PollerOptions {
   readonly routes: MemberRoutes
+  /** Names the recorded cluster. Without it, the cluster at most endpoints is polled. */
+  readonly membership?: Membership | undefined
   readonly vitals: VitalSigns
   readonly timing: Timing
   /** How long a member may take to answer; null: by what it took lately. */
@@ -64,6 +68,8 @@ export class StatusPoller {
     this.#sights = new MemberSights(options.timing, options.vitals)
     this.#unprivileged = new UnprivilegedStatus(options.vitals, options.timing)
     this.#leader = options.resumed
+    this.#clusterId = options.membership?.clusterId ?? null
+    this.#listed = options.membership?.members ?? []
   }
 
   /** Something else than an answer arrived from that endpoint. */
@@ -74,7 +80,7 @@ export class StatusPoller {
 
   /** `withRead` false: a quick look only, between two full ones while nobody leads. */
   async poll(withRead: boolean): Promise<PollResult> {
-    const { routes, timing, answerMs, pausedAfterMs } = this.#options
+    const { routes, timing, answerMs, pausedAfterMs, membership } = this.#options
     const asked = routes.asked(this.#listed, this.#answeredAlone)
     const reader = withRead ? this.#reader(asked) : null
     const [{ startedMs, atMs, answers: given }, read] = await Promise.all([
@@ -82,25 +88,32 @@ export class StatusPoller {
       reader === null ? null : readThrough(reader, readLimitMs(reader), timing),
     ])
     this.#takeRead(read)
-    const answers = await this.#unprivileged.complete(given, this.#leader)
-    let count = countMembers(answers, this.#roll())
+    const recordedId = membership?.clusterId ?? null
+    // Whatever happens at the address of a former member says nothing about this cluster.
+    const outdated = membership?.outdated.map(normalUrl) ?? []
+    const relevant = given.filter((a) => !outdated.includes(a.endpoint) || a.status?.clusterId === recordedId)
+    const answers = await this.#unprivileged.complete(relevant, this.#leader)
+    let count = countMembers(answers, this.#roll(), recordedId)
     if (count.clusterId !== null && count.clusterId !== this.#clusterId) {
       if (this.#clusterId !== null) this.#startOver()
       this.#clusterId = count.clusterId
-      count = countMembers(answers, this.#roll())
+      count = countMembers(answers, this.#roll(), recordedId)
     }
-    const wanted = this.#listWanted(answers)
+    const own = answers.filter((a) => a.status?.clusterId === count.clusterId)
+    const wanted = this.#listWanted(own)
     if (wanted !== 'not yet') {
-      const refreshed = this.#refreshList(answers)
+      const refreshed = this.#refreshList(own, asked)
       // A list that only grew old comes in beside the looks: one that hangs must not hold them up.
       if (wanted === 'now') {
         await refreshed
-        count = countMembers(answers, this.#roll())
+        count = countMembers(answers, this.#roll(), recordedId)
       }
     }
     for (const { listed, answer } of count.members) if (answer !== null) this.#met.set(listed.id, listed)
+    const responses = own.flatMap(({ endpoint, status }) => (status === null ? [] : [{ ...status, endpoint }]))
+    membership?.observe(count.clusterId, this.#listed, responses)
     this.#answeredAlone = new Set(
-      answers.flatMap((a) => (a.configured && !a.shared && a.status !== null ? [a.status.memberId] : [])),
+      own.flatMap((a) => (a.configured && !a.shared && a.status !== null ? [a.status.memberId] : [])),
     )
 
     const { members, fallen } = this.#sights.judge(count, startedMs, this.#read?.ok ?? true)
@@ -183,16 +196,19 @@ export class StatusPoller {
     return ageMs >= listIntervalMs && answering.length > 0 ? 'soon' : 'not yet'
   }
 
-  async #refreshList(answers: readonly RouteAnswer[]): Promise<void> {
+  async #refreshList(answers: readonly RouteAnswer[], routes: readonly Route[]): Promise<void> {
     this.#listedMs = this.#options.timing.nowMs()
     // Those that know a leader first: a member that was removed or cut off has an old list. Learners give none.
-    const answering = answers.flatMap(({ status }) => (status === null || status.isLearner ? [] : [status]))
+    const answering = answers.flatMap(({ status, endpoint }) =>
+      status === null || status.isLearner ? [] : [{ ...status, endpoint }],
+    )
     const inOrder = answering.sort((a, b) => Number(b.hasLeader ?? false) - Number(a.hasLeader ?? false))
     let tries = 2
-    for (const { memberId } of inOrder) {
+    for (const { endpoint, clusterId } of inOrder) {
       if (tries-- === 0) return
       try {
-        const listed = await this.#options.routes.of(memberId)?.source.memberList()
+        const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList()
+        if (clusterId !== this.#clusterId) return
         // A gRPC proxy lists itself, without an id.
         const members = (listed ?? []).filter(({ id }) => id !== '0')
         if (members.length === 0) continue

@@ -245,6 +245,10 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     writeSamples: (cluster, atMs, scraped, isNews) =>
       writeInTurn(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
     ...createMetricImporter({ statements, samples, upkeep, pulses, write }),
+    async snapshotDocument(cluster) {
+      const row = statements.raw('SELECT document FROM snapshot WHERE cluster_id = ?').get(cluster.id)
+      return row === undefined ? null : JSON.parse(String(row[0]))
+    },
     writeSnapshot: (cluster, snapshot) => writeInTurn(() => writeSnapshot(cluster, snapshot), cluster),
     maintainSamples: upkeep.maintain,
     async maintainSummaries() {
