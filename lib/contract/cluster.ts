@@ -48,6 +48,10 @@ export const alarm = z.object({
 export const restriction = z.object({ what: z.string(), remedy: z.string().nullable() })
 export type Restriction = z.infer<typeof restriction>
 
+/** An endpoint of this cluster that responds with a different cluster ID. */
+export const foreignEndpoint = z.object({ endpoint: z.string(), clusterId: hexId })
+export type ForeignEndpoint = z.infer<typeof foreignEndpoint>
+
 /** What the settings call a cluster by: `environment: production`. */
 export const clusterLabels = z.record(z.string(), z.string())
 
@@ -66,8 +70,11 @@ export const cluster = z.object({
   leader: z.object({ memberId: hexId, name: z.string(), since: time.nullable() }).nullable(),
   raftTerm: int64.nullable(),
   quorum: z.object({
+    state: z.enum(['available', 'lost', 'unknown']).default('unknown'),
     voters: z.number().int(),
     healthy: z.number().int(),
+    unknown: z.number().int().default(0).describe('Voting members whose health is unknown.'),
+    responding: z.number().int().default(0).describe('Voting members that respond, with or without a leader.'),
     needed: z.number().int(),
     tolerates: z.number().int().describe('further member failures until quorum is lost; 0 when it already is'),
   }),
@@ -93,6 +100,15 @@ export const cluster = z.object({
   alarms: z.array(alarm),
   restrictions: z.array(restriction).default([]).describe('what is not visible of this cluster, and why'),
   alarmsKnown: z.boolean().default(true).describe('false while there may be alarms that this user cannot see'),
+  foreign: z.array(foreignEndpoint).default([]).describe('Endpoints that respond with a different cluster ID.'),
+  backup: z
+    .object({
+      lastSnapshotAt: time.nullable().describe('When a member last served a snapshot. Null if none was observed.'),
+      observedSince: time.describe('Start of the period that was searched for snapshots.'),
+    })
+    .nullable()
+    .default(null)
+    .describe('Null if no member metrics are recorded.'),
   diverged: z
     .array(z.object({ memberId: hexId, name: z.string() }))
     .default([])

@@ -13,7 +13,7 @@ export const member = z.object({
   observed: z
     .boolean()
     .default(true)
-    .describe('false: it cannot be asked alone from here; whether it is healthy is what the others say'),
+    .describe('False if the member cannot be polled directly. If healthy is also false, its health is unknown.'),
   latencyMs: z.number().nullable().describe('Status round trip of the last poll'),
   error: z.string().nullable(),
   raftTerm: int64.nullable(),

@@ -48,6 +48,11 @@ const rows: readonly Row[] = [
     'gauge',
     'Whether the member holds what the majority holds, by revision and hash: 1 or 0.',
   ],
+  ['etcdscope_members', 'count', 'gauge', 'Current voting members.'],
+  ['etcdscope_members_unhealthy', 'count', 'gauge', 'Voting members that are down or have no leader.'],
+  ['etcdscope_member_voting', 'ratio', 'gauge', '1 for each current voting member, 0 for each learner.'],
+  ['etcdscope_has_quorum', 'ratio', 'gauge', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.'],
+  ['etcdscope_foreign_endpoint', 'count', 'gauge', '1 for each endpoint that responds with a different cluster ID.'],
   ['etcdscope_failures_tolerated', 'count', 'gauge', 'Further member failures until quorum is lost.'],
   ['etcdscope_recording_lag_seconds', 'seconds', 'gauge', 'Age of the oldest revision that is not yet recorded.'],
   [

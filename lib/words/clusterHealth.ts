@@ -1,8 +1,8 @@
-import type { Cluster } from '../contract'
-import { plural } from './format'
+import { type Cluster, hasLeader } from '../contract/plain'
+import { formatBytes, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
 
-/** Health in words. Pure: the same sentence from the same facts, tested as a table. */
+/** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
 
 export interface Health {
   readonly tone: StatusTone
@@ -10,47 +10,151 @@ export interface Health {
   readonly detail: string
 }
 
-/** A forecast nearer than this is worth a word. */
-export const QUOTA_WARN_DAYS = 14
-const DAY_MS = 86_400_000
-
-export function daysUntilFull(cluster: Cluster, nowMs: number): number | null {
-  return cluster.quota.fullAt === null ? null : Math.max(0, (Date.parse(cluster.quota.fullAt) - nowMs) / DAY_MS)
+export interface Problem extends Health {
+  readonly tone: 'critical' | 'warn'
+  /** Completes a sentence that starts with the cluster's name. */
+  readonly predicate: string
 }
 
-export function clusterHealth(cluster: Cluster): Health {
+const quotaWarnMs = 14 * 86_400_000
+const quotaCriticalMs = 2 * 86_400_000
+/** Above this share of the quota, a disarmed NOSPACE alarm would soon be raised again. */
+const nearlyFullShare = 0.8
+
+/** The most severe problem, or the member count if there is none. */
+export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
   const { quorum, state, error, source } = cluster
+  if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'imported from snapshots' }
+  const [worst] = clusterProblems(cluster, nowMs)
+  if (worst !== undefined) return { tone: worst.tone, words: worst.words, detail: worst.detail }
   if (source === 'apiserver') {
-    if (state === 'reconnecting')
-      return { tone: 'critical', words: 'Not recorded', detail: error ?? 'no apiserver answers' }
     return { tone: 'unknown', words: 'Members not visible', detail: error ?? 'the source is the apiserver' }
   }
-  if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'imported from snapshots' }
-  if (quorum.voters === 0) {
-    return state === 'live' || state === 'backfilling'
-      ? { tone: 'unknown', words: 'Members not seen yet', detail: 'asking' }
-      : { tone: 'critical', words: 'Not recorded', detail: error ?? 'no endpoint answers' }
-  }
-  const words = `${quorum.healthy} of ${plural(quorum.voters, 'member')} healthy`
-  const tolerates = `tolerates ${plural(quorum.tolerates, 'failure')}`
-  if (quorum.healthy === 0) return { tone: 'critical', words: 'Not reachable', detail: error ?? 'no member answers' }
-  if (quorum.healthy < quorum.needed)
-    return { tone: 'critical', words, detail: `quorum needs ${quorum.needed}: no writes` }
-  const diverged = divergedWords(cluster)
-  const [alarm] = cluster.alarms
-  if (alarm !== undefined) {
-    const what = alarm.type === 'UNKNOWN' ? 'Unknown alarm' : `${alarm.type} alarm: etcd refuses writes`
-    return { tone: 'critical', words: what, detail: diverged ?? words }
-  }
-  if (diverged !== null) return { tone: 'critical', words: 'Members have diverged', detail: diverged }
-  if (cluster.leader === null) return { tone: 'critical', words: 'No leader', detail: words }
-  if (quorum.healthy < quorum.voters) return { tone: 'warn', words, detail: tolerates }
-  return { tone: 'ok', words, detail: tolerates }
+  if (quorum.voters === 0) return { tone: 'unknown', words: 'Members not seen yet', detail: 'connecting' }
+  return { tone: 'ok', words: memberCount(quorum), detail: tolerance(quorum) }
 }
 
-/** Who does not hold what the others hold; null while nobody is known to. */
-function divergedWords({ diverged }: Cluster): string | null {
-  if (diverged.length === 0) return null
+/** "3 of 3 members healthy, tolerates 1 failure", or "No quorum: ...". */
+export function healthSentence({ words, detail }: Health): string {
+  return `${words}${/^\d|:/.test(words) ? ',' : ':'} ${detail}`
+}
+
+/** Everything that needs attention, most severe first. */
+export function clusterProblems(cluster: Cluster, nowMs: number): readonly Problem[] {
+  if (cluster.state === 'archived') return []
+  // Without a collector, everything else is out of date.
+  if (cluster.state === 'stopped') return recordingProblems(cluster)
+  const problems = [
+    ...splitProblems(cluster),
+    ...quorumProblems(cluster),
+    ...dataProblems(cluster),
+    ...(isUnreachable(cluster) ? [] : recordingProblems(cluster)),
+    ...quotaProblems(cluster, nowMs),
+  ]
+  return problems.sort((a, b) => Number(b.tone === 'critical') - Number(a.tone === 'critical'))
+}
+
+const critical = (words: string, detail: string, predicate: string): Problem[] => [
+  { tone: 'critical', words, detail, predicate },
+]
+
+function memberCount({ healthy, voters, unknown }: Cluster['quorum']): string {
+  return `${healthy} of ${plural(voters, 'member')} healthy${unknown > 0 ? `, ${unknown} unknown` : ''}`
+}
+
+function tolerance({ healthy, needed, unknown, tolerates }: Cluster['quorum']): string {
+  if (healthy < needed) return 'quorum confirmed by a read'
+  if (unknown === 0) return `tolerates ${plural(tolerates, 'failure')}`
+  return tolerates === 0 ? 'may not tolerate a failure' : `tolerates at least ${plural(tolerates, 'failure')}`
+}
+
+const isUnreachable = ({ quorum }: Cluster) => quorum.voters > 0 && quorum.responding === 0 && quorum.healthy === 0
+const causeOf = ({ error }: Cluster, otherwise: string) => error?.replace(/[.\s]+$/, '') ?? otherwise
+
+function splitProblems({ foreign, clusterId }: Cluster): Problem[] {
+  if (foreign.length === 0) return []
+  const found = foreign.map((one) => `${one.endpoint} belongs to cluster ${one.clusterId}`).join(' and ')
+  const detail = `${found}, expected ${clusterId}`
+  return critical('Cluster ID mismatch', detail, `has a cluster ID mismatch (${detail})`)
+}
+
+function quorumProblems(cluster: Cluster): Problem[] {
+  const { quorum } = cluster
+  const { voters, healthy, responding, needed, state } = quorum
+  if (voters === 0) return []
+  if (isUnreachable(cluster)) {
+    const cause = causeOf(cluster, 'no member responds')
+    return critical('Not reachable', cause, `is not reachable (${cause})`)
+  }
+  const count = memberCount(quorum)
+  if (state === 'lost') {
+    const responses = `${responding} of ${plural(voters, 'member')} responding`
+    if (responding >= needed && healthy === 0) return critical('No leader', responses, 'has no leader')
+    return critical('No quorum', `${responding < needed ? responses : count}, ${needed} needed`, 'has no quorum')
+  }
+  if (hasLeader(cluster) === false) return critical('No leader', count, 'has no leader')
+  if (state === 'unknown') {
+    const detail = causeOf(cluster, count)
+    return [{ tone: 'warn', words: 'Quorum not confirmed', detail, predicate: `has no confirmed quorum (${detail})` }]
+  }
+  // Two voters are less available than one: a failure of either stops the cluster.
+  if (healthy === voters && voters !== 2) return []
+  const predicate = healthy === needed && quorum.unknown === 0 ? 'tolerates no further failure' : `has ${count}`
+  return [{ tone: 'warn', words: count, detail: tolerance(quorum), predicate }]
+}
+
+function dataProblems(cluster: Cluster): Problem[] {
+  const { diverged, alarms } = cluster
   const names = diverged.map(({ memberId, name }) => name || memberId).join(' and ')
-  return diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
+  const difference = diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
+  const alarm = (type: Cluster['alarms'][number]['type'], detail: string) =>
+    alarms.some((one) => one.type === type)
+      ? critical(`${type} alarm`, detail, `has an active ${type} alarm (${detail})`)
+      : []
+  return [
+    ...(diverged.length === 0 ? [] : critical('Members have diverged', difference, 'has members with different data')),
+    ...alarm('CORRUPT', 'etcd rejects writes because members have different data'),
+    ...alarm(
+      'NOSPACE',
+      hasFreeSpace(cluster)
+        ? 'space is available, but etcd rejects writes until you disarm the alarm'
+        : `etcd rejects writes${wasNeverCompacted(cluster) ? ', and its history has never been compacted' : ''}`,
+    ),
+    ...alarm('UNKNOWN', 'run etcdctl alarm list for details'),
+  ]
+}
+
+export function hasFreeSpace({ dbSizeBytes, quotaBytes, noQuota }: Cluster): boolean {
+  return noQuota || (dbSizeBytes !== null && quotaBytes !== null && dbSizeBytes < quotaBytes * nearlyFullShare)
+}
+
+export function wasNeverCompacted({ compactRevision }: Cluster): boolean {
+  return compactRevision !== null && BigInt(compactRevision) <= 0n
+}
+
+function recordingProblems(cluster: Cluster): Problem[] {
+  const { state, quorum } = cluster
+  if (state !== 'stopped' && state !== 'reconnecting') return []
+  const detail = causeOf(cluster, state === 'stopped' ? 'the collector is not running' : 'reconnecting')
+  const tone = state === 'stopped' || quorum.voters === 0 ? 'critical' : 'warn'
+  return [{ tone, words: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
+}
+
+/** Time until the database reaches its quota, and how urgent that is. Null without a forecast. */
+export function timeToQuota({ quota }: Cluster, nowMs: number) {
+  if (quota.fullAt === null) return null
+  const leftMs = Math.max(0, Date.parse(quota.fullAt) - nowMs)
+  return { leftMs, tone: leftMs < quotaCriticalMs ? 'critical' : leftMs < quotaWarnMs ? 'warn' : 'neutral' } as const
+}
+
+function quotaProblems(cluster: Cluster, nowMs: number): Problem[] {
+  const { dbSizeBytes, quotaBytes, quota, alarms } = cluster
+  const forecast = timeToQuota(cluster, nowMs)
+  if (forecast === null || forecast.tone === 'neutral' || dbSizeBytes === null || quotaBytes === null) return []
+  if (alarms.some(({ type }) => type === 'NOSPACE')) return []
+  const left = forecast.leftMs < 60_000 ? 'less than a minute' : `about ${formatSpan(forecast.leftMs)}`
+  const prefix = quota.mainPrefix === null ? '' : `, most writes go to ${quota.mainPrefix}`
+  const detail = `${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used${prefix}`
+  const predicate = `reaches its quota in ${left} (${detail})`
+  return [{ tone: forecast.tone, words: `Database full in ${left}`, detail, predicate }]
 }

@@ -1,5 +1,5 @@
 import type { Cluster, WorkloadsAnswer } from '../contract'
-import { daysUntilFull, QUOTA_WARN_DAYS } from './clusterHealth'
+import { hasFreeSpace, timeToQuota } from './clusterHealth'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
 
@@ -16,19 +16,26 @@ export interface QuotaWords {
 
 export function quotaWords(cluster: Cluster, nowMs: number): QuotaWords {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = cluster
-  const days = daysUntilFull(cluster, nowMs)
-  if (cluster.alarms.some((alarm) => alarm.type === 'NOSPACE'))
-    return { tone: 'critical', words: 'full: etcd refuses writes' }
-  if (days !== null && days < QUOTA_WARN_DAYS) {
-    return { tone: days < 2 ? 'critical' : 'warn', words: `full in ${formatSpan(days * 86_400_000)} at this rate` }
+  if (cluster.alarms.some((alarm) => alarm.type === 'NOSPACE')) {
+    const words = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
+    return { tone: 'critical', words }
   }
-  if (days !== null && days <= 90)
-    return { tone: 'neutral', words: `full in ${formatSpan(days * 86_400_000)} at this rate` }
+  const forecast = timeToQuota(cluster, nowMs)
+  if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
+    return { tone: forecast.tone, words: `full in ${formatSpan(forecast.leftMs)} at this rate` }
+  }
   if (dbSizeBytes === null) return { tone: 'neutral', words: 'size unknown' }
   if (quotaBytes !== null && cluster.quota.growthBytesPerDay !== null)
     return { tone: 'neutral', words: 'not full within 90 days' }
   if (quotaBytes === null) return { tone: 'neutral', words: missingQuota(cluster) }
   return { tone: 'neutral', words: dbSizeInUseBytes === null ? '' : `${formatBytes(dbSizeInUseBytes)} in use` }
+}
+
+/** etcd only reports that it served a snapshot, not that the file was kept. */
+export function backupWords({ backup }: Pick<Cluster, 'backup'>, nowMs: number): string {
+  if (backup === null) return 'unknown (no member metrics)'
+  const age = formatSpan(Math.max(0, nowMs - Date.parse(backup.lastSnapshotAt ?? backup.observedSince)))
+  return backup.lastSnapshotAt === null ? `no snapshot seen in ${age}` : `last snapshot ${age} ago`
 }
 
 /** How far a back-fill has come; null while that is not known. */
@@ -46,7 +53,7 @@ export function backfillProgress({ backfill, revision, storedRevision }: Cluster
 export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string {
   const lag = cluster.lagMs === null ? 'lag unknown' : `${formatLag(cluster.lagMs)} behind`
   const { heldBack, keys } = cluster.backfill ?? {}
-  if (heldBack) return `holding back: etcd takes ${formatLag(heldBack.latencyMs)} for a read`
+  if (heldBack) return `throttled: etcd takes ${formatLag(heldBack.latencyMs)} for a read`
   if (cluster.state === 'backfilling') return `back-filling, ${keys ? backfillProgress(cluster) : lag}`
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'

@@ -1,5 +1,5 @@
 import type { Alert, Cluster, LeaderChange, WorkloadsAnswer } from '../contract'
-import { clusterHealth, daysUntilFull, QUOTA_WARN_DAYS } from './clusterHealth'
+import { clusterHealth, clusterProblems, healthSentence } from './clusterHealth'
 import { formatClockShort, plural } from './format'
 import { gravest } from './severity'
 import type { StatusTone } from './statusTone'
@@ -30,29 +30,13 @@ const RECENT_MS = 3_600_000
 
 /** Members, record, database, workloads, alerts: in the order in which they matter. */
 export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
-  const reasons: Reason[] = []
-  const health = clusterHealth(cluster)
-  if (health.tone === 'critical') reasons.push({ tone: 'critical', text: lower(health.words) })
-  else if (health.tone === 'warn') {
-    reasons.push({ tone: 'warn', text: cluster.quorum.tolerates === 0 ? 'tolerates no further failure' : health.words })
-  }
-  const isSaid = health.words === 'Not reachable' || health.words === 'Not recorded'
-  if (!isSaid && (cluster.state === 'reconnecting' || cluster.state === 'stopped')) {
-    reasons.push({ tone: 'warn', text: cluster.state === 'stopped' ? 'is not being recorded' : 'is reconnecting' })
-  }
+  const reasons: Reason[] = clusterProblems(cluster, nowMs).map(({ tone, predicate }) => ({ tone, text: predicate }))
   const lost = (facts.leaderChanges ?? []).filter(
     (change) => !change.planned && nowMs - Date.parse(change.at) < RECENT_MS,
   )
   const [last] = [...lost].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
     reasons.push({ tone: 'warn', text: `lost its leader at ${formatClockShort(Date.parse(last.at))}` })
-  const days = daysUntilFull(cluster, nowMs)
-  if (days !== null && days < QUOTA_WARN_DAYS) {
-    reasons.push({
-      tone: 'warn',
-      text: days < 1 ? 'reaches its quota today' : `reaches its quota in ${plural(Math.floor(days), 'day')}`,
-    })
-  }
   const failed = facts.workloads?.counts.Failed ?? 0
   if (failed > 0) reasons.push({ tone: 'critical', text: `has ${plural(failed, 'failed workload')}` })
   const alert = alertReason(facts.alerts ?? [])
@@ -83,16 +67,14 @@ export function overviewVerdict(
       const { leaderChanges, workloads, alerts } = factsOf(name)
       return leaderChanges !== undefined && workloads !== undefined && alerts !== undefined
     })
-    const well = allWell(clusters)
+    const well = allWell(clusters, nowMs)
     // Green means that everything was looked at.
     return isKnown ? well : { ...well, tone: 'unknown' }
   }
   const critical = worried.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))
   // Of many the gravest are named; the list below has the others.
   const named = worried.toSorted((a, b) => graveness(b.reasons) - graveness(a.reasons)).slice(0, mostNamed)
-  const sentences = named.map(
-    ({ cluster, reasons }) => `${cluster.name} ${joined(reasons.map((r) => verbal(r.text)))}.`,
-  )
+  const sentences = named.map(({ cluster, reasons }) => `${cluster.name} ${joined(reasons.map((r) => r.text))}.`)
   const others = worried.length - named.length
   if (others > 0) sentences.push(`${plural(others, 'other cluster')} too.`)
   const [only] = clusters
@@ -109,26 +91,19 @@ export function overviewVerdict(
 const mostNamed = 4
 const graveness = (reasons: readonly Reason[]) => (reasons.some(({ tone }) => tone === 'critical') ? 1 : 0)
 
-function allWell(clusters: readonly Cluster[]): OverviewVerdict {
+function allWell(clusters: readonly Cluster[], nowMs: number): OverviewVerdict {
   const [only] = clusters
   if (clusters.length === 1 && only !== undefined) {
-    const { tone, words, detail } = clusterHealth(only)
-    return { tone, sentence: `${words}, ${detail}`, reasons: '' }
+    const health = clusterHealth(only, nowMs)
+    return { tone: health.tone, sentence: healthSentence(health), reasons: '' }
   }
-  const unknown = clusters.filter((cluster) => clusterHealth(cluster).tone === 'unknown')
+  const unknown = clusters.filter((cluster) => clusterHealth(cluster, nowMs).tone === 'unknown')
   if (unknown.length === clusters.length) return { tone: 'unknown', sentence: 'No members are visible', reasons: '' }
   return {
     tone: 'ok',
-    sentence: `All ${clusters.length} clusters are healthy`,
+    sentence: `${unknown.length === 0 ? 'All' : `${clusters.length - unknown.length} of`} ${clusters.length} clusters are healthy`,
     reasons: unknown.length === 0 ? '' : `Members of ${joined(unknown.map((one) => one.name))} are not visible.`,
   }
-}
-
-const lower = (text: string) => (/^[A-Z]{2}/.test(text) ? text : text.charAt(0).toLowerCase() + text.slice(1))
-
-/** States get a verb; what starts with one already has it. */
-function verbal(text: string): string {
-  return /^(is|has|lost|reaches|tolerates)\b/.test(text) ? text : /^(not)\b/.test(text) ? `is ${text}` : `has ${text}`
 }
 
 /** "tolerates no further failure, has 7 failed workloads and 3 critical alerts" */

@@ -9,7 +9,7 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import type { Member } from '@/lib/contract'
+import { healthOf, type Member } from '@/lib/contract/plain'
 import { memberColumns } from './memberColumns'
 import { memberMetrics, recently } from './memberMetrics'
 import { memberName } from './memberNames'
@@ -69,8 +69,10 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
 function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members: readonly Member[]; nowMs: number }) {
   if (cluster.state === 'archived') return null
   if (cluster.state === 'stopped') return <Status tone="unknown">{cluster.error ?? 'No collector reports'}</Status>
-  const unhealthy = members.filter((member) => !member.healthy)
-  const busy = members.filter((member) => member.healthy && member.observed && member.error !== null)
+  const unhealthy = members.filter((member) => healthOf(member) === 'unhealthy')
+  const uncertain = members.filter(
+    (member) => healthOf(member) === 'unknown' || (member.healthy && member.observed && member.error !== null),
+  )
   const versions = versionTroubles(members)
   const diverged = members.flatMap((member) =>
     member.difference === null ? [] : [`${memberName(member)} differs from the others. ${member.difference}`],
@@ -80,7 +82,7 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
     ...diverged,
     ...alarmWords(cluster, members),
   ]
-  if (troubles.length === 0 && busy.length === 0 && versions.length === 0)
+  if (troubles.length === 0 && uncertain.length === 0 && versions.length === 0)
     return <span>No member in trouble, no known bug in what runs</span>
   return (
     <ul className="member-troubles">
@@ -89,9 +91,9 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
           <Status tone="critical">{sentence}</Status>
         </li>
       ))}
-      {busy.map((member) => (
+      {uncertain.map((member) => (
         <li key={member.id}>
-          <Status tone="progress">{troubleOf(member, nowMs)}</Status>
+          <Status tone={member.healthy ? 'progress' : 'unknown'}>{troubleOf(member, nowMs)}</Status>
         </li>
       ))}
       {adviceWords(cluster, members).map((sentence) => (

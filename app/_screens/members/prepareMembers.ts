@@ -1,6 +1,6 @@
 import { newestValue } from '@/app/_charts/prepareSeries'
 import type { SteadyCluster } from '@/app/_client/queries'
-import { type Cluster, type Member, type SeriesAnswer, wholeCluster } from '@/lib/contract/plain'
+import { type Cluster, healthOf, type Member, type SeriesAnswer, wholeCluster } from '@/lib/contract/plain'
 import { inOrder, memberName } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
@@ -63,7 +63,7 @@ const now = (member: Member, value: number | null | undefined) => (member.latenc
 
 function roleOf(member: Member): MemberRow['role'] {
   if (member.isLeader) return 'leader'
-  if (member.latencyMs === null) return member.healthy ? 'unknown' : 'not answering'
+  if (member.latencyMs === null) return healthOf(member) === 'unhealthy' ? 'not answering' : 'unknown'
   return member.isLearner ? 'learner' : 'follower'
 }
 

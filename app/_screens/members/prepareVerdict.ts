@@ -2,6 +2,7 @@ import { formatClock, formatMoment, formatSpan, plural } from '@/app/_client/for
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, type LeaderChange, type Member, wholeCluster } from '@/lib/contract/plain'
+import { clusterHealth, clusterProblems, healthSentence } from '@/lib/words/clusterHealth'
 import { memberName } from './memberNames'
 
 /**
@@ -19,7 +20,7 @@ export interface MembersVerdict {
 }
 
 export interface VerdictInput {
-  readonly cluster: SteadyCluster
+  readonly cluster: Cluster
   readonly members: readonly Member[]
   /** Of the page's range. */
   readonly changes: readonly LeaderChange[]
@@ -33,56 +34,18 @@ const HALF_DAY_MS = 12 * 3_600_000
 
 /** A member that answers, healthy or not. */
 const answers = (member: Member) => member.latencyMs !== null && member.revision !== null
-/** Of one that cannot be asked alone, the others say whether it is there. */
-const isThere = (member: Member) => answers(member) || (!member.observed && member.healthy)
 
 export function prepareVerdict(input: VerdictInput): MembersVerdict {
-  const { cluster, members } = input
-  if (cluster.source === 'apiserver') {
-    return unseen('Members not visible: the source is the apiserver', [])
-  }
-  if (cluster.state === 'archived') return unseen('Members not visible: imported from snapshots', [])
+  const { cluster, members, nowMs } = input
+  const health = clusterHealth(cluster, nowMs)
+  const headline = { tone: health.tone, sentence: healthSentence(health) }
+  if (cluster.state === 'archived' || members.length === 0) return { ...headline, leader: null, notes: [] }
   if (cluster.state === 'stopped') {
-    const since = formatMoment(Date.parse(cluster.since), input.nowMs)
-    return unseen(`Members not seen since ${since}`, cluster.error === null ? [] : [bare(cluster.error)])
+    const since = formatMoment(Date.parse(cluster.since), nowMs)
+    return { ...headline, leader: null, notes: [`Member health has been unknown since ${since}`] }
   }
-  if (members.length === 0) return unseen('No member seen yet', cluster.error === null ? [] : [bare(cluster.error)])
-  return { ...headline(cluster, members), leader: leaderWords(input), notes: notesOf(input) }
-}
-
-function unseen(sentence: string, notes: readonly string[]): MembersVerdict {
-  return { tone: 'unknown', sentence, leader: null, notes }
-}
-
-function headline(cluster: SteadyCluster, members: readonly Member[]): Pick<MembersVerdict, 'tone' | 'sentence'> {
-  const { voters, healthy, needed, tolerates } = cluster.quorum
-  const answering = members.filter((member) => !member.isLearner && isThere(member)).length
-  if (answering === 0) return { tone: 'critical', sentence: `None of ${plural(voters, 'member')} answers` }
-  if (answering < needed) {
-    return {
-      tone: 'critical',
-      sentence: `No quorum: ${answering} of ${plural(voters, 'member')} answering, ${needed} needed`,
-    }
-  }
-  // Healthy members have a leader, also where this user does not see which.
-  if (cluster.leader === null && healthy < needed) {
-    return {
-      tone: 'critical',
-      sentence: `No leader: ${answering} of ${plural(voters, 'member')} answering, none leads`,
-    }
-  }
-  const count = `${healthy} of ${plural(voters, 'member')} healthy`
-  if (healthy < needed) return { tone: 'critical', sentence: `No quorum: ${count}, ${needed} needed` }
-  const differing = members.filter((member) => member.agrees === false)
-  if (differing.length > 0) {
-    const how = differing.length === 1 ? 'does not hold what the others hold' : 'do not hold the same data'
-    return { tone: 'critical', sentence: `Members have diverged: ${namesOf(differing)} ${how}` }
-  }
-  const [alarm] = alarmWords(cluster, members)
-  if (alarm !== undefined) return { tone: 'critical', sentence: alarm }
-  const sentence = `${count}, tolerates ${plural(tolerates, 'failure')}`
-  // One member alone never tolerates a failure: that is how it was set up, not something that went wrong.
-  return { tone: healthy < voters || (tolerates === 0 && voters > 1) ? 'warn' : 'ok', sentence }
+  const otherProblems = clusterProblems(cluster, nowMs).slice(1).map(healthSentence)
+  return { ...headline, leader: leaderWords(input), notes: [...otherProblems, ...notesOf(input)] }
 }
 
 /** A sentence for each kind of alarm, the gravest first. */
@@ -95,8 +58,8 @@ export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]
     return [`${type === 'UNKNOWN' ? 'Unknown alarm' : `Alarm ${type}`}${names === '' ? '' : ` on ${names}`}${meaning}`]
   }
   return [
-    ...sentence('CORRUPT', ': members hold different data, and writes are refused'),
-    ...sentence('NOSPACE', ': writes are refused'),
+    ...sentence('CORRUPT', ': members have different data, and etcd rejects writes'),
+    ...sentence('NOSPACE', ': etcd rejects writes'),
     ...sentence('UNKNOWN', ''),
   ]
 }
@@ -128,7 +91,7 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
   const since = leaderSince(cluster, changes)
-  if (since === null) return { name: name || memberId, words: `already when the collector began to watch${term}` }
+  if (since === null) return { name: name || memberId, words: `since before recording started${term}` }
   const sinceMs = Date.parse(since)
   const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatMoment(sinceMs, nowMs)
   return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
@@ -138,7 +101,8 @@ function notesOf({ members, changes, rangeWords, nowMs }: VerdictInput): readonl
   const notes = [changeWords(changes, rangeWords)]
   for (const member of members.filter((one) => !one.healthy)) notes.push(troubleOf(member, nowMs))
   const learners = members.filter((member) => member.isLearner)
-  if (learners.length > 0) notes.push(`${namesOf(learners)} learns and does not vote`)
+  if (learners.length > 0)
+    notes.push(`Non-voting ${learners.length === 1 ? 'learner' : 'learners'}: ${namesOf(learners)}`)
   return notes
 }
 
@@ -155,7 +119,9 @@ export function changeWords(changes: readonly LeaderChange[], rangeWords: string
 export function troubleOf(member: Member, nowMs: number): string {
   const what = member.error === null ? 'not healthy' : bare(member.error)
   const last =
-    answers(member) || member.seenAt === null ? '' : `, last answered ${formatMoment(Date.parse(member.seenAt), nowMs)}`
+    answers(member) || member.seenAt === null
+      ? ''
+      : `, last responded ${formatMoment(Date.parse(member.seenAt), nowMs)}`
   return `${memberName(member)}: ${what}${last}`
 }
 

@@ -67,7 +67,7 @@ export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
 function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts }) {
   const search = useSharedSearch()
   const { nowMs, outer } = useRange()
-  const health = clusterHealth(cluster)
+  const health = clusterHealth(cluster, nowMs)
   const gaps = useMemo(() => recordGaps(cluster, outer), [cluster, outer])
   const held = gaps.filter((gap) => gap.kind !== 'before')
   const record = recordWords(cluster, held)

@@ -1,7 +1,7 @@
-import type { Alert, Cluster, Member } from '../../contract'
+import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { clusterHealth } from '../../words/clusterHealth'
-import { quotaWords, recordWords } from '../../words/clusterWords'
+import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
+import { backupWords, quotaWords, recordWords } from '../../words/clusterWords'
 import { formatBytes, formatDuration, formatSecond, formatSpan } from '../../words/format'
 import { reasonsOf } from '../../words/overviewVerdict'
 import { gravestFirst, heard } from '../../words/severity'
@@ -80,17 +80,24 @@ function isWell({ cluster, firing }: ClusterStatus): boolean {
 function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Terminal): string {
   const { paint } = terminal
   const nowMs = Date.now()
-  const health = clusterHealth(cluster)
+  const health = clusterHealth(cluster, nowMs)
   const lines = [
+    ...clusterProblems(cluster, nowMs)
+      .slice(1)
+      .map((problem) => ['problem', healthSentence(problem)] as const),
     ['leader', leaderWords(cluster, nowMs)],
     ['database', databaseWords(cluster, nowMs)],
+    ...(members.length === 0 ? [] : [['backup', backupWords(cluster, nowMs)] as const]),
     ['record', recordLine(cluster)],
+    ...cluster.restrictions.map(
+      ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
+    ),
     ['alerts', firing.length === 0 ? 'none' : `${firing.length} firing`],
   ] as const
   const inOrder = gravestFirst.flatMap((one) => firing.filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
-    `${paint('strong', cluster.name)}  ${paint(tones[health.tone], health.words)}, ${visibleText(health.detail)}\n`,
+    `${paint('strong', cluster.name)}  ${paint(tones[health.tone], visibleText(healthSentence(health)))}\n`,
     ...lines.map(([name, words]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(words)}\n`),
     indented(alerts.lines(inOrder.slice(0, listedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
@@ -118,8 +125,9 @@ function databaseWords(cluster: Cluster, nowMs: number): string {
 
 function recordLine(cluster: Cluster): string {
   const { storedRevision, firstTime, gaps } = cluster
-  // What is wrong stands beside the cluster's name already.
-  const words = cluster.error === null ? recordWords(cluster, gaps) : cluster.state
+  // The headline or a problem line already shows why recording stopped.
+  const words =
+    cluster.state === 'reconnecting' || cluster.state === 'stopped' ? cluster.state : recordWords(cluster, gaps)
   if (storedRevision === null) return `empty, ${words}`
   const since = firstTime === null ? '' : ` since ${formatSecond(Date.parse(firstTime), Date.now())}`
   return `up to revision ${storedRevision}${since}, ${words}`
@@ -131,25 +139,22 @@ const alertColumns: readonly Column<Alert>[] = [
   { head: 'ALERT', text: ({ summary }) => summary, least: 20 },
 ]
 
+const healthTones = { healthy: 'good', unhealthy: 'bad', unknown: 'dim' } as const
+
 /** What is wrong with a member has a column only where something is. */
-function memberColumns({ error: known, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
-  const isUnseen = ({ error }: Member) => error !== null && error === known
-  const troubleOf = (member: Member) => (isUnseen(member) ? '' : (member.error ?? member.difference ?? ''))
+function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
+  const troubleOf = (member: Member) => (state === 'stopped' ? '' : (member.error ?? member.difference ?? ''))
   return [
     { head: 'MEMBER', text: ({ name, id }) => name || id, least: 10 },
     { head: 'ROLE', text: (member) => (leader === null ? 'unknown' : roleOf(member)) },
-    {
-      head: 'HEALTH',
-      text: (member) => (member.healthy ? 'healthy' : isUnseen(member) ? 'unknown' : 'unhealthy'),
-      tone: (member) => (member.healthy ? 'good' : isUnseen(member) ? 'dim' : 'bad'),
-    },
+    { head: 'HEALTH', text: healthOf, tone: (member) => healthTones[healthOf(member)] },
     { head: 'VERSION', text: ({ version }) => version ?? 'unknown' },
     { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
-    { head: 'ANSWERS IN', text: ({ latencyMs }) => (latencyMs === null ? 'unknown' : formatDuration(latencyMs)) },
+    { head: 'LATENCY', text: ({ latencyMs }) => (latencyMs === null ? 'unknown' : formatDuration(latencyMs)) },
     ...(members.some((member) => troubleOf(member) !== '') ? [{ head: 'WHY', text: troubleOf, least: 20 }] : []),
   ]
 }
 
-function roleOf({ isLeader, isLearner }: Member): string {
-  return isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
+function roleOf({ isLeader, isLearner, healthy }: Member): string {
+  return isLeader ? 'leader' : isLearner ? 'learner' : healthy ? 'follower' : 'unknown'
 }

@@ -9,14 +9,15 @@ export async function members(scope: Scope, input: InputOf<'members'>): Promise<
   return { items: membersOf(snapshot, silenceOf(row, snapshot, scope.nowMs)), nextCursor: null }
 }
 
-/** Health of long ago is no health: without a fresh snapshot no member counts as healthy or leading. */
+/** Without a running collector, the health and role of every member are unknown. */
 export function membersOf(snapshot: RecordedSnapshot | null, silence: string | null): Member[] {
   if (!snapshot) return []
   const members = snapshot.document.members.map(withoutNegativeQuota)
-  if (silence === null) return members
+  if (silence === null && snapshot.document.state !== 'stopped') return members
   return members.map((member) => ({
     ...member,
     healthy: false,
+    observed: false,
     isLeader: false,
     latencyMs: null,
     error: silence,

@@ -1,4 +1,4 @@
-import type { AnswerOf, Cluster, InputOf, Member } from '../../contract'
+import { type AnswerOf, type Cluster, type InputOf, type Member, quorumOf } from '../../contract'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { changeCoverage } from '../common/coverage'
 import { timeOf, timeOrNull } from '../common/instant'
@@ -37,7 +37,7 @@ async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
     ...collectorState(snapshot, silence, epoch),
     leader: silence === null ? (known?.leader ?? null) : null,
     raftTerm: known?.raftTerm ?? null,
-    quorum: quorumOf(members),
+    quorum: quorumOf(members, known?.healthy ?? null),
     revision: known?.revision ?? null,
     compactRevision: known?.compactRevision ?? null,
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
@@ -64,6 +64,8 @@ async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
     alarms: known?.alarms ?? [],
     restrictions: known?.restrictions ?? [],
     alarmsKnown: known?.alarmsKnown ?? true,
+    foreign: [],
+    backup: null,
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
 }
@@ -79,14 +81,6 @@ function collectorState(snapshot: RecordedSnapshot | null, silence: string | nul
     return { state, error, since, ...(backfill && { backfill }) }
   }
   return { state: 'stopped' as const, error: silence, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
-}
-
-/** Learners do not vote. */
-export function quorumOf(members: readonly Member[]): Cluster['quorum'] {
-  const voters = members.filter((member) => !member.isLearner)
-  const healthy = voters.filter((member) => member.healthy).length
-  const needed = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1
-  return { voters: voters.length, healthy, needed, tolerates: Math.max(0, healthy - needed) }
 }
 
 /** The cluster is as full as its fullest member, and its quota is the smallest one set. */

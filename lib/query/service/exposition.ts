@@ -1,4 +1,4 @@
-import type { Cluster } from '../../contract'
+import { type Cluster, hasLeader } from '../../contract'
 import { gapsWithin } from '../../contract/gaps'
 import type { Scope } from '../common/scope'
 import { channelFamilies } from './channelFamilies'
@@ -70,15 +70,28 @@ const collectorStates = ['backfilling', 'live', 'reconnecting', 'stopped', 'arch
 const silentStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
 
 function clusterFamilies(clusters: readonly Cluster[]): Family[] {
-  const each = (value: (cluster: Cluster) => number | string | null): Sample[] =>
+  const each = (value: (cluster: Cluster) => number | string | boolean | null): Sample[] =>
     clusters.flatMap((cluster) => {
       const known = value(cluster)
       return known === null ? [] : [{ labels: { cluster: cluster.name }, value: Number(known) }]
     })
-  const fresh = (value: (cluster: Cluster) => number) => each((c) => (silentStates.has(c.state) ? null : value(c)))
+  const fresh = (value: (cluster: Cluster) => number | boolean | null) =>
+    each((c) => (silentStates.has(c.state) ? null : value(c)))
   return [
-    family('etcdscope_cluster_up', 'gauge', '1 while the cluster has a leader and quorum.', [
-      ...fresh((c) => (c.leader !== null && c.quorum.healthy >= c.quorum.needed ? 1 : 0)),
+    family('etcdscope_cluster_up', 'gauge', '1 while the cluster is confirmed to have a leader and quorum.', [
+      ...fresh((c) => c.quorum.state === 'available' && hasLeader(c) === true),
+    ]),
+    family('etcdscope_has_quorum', 'gauge', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.', [
+      ...fresh((c) => (c.quorum.state === 'unknown' ? null : c.quorum.state === 'available')),
+    ]),
+    family('etcdscope_members_unknown', 'gauge', 'Voting members whose health is unknown.', [
+      ...fresh((c) => c.quorum.unknown),
+    ]),
+    family('etcdscope_foreign_endpoints', 'gauge', 'Endpoints that respond with a different cluster ID.', [
+      ...fresh((c) => c.foreign.length),
+    ]),
+    family('etcdscope_last_snapshot_timestamp_seconds', 'gauge', 'When a member last served a snapshot to a client.', [
+      ...each((c) => (c.backup?.lastSnapshotAt ? Date.parse(c.backup.lastSnapshotAt) / 1000 : null)),
     ]),
     family(
       'etcdscope_members',
@@ -89,14 +102,14 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
     family(
       'etcdscope_members_healthy',
       'gauge',
-      'Voting members that answer.',
+      'Voting members that are known to be healthy.',
       fresh((c) => c.quorum.healthy),
     ),
     family(
       'etcdscope_has_leader',
       'gauge',
       '1 while a leader is known.',
-      fresh((c) => (c.leader ? 1 : 0)),
+      fresh((c) => hasLeader(c) === true),
     ),
     family(
       'etcdscope_raft_term',

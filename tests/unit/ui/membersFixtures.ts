@@ -1,4 +1,5 @@
 import type { Cluster, LeaderChange, Member, MemberState, SeriesAnswer } from '@/lib/contract'
+import { quorumOf } from '@/lib/contract/quorum'
 
 /** A healthy three-member cluster led by b, and the parts that a test bends. */
 
@@ -56,9 +57,6 @@ export const threeMembers = (): Member[] => [member('a'), member('b'), member('c
 
 /** The quorum as the server counts it: voters only. */
 export function clusterOf(members: readonly Member[], change: Partial<Cluster> = {}): Cluster {
-  const voters = members.filter((one) => !one.isLearner)
-  const healthy = voters.filter((one) => one.healthy).length
-  const needed = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1
   const leader = members.find((one) => one.isLeader)
   return {
     name: 'prod',
@@ -76,7 +74,7 @@ export function clusterOf(members: readonly Member[], change: Partial<Cluster> =
         ? null
         : { memberId: leader.id, name: leader.name, since: new Date(NOW_MS - 41 * 60_000).toISOString() },
     raftTerm: '118',
-    quorum: { voters: voters.length, healthy, needed, tolerates: Math.max(0, healthy - needed) },
+    quorum: quorumOf(members, null),
     revision: '900',
     compactRevision: '1',
     storedRevision: '900',
@@ -92,7 +90,9 @@ export function clusterOf(members: readonly Member[], change: Partial<Cluster> =
     quota: { fullAt: null, growthBytesPerDay: null, mainPrefix: null, reclaimableBytes: 400 },
     alarms: [],
     alarmsKnown: true,
-    diverged: [],
+    foreign: [],
+    backup: null,
+    diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
     restrictions: [],
     ...change,
   }

@@ -33,13 +33,13 @@ const cases: readonly Case[] = [
     name: 'no quorum: two members down',
     members: [stuck('a'), silent('b'), silent('c')],
     tone: 'critical',
-    sentence: 'No quorum: 1 of 3 members answering, 2 needed',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
   {
     name: 'no quorum although a leader is still named',
     members: [silent('a'), member('b'), silent('c')],
     tone: 'critical',
-    sentence: 'No quorum: 1 of 3 members answering, 2 needed',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
   {
     name: 'quorum answers, reads do not go through',
@@ -51,13 +51,13 @@ const cases: readonly Case[] = [
     name: 'no leader',
     members: [stuck('a'), stuck('b'), stuck('c')],
     tone: 'critical',
-    sentence: 'No leader: 3 of 3 members answering, none leads',
+    sentence: 'No leader: 3 of 3 members responding',
   },
   {
     name: 'unreachable',
     members: [silent('a'), silent('b'), silent('c')],
     tone: 'critical',
-    sentence: 'None of 3 members answers',
+    sentence: 'Not reachable: no member responds',
   },
   {
     name: 'two members that cannot be asked alone, and are there as far as the first says',
@@ -68,7 +68,7 @@ const cases: readonly Case[] = [
   {
     name: 'healthy members that do not tell this user who leads',
     members: threeMembers(),
-    cluster: { leader: null },
+    cluster: { leader: null, dbSizeBytes: null },
     tone: 'ok',
     sentence: '3 of 3 members healthy, tolerates 1 failure',
   },
@@ -84,27 +84,27 @@ const cases: readonly Case[] = [
     members: [member('a'), member('b'), member('c', { agrees: false })],
     cluster: { alarms: [{ memberId: '0', type: 'CORRUPT' }] },
     tone: 'critical',
-    sentence: 'Members have diverged: etcd-c does not hold what the others hold',
+    sentence: 'Members have diverged: etcd-c differs from the others',
   },
   {
     name: 'no two agree',
     members: [member('a', { agrees: false }), member('b', { agrees: false })],
     tone: 'critical',
-    sentence: 'Members have diverged: etcd-a and etcd-b do not hold the same data',
+    sentence: 'Members have diverged: etcd-a and etcd-b differ',
   },
   {
     name: 'CORRUPT as etcd raises it, for the whole cluster',
     members: threeMembers(),
     cluster: { alarms: [{ memberId: '0', type: 'CORRUPT' }] },
     tone: 'critical',
-    sentence: 'Alarm CORRUPT: members hold different data, and writes are refused',
+    sentence: 'CORRUPT alarm: etcd rejects writes because members have different data',
   },
   {
-    name: 'NOSPACE',
+    name: 'NOSPACE after space was freed',
     members: threeMembers(),
     cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
     tone: 'critical',
-    sentence: 'Alarm NOSPACE on etcd-a: writes are refused',
+    sentence: 'NOSPACE alarm: space is available, but etcd rejects writes until you disarm the alarm',
   },
   {
     name: 'CORRUPT before NOSPACE',
@@ -116,14 +116,14 @@ const cases: readonly Case[] = [
       ],
     },
     tone: 'critical',
-    sentence: 'Alarm CORRUPT on etcd-c: members hold different data, and writes are refused',
+    sentence: 'CORRUPT alarm: etcd rejects writes because members have different data',
   },
   {
     name: 'a lost quorum before an alarm',
     members: [stuck('a'), silent('b'), silent('c')],
     cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
     tone: 'critical',
-    sentence: 'No quorum: 1 of 3 members answering, 2 needed',
+    sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
   {
     name: 'the apiserver as source',
@@ -132,7 +132,50 @@ const cases: readonly Case[] = [
     tone: 'unknown',
     sentence: 'Members not visible: the source is the apiserver',
   },
-  { name: 'nothing seen yet', members: [], tone: 'unknown', sentence: 'No member seen yet' },
+  { name: 'nothing seen yet', members: [], tone: 'unknown', sentence: 'Members not seen yet: connecting' },
+  {
+    name: 'NOSPACE without compaction',
+    members: threeMembers(),
+    cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }], dbSizeBytes: 1990, compactRevision: '0' },
+    tone: 'critical',
+    sentence: 'NOSPACE alarm: etcd rejects writes, and its history has never been compacted',
+  },
+  {
+    name: 'a member without evidence',
+    members: [member('a'), member('b'), { ...silent('c'), observed: false }],
+    tone: 'warn',
+    sentence: '2 of 3 members healthy, 1 unknown, may not tolerate a failure',
+  },
+  {
+    name: 'a member of another cluster',
+    members: [member('a'), member('b'), silent('c')],
+    cluster: { foreign: [{ endpoint: 'http://c:2379', clusterId: 'c2' }] },
+    tone: 'critical',
+    sentence: 'Cluster ID mismatch: http://c:2379 belongs to cluster c2, expected c1',
+  },
+  {
+    name: 'healthy members, but recording has stopped',
+    members: threeMembers(),
+    cluster: { state: 'reconnecting', error: 'The password was rejected.' },
+    tone: 'warn',
+    sentence: 'Not recorded: The password was rejected',
+  },
+  {
+    name: 'healthy members, but the database is nearly full',
+    members: threeMembers(),
+    cluster: {
+      dbSizeBytes: 1.5 * 2 ** 30,
+      quotaBytes: 2 ** 31,
+      quota: {
+        fullAt: new Date(NOW_MS + 17 * 60_000).toISOString(),
+        growthBytesPerDay: 1,
+        mainPrefix: '/jobs/',
+        reclaimableBytes: 0,
+      },
+    },
+    tone: 'critical',
+    sentence: 'Database full in about 17 min: 1.5 GiB of 2 GiB used, most writes go to /jobs/',
+  },
 ]
 
 describe('the verdict on the members', () => {
@@ -143,9 +186,8 @@ describe('the verdict on the members', () => {
   it('never calls members unhealthy while no collector looks at them', () => {
     const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
     const found = verdict(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
-    expect(found.tone).toBe('unknown')
-    expect(found.sentence).toMatch(/^Members not seen since /)
-    expect(found.notes).toEqual(['No collector has reported for 40 s'])
+    expect(found).toMatchObject({ tone: 'critical', sentence: 'Not recorded: No collector has reported for 40 s' })
+    expect(found.notes).toEqual([expect.stringMatching(/^Member health has been unknown since /)])
     expect(found.leader).toBeNull()
   })
 
@@ -166,18 +208,18 @@ describe('the verdict on the members', () => {
       { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
       { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
     ])('does not invent a beginning: $name', ({ changes }) => {
-      expect(words(changes)).toBe('already when the collector began to watch, term 118')
+      expect(words(changes)).toBe('since before recording started, term 118')
     })
   })
 
-  it('names each member in trouble with its sentence and when it last answered', () => {
+  it('names each member in trouble with its sentence and when it last responded', () => {
     const { notes } = verdict([member('a'), member('b'), silent('c')])
-    expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last answered /)
+    expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
   })
 
   it('names learners', () => {
     const { notes } = verdict([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
-    expect(notes).toContain('ff learns and does not vote')
+    expect(notes).toContain('Non-voting learner: ff')
   })
 })
 

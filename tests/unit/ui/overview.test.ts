@@ -8,9 +8,11 @@ import { placeOf, placePath, places } from '@/app/_ui/frame/places'
 import { rulerBars, stepBrush } from '@/app/_ui/frame/prepareRuler'
 import { recorderWords } from '@/app/_ui/frame/recorder'
 import type { Change, Cluster, LeaderChange, SeriesAnswer, Severity } from '@/lib/contract'
+import { quorumOf } from '@/lib/contract/quorum'
 import { clusterHealth } from '@/lib/words/clusterHealth'
 import { quotaWords, recordWords } from '@/lib/words/clusterWords'
 import { type ClusterFacts, overviewVerdict } from '@/lib/words/overviewVerdict'
+import { member, silent } from './membersFixtures'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
 const iso = (ms: number) => new Date(ms).toISOString()
@@ -30,7 +32,7 @@ function cluster(more: Partial<Cluster> = {}): Cluster {
     since: iso(now - DAY),
     leader: { memberId: 'b', name: 'm1', since: iso(now - DAY) },
     raftTerm: '3',
-    quorum: { voters: 3, healthy: 3, needed: 2, tolerates: 1 },
+    quorum: quorum(3),
     revision: '100',
     compactRevision: '1',
     storedRevision: '98',
@@ -46,17 +48,18 @@ function cluster(more: Partial<Cluster> = {}): Cluster {
     quota: { fullAt: null, growthBytesPerDay: null, mainPrefix: null, reclaimableBytes: null },
     alarms: [],
     alarmsKnown: true,
+    foreign: [],
+    backup: null,
     diverged: [],
     restrictions: [],
     ...more,
   }
 }
-const quorum = (healthy: number, voters = 3) => ({
-  voters,
-  healthy,
-  needed: Math.floor(voters / 2) + 1,
-  tolerates: Math.max(0, healthy - Math.floor(voters / 2) - 1),
-})
+const quorum = (healthy: number, voters = 3) =>
+  quorumOf(
+    Array.from({ length: voters }, (_, at) => (at < healthy ? member('a') : silent('a'))),
+    null,
+  )
 const loss = (agoMs: number, planned = false): LeaderChange => ({
   at: iso(now - agoMs),
   term: '3',
@@ -76,7 +79,7 @@ describe('health in words', () => {
     ['all well', {}, 'ok', '3 of 3 members healthy', 'tolerates 1 failure'],
     ['one member of one', { quorum: quorum(1, 1) }, 'ok', '1 of 1 member healthy', 'tolerates 0 failures'],
     ['one down', { quorum: quorum(2) }, 'warn', '2 of 3 members healthy', 'tolerates 0 failures'],
-    ['quorum lost', { quorum: quorum(1) }, 'critical', '1 of 3 members healthy', 'quorum needs 2: no writes'],
+    ['quorum lost', { quorum: quorum(1) }, 'critical', 'No quorum', '1 of 3 members responding, 2 needed'],
     [
       'nobody answers',
       { quorum: quorum(0), error: 'connection refused' },
@@ -87,10 +90,10 @@ describe('health in words', () => {
     ['no leader', { leader: null }, 'critical', 'No leader', '3 of 3 members healthy'],
     [
       'out of space',
-      { alarms: [{ memberId: 'a', type: 'NOSPACE' }] },
+      { alarms: [{ memberId: 'a', type: 'NOSPACE' }], dbSizeBytes: 2 ** 31 },
       'critical',
-      'NOSPACE alarm: etcd refuses writes',
-      '3 of 3 members healthy',
+      'NOSPACE alarm',
+      'etcd rejects writes',
     ],
     [
       'apiserver',
@@ -120,7 +123,7 @@ describe('health in words', () => {
       'Not recorded',
       'wrong CA',
     ],
-    ['just started', { state: 'backfilling', quorum: quorum(0, 0) }, 'unknown', 'Members not seen yet', 'asking'],
+    ['just started', { state: 'backfilling', quorum: quorum(0, 0) }, 'unknown', 'Members not seen yet', 'connecting'],
   ])('%s', (_, facts, tone, words, detail) => {
     expect(clusterHealth(cluster(facts))).toEqual({ tone, words, detail })
   })
@@ -174,7 +177,7 @@ describe('the verdict over all clusters', () => {
       [],
       'critical',
       '1 of 2 clusters needs attention',
-      'lab is not reachable.',
+      'lab is not reachable (no member responds).',
     ],
     [
       'refused',
@@ -182,7 +185,7 @@ describe('the verdict over all clusters', () => {
       [],
       'critical',
       '1 of 2 clusters needs attention',
-      'lab is not recorded.',
+      'lab is not recorded (wrong password).',
     ],
     [
       'quota near',
@@ -194,7 +197,7 @@ describe('the verdict over all clusters', () => {
       [],
       'warn',
       'prod needs attention',
-      'prod reaches its quota in 9 days.',
+      'prod reaches its quota in about 9 days (1 GiB of 2 GiB used).',
     ],
   ])('%s', (_, clusters, losses, tone, sentence, reasons) => {
     expect(verdict(clusters, losses)).toEqual({ tone, sentence, reasons })
@@ -237,7 +240,18 @@ it.each<[string, Partial<Cluster>, string, string]>([
     'not full within 90 days',
   ],
   ['no forecast', {}, 'neutral', '512 MiB in use'],
-  ['alarm', { alarms: [{ memberId: 'a', type: 'NOSPACE' }] }, 'critical', 'full: etcd refuses writes'],
+  [
+    'alarm',
+    { alarms: [{ memberId: 'a', type: 'NOSPACE' }], dbSizeBytes: 2 ** 31 },
+    'critical',
+    'full: etcd rejects writes',
+  ],
+  [
+    'alarm after defragmentation',
+    { alarms: [{ memberId: 'a', type: 'NOSPACE' }] },
+    'critical',
+    'space is available: disarm the alarm',
+  ],
   ['switched off', { quotaBytes: null, noQuota: true }, 'neutral', 'no quota'],
   ['not told', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
 ])('quota: %s', (_, facts, tone, words) => {
@@ -253,7 +267,7 @@ it('the record says how complete and how far behind', () => {
   expect(reading(1_999, 2_000)).toBe('back-filling, 99 % of 2,000 keys')
   expect(reading(2_000, 2_000)).toBe('back-filling, hashing 2,000 keys')
   expect(reading(500, null)).toBe('back-filling, 500 keys read')
-  expect(reading(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('holding back: etcd takes 0.4 s for a read')
+  expect(reading(1, 2, { latencyMs: 400, usualMs: 2 })).toBe('throttled: etcd takes 0.4 s for a read')
   expect(recordWords(cluster(), [])).toBe('complete, 0.2 s behind')
   expect(recordWords(cluster(), [{ fromMs: 1, toMs: 2, reason: 'x' }])).toBe('1 gap, 0.2 s behind')
   expect(recordWords(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')

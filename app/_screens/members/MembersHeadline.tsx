@@ -1,0 +1,38 @@
+'use client'
+
+import { formatDuration } from '@/app/_client/format'
+import { useCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { Verdict } from '@/app/_ui/Verdict'
+import { MembersTabs } from './MembersTabs'
+import { prepareVerdict, type VerdictInput } from './prepareVerdict'
+
+/** A separate component because it reads the database size, which changes often and should not redraw the charts. */
+export function MembersHeadline({
+  name,
+  members,
+  changes,
+}: { name: string } & Pick<VerdictInput, 'members' | 'changes'>) {
+  const { span, nowMs } = useRange()
+  const cluster = useCluster(name).data
+  if (cluster === undefined) return null
+  const rangeWords = formatDuration(span.toMs - span.fromMs)
+  const { tone, sentence, leader, notes } = prepareVerdict({ cluster, members, changes, rangeWords, nowMs })
+  return (
+    <Verdict
+      tone={tone}
+      sentence={sentence}
+      actions={<MembersTabs cluster={name} tab="members" />}
+      reasons={
+        <>
+          {leader !== null && (
+            <>
+              Leader <span className="mono">{leader.name}</span> {leader.words}.{' '}
+            </>
+          )}
+          {notes.map((note) => `${note}. `)}
+        </>
+      }
+    />
+  )
+}
