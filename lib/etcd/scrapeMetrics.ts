@@ -151,7 +151,7 @@ function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, si
   })
 }
 
-function secureOptions(tls: TlsSettings | null) {
+export function secureOptions(tls: TlsSettings | null) {
   const options: SecureContextOptions = {
     ...(tls?.ca ? { ca: tls.ca } : {}),
     ...(tls?.cert ? { cert: tls.cert } : {}),

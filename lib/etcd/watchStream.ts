@@ -1,6 +1,6 @@
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream'
 import type { Client, Metadata, ServiceError } from '@grpc/grpc-js'
-import { status as grpcStatus } from '@grpc/grpc-js'
+import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
 import { ScopeError } from '../core/errors'
 import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from './wire/watch'
 
@@ -50,6 +50,17 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
       parts.onEnd(new ScopeError('INTERNAL', 'The end of a watch stream could not be explained.', { cause }))
     })
   }
+  // A member that is shutting down sends GOAWAY, then waits up to 7 s for open streams before it hands over leadership.
+  // GOAWAY takes the channel out of READY but leaves the stream open.
+  call.once('metadata', () => {
+    const channel = client.getChannel()
+    const leave = () => {
+      end({ code: grpcStatus.UNAVAILABLE, details: 'the server is closing the connection' })
+      call.cancel()
+    }
+    if (ended || channel.getConnectivityState(false) !== connectivityState.READY) leave()
+    else channel.watchConnectivityState(connectivityState.READY, Number.POSITIVE_INFINITY, leave)
+  })
   call.on('data', (response: WatchResponse) => {
     if (!ended) parts.onResponse(response)
   })

@@ -10,6 +10,7 @@ import {
   type StatusResponse,
   scrapeMetrics,
 } from '../../etcd'
+import { connectionEnd } from '../../etcd/connectionEnd'
 import type { HeaderAnswer, MemberSource, MemberTransport, StatusAnswer } from './memberTransport'
 import { vitalFamilies } from './vitals'
 import { sparseFamilies, wantedFamilies } from './wantedMetrics'
@@ -29,6 +30,7 @@ const scraped: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilie
 export function etcdTransport(settings: ClusterSettings, clock: Clock): MemberTransport {
   return {
     connect: (endpoint) => new EtcdSource(endpoint, settings, clock),
+    connectionEnd: (endpoint, signal) => connectionEnd(endpoint, settings.tls, signal),
     version: (baseUrl, signal) => readServerVersion(baseUrl, settings.tls, signal),
     scrape: (baseUrl, signal) =>
       scrapeMetrics(baseUrl, settings.tls, {

@@ -1,4 +1,5 @@
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
+import type { ConnectionEnd } from '../../etcd/connectionEnd'
 
 /**
  * What the member watch needs of etcd, and no more: `etcdTransport.ts` makes it of lib/etcd, tests make it of nothing.
@@ -59,6 +60,8 @@ export type ScrapedPoint = MetricSeries
 
 export interface MemberTransport {
   connect(endpoint: string): MemberSource
+  /** Holds an idle connection and reports how it ended. */
+  connectionEnd?(endpoint: string, signal: AbortSignal): Promise<ConnectionEnd>
   scrape(baseUrl: string, signal: AbortSignal): Promise<readonly ScrapedFamily[]>
   /** Of the server at a client URL, asked without a user; null when it does not say. */
   version(baseUrl: string, signal: AbortSignal): Promise<string | null>

@@ -1,0 +1,38 @@
+export const leaderClassifications = ['planned', 'unplanned', 'unknown'] as const
+export type LeaderClassification = (typeof leaderClassifications)[number]
+
+/** What the collector observed when leadership changed hands. The keys are stored in the database. */
+const transitions = {
+  /** The old leader handed over and kept running. */
+  transfer: 'planned',
+  /** The old leader handed over while shutting down. */
+  shutdown: 'planned',
+  /** The old leader announced its shutdown, but no member took over from it. */
+  stopped: 'unplanned',
+  /** The old leader's connection closed without an announcement or a handover. */
+  crash: 'unplanned',
+  /** The old leader stopped responding, and its connection was not seen to close. */
+  unresponsive: 'unplanned',
+  /** The old leader kept responding but did not learn of its successor. */
+  isolated: 'unplanned',
+  /** An election was needed although the old leader is reachable. */
+  timeout: 'unplanned',
+  /** The collector was not observing the cluster. */
+  unobserved: 'unknown',
+  /** The observations fit both a handover and a failure. */
+  inconclusive: 'unknown',
+} as const satisfies Record<string, LeaderClassification>
+export type LeaderTransition = keyof typeof transitions
+
+export function isLeaderTransition(value: unknown): value is LeaderTransition {
+  return typeof value === 'string' && Object.hasOwn(transitions, value)
+}
+
+/** Changes stored by earlier versions have only the `planned` flag. */
+export function classificationOf(change: {
+  readonly planned?: boolean
+  readonly transition?: LeaderTransition
+}): LeaderClassification {
+  if (change.transition !== undefined) return transitions[change.transition]
+  return change.planned ? 'planned' : 'unplanned'
+}

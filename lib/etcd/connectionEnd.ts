@@ -1,0 +1,30 @@
+import { connect, constants } from 'node:http2'
+import type { TlsSettings } from '../config/settings'
+import { secureOptions } from './scrapeMetrics'
+
+/** `announced`: the server sent a graceful GOAWAY. `closed`: it did not. `failed`: no connection was established. */
+export type ConnectionEnd = 'announced' | 'closed' | 'failed'
+
+/**
+ * Holds an idle HTTP/2 connection until it ends or the signal aborts. It carries no request, so it cannot delay a
+ * shutdown. It is separate from the gRPC channels because grpc-js does not expose why a connection ended.
+ */
+export function connectionEnd(url: string, tls: TlsSettings | null, signal: AbortSignal): Promise<ConnectionEnd> {
+  return new Promise((resolve) => {
+    const session = connect(url, secureOptions(tls))
+    let isEstablished = false
+    const end = (how: ConnectionEnd) => {
+      resolve(isEstablished ? how : 'failed')
+      signal.removeEventListener('abort', close)
+      session.destroy()
+    }
+    const close = () => end('closed')
+    signal.addEventListener('abort', close)
+    session.once('remoteSettings', () => {
+      isEstablished = true
+    })
+    session.once('goaway', (code) => end(code === constants.NGHTTP2_NO_ERROR ? 'announced' : 'closed'))
+    session.on('error', close)
+    session.once('close', close)
+  })
+}
