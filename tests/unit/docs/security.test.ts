@@ -14,13 +14,13 @@ const rowsOf = (title: string) =>
     .slice(1)
 
 describe('docs/reference/security.md', () => {
-  it.each(rowsOf('What is promised'))('names a test that is there: %s', (row) => {
+  it.each(rowsOf('Guarantees'))('links to an existing test: %s', (row) => {
     const tests = [...row.matchAll(/\]\(([^)]+\.test\.ts)\)/g)].map(([, path]) => join(dirname(page), path ?? ''))
     expect(tests).not.toEqual([])
     expect(tests.filter((path) => !existsSync(path))).toEqual([])
   })
 
-  it('shows the rights in Kubernetes that the manifests grant', () => {
+  it('shows the Kubernetes permissions that the manifests grant', () => {
     const granted = parseAllDocuments(
       readFileSync(resolve(page, '../../../deploy/kubernetes/base/access.yaml'), 'utf8'),
     )
@@ -29,13 +29,13 @@ describe('docs/reference/security.md', () => {
     expect(shown.rules).toEqual(role.rules)
   })
 
-  it('tells the limits that hold', () => {
+  it('documents the enforced limits', () => {
     const told = rowsOf('Limits').join('\n').replaceAll(',', '')
     const inWords = Object.entries(limits).map(([name, limit]) => {
       if (name.endsWith('Bytes')) return `${limit / 1024} KiB`
       return name.endsWith('Ms') ? `${limit / 1000} s` : String(limit)
     })
-    // How long an idle connection is kept refuses nobody.
+    // The keep-alive timeout rejects no request, so it is not documented.
     expect(inWords.filter((words) => !told.includes(words))).toEqual([`${limits.idleForMs / 1000} s`])
   })
 })
