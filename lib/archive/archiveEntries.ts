@@ -35,7 +35,7 @@ function stretchOf(path: string, start: number, bytes: number): Readable {
 }
 
 function broken(): ScopeError {
-  return new ScopeError('UNSUPPORTED', 'cannot be unpacked: it is cut off or damaged')
+  return new ScopeError('UNSUPPORTED', 'cannot be unpacked: it is truncated or corrupt')
 }
 
 const tarBlock = 512
@@ -115,7 +115,7 @@ async function zipEntries(file: FileHandle, path: string): Promise<ArchiveEntry[
     const content = () => {
       if (isLocked) throw refused(name, 'is protected by a password')
       if (method === stored) return stretchOf(path, start, place.packedBytes)
-      if (method !== deflated) throw refused(name, 'is packed in a way of newer tools')
+      if (method !== deflated) throw refused(name, 'uses an unsupported compression method')
       const packed = stretchOf(path, start, place.packedBytes)
       const inflated = createInflateRaw()
       packed.once('error', (error) => inflated.destroy(error))
@@ -129,7 +129,7 @@ async function zipEntries(file: FileHandle, path: string): Promise<ArchiveEntry[
 }
 
 function refused(name: string, why: string): ScopeError {
-  return new ScopeError('UNSUPPORTED', `holds ${name}, which ${why}: unpack it first`)
+  return new ScopeError('UNSUPPORTED', `contains ${name}, which ${why}. Unpack it first`)
 }
 
 /** Numbers that do not fit into 32 bits stand in the entry's extra field, in this order. */

@@ -40,7 +40,7 @@ export async function* auditRuns(file: string, signal: AbortSignal): AsyncGenera
     yield { requests: found.flatMap((event) => requestOf(event) ?? []), leftOut }
   }
   if (events === 0) {
-    throw new ScopeError('BAD_SETTING', `${file} holds no event of an apiserver's audit log.`, { subject: 'FILE' })
+    throw new ScopeError('BAD_SETTING', `${file} contains no Kubernetes audit events.`, { subject: 'FILE' })
   }
 }
 

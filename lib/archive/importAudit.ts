@@ -32,7 +32,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   const { file, store, reader, log, signal } = options
   const row = await reader.cluster(options.cluster)
   if (row === null) {
-    throw new ScopeError('NOT_FOUND', `No cluster named ${JSON.stringify(options.cluster)} is recorded.`, {
+    throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(options.cluster)} was not found in the database.`, {
       subject: 'cluster',
     })
   }

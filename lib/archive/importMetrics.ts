@@ -60,7 +60,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   const members = membersOf(survey.members, row)
   const targets = [...members.keys()]
   if (targets.length === 0) {
-    throw new ScopeError('BAD_SETTING', `${file} holds no metrics of an etcd member.`, { subject: 'FILE' })
+    throw new ScopeError('BAD_SETTING', `${file} contains no etcd member metrics.`, { subject: 'FILE' })
   }
   const archived = row === null || isArchived(row)
   const known = row ?? { ...(await writer.ensureCluster(options.cluster, 'etcd', false)) }
@@ -69,12 +69,14 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   if (range.toMs < range.fromMs) {
     throw new ScopeError(
       'BAD_SETTING',
-      `${options.cluster} has samples of its own since ${isoOf(ownMs ?? 0)}, and ${file} begins after that: nothing was imported.`,
+      `${options.cluster} already has collected samples from ${isoOf(ownMs ?? 0)} onward, and ${file} starts after that time. Nothing was imported.`,
       { subject: 'FILE' },
     )
   }
   if (range.toMs < survey.lastMs)
-    log(`From ${isoOf(range.toMs + 1)} on ${options.cluster} has samples of its own: what is later is left out.`)
+    log(
+      `Skipping samples from ${isoOf(range.toMs + 1)} onward because ${options.cluster} already has collected samples from that time.`,
+    )
   await writer.beginMetricImport(known, range.toMs)
   const { lanes, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
   if (archived) {
@@ -97,7 +99,7 @@ async function surveyed(options: MetricImportOptions): Promise<{ survey: Survey;
   const surveyor = new Surveyor(file, reading, clock.nowMs(), (series, atMs, value) => held?.push(series, atMs, value))
   const progress = new Progress('Checking', options)
   const openEnd = wholeLinesOf(reading, () =>
-    log(`${file} does not end with a line break: its last line may have been cut off, and was left out.`),
+    log(`${file} does not end with a line break. Its last line may be truncated and was skipped.`),
   )
   for await (const lines of metricLines(file, options.signal, openEnd)) {
     surveyor.take(lines)

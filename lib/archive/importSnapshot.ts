@@ -77,15 +77,19 @@ async function refuseLive(name: string, reader: RecordReader): Promise<void> {
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return
   const document = clusterSnapshot.safeParse(row.snapshot?.document)
   if (document.success && document.data.state === 'archived') return
-  throw new ScopeError('BAD_SETTING', `--cluster: ${name} is a watched cluster; an archive needs a name of its own.`, {
-    subject: 'cluster',
-  })
+  throw new ScopeError(
+    'BAD_SETTING',
+    `--cluster: ${name} is a watched cluster. Choose a different name for the archive.`,
+    {
+      subject: 'cluster',
+    },
+  )
 }
 
 function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigint): ScopeError {
   return new ScopeError(
     'BAD_SETTING',
-    `${file} ends at revision ${last}, and ${settings.name} is recorded up to ${known} already: snapshots of one cluster are imported oldest first.`,
+    `${file} ends at revision ${last}, but ${settings.name} is already recorded up to revision ${known}. Import a cluster's snapshots oldest first.`,
     { subject: 'FILE' },
   )
 }
@@ -103,7 +107,7 @@ async function refuseOther(settings: ClusterSettings, known: bigint, options: Im
     if (reason === null) return
     throw new ScopeError(
       'BAD_SETTING',
-      `The snapshot is not of the cluster that is recorded as ${settings.name}: ${reason}.`,
+      `The snapshot does not belong to the cluster recorded as ${settings.name}: ${reason}.`,
       { subject: 'cluster' },
     )
   } catch (error) {
@@ -122,7 +126,11 @@ async function record(
   const cluster = await writer.ensureCluster(settings.name, 'etcd', false)
   const first = await writer.acquire(cluster, ownerName(), leaseTtlMs, clock.nowMs(), isOwnerGone)
   if (first === null) {
-    throw new ScopeError('NOT_OWNER', `Another process writes ${settings.name} at the moment.`, { subject: 'cluster' })
+    throw new ScopeError(
+      'NOT_OWNER',
+      `Another process is writing to ${settings.name}. Try again when it has finished.`,
+      { subject: 'cluster' },
+    )
   }
   const own = new AbortController()
   const signal = AbortSignal.any([options.signal, own.signal])

@@ -49,7 +49,7 @@ export async function openSnapshot(given: string, options: Options): Promise<Pla
     if (format === null) throw refused(given, 'is not an etcd snapshot')
     if (format.kind === 'refused') throw refused(given, format.why)
     if (format.kind === 'database') break
-    if (layer === maxLayers) throw refused(given, 'is packed in itself over and over: unpack it first')
+    if (layer === maxLayers) throw refused(given, 'has too many nested archives. Unpack it first')
     if (layer === 0) options.log(`Unpacking ${given} …`)
     const unpacked = join(options.folder, `unpacked-${layer}`)
     await unpack(format, file, unpacked, given, options)
@@ -59,7 +59,7 @@ export async function openSnapshot(given: string, options: Options): Promise<Pla
   const hasChecksum = await checksumOf(file, given)
   if (hasChecksum) return { file, hasChecksum, notAfterMs }
   if (file === source) file = await copyAtRest(source, options)
-  options.log(`${given} carries no checksum, as a copied database does not: damage inside would not be noticed.`)
+  options.log(`${given} has no checksum, which is normal for a copied database file. Corruption may go undetected.`)
   return { file, hasChecksum, notAfterMs }
 }
 
@@ -87,14 +87,17 @@ const databasePlaces = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db'
 
 async function findDatabase(given: string): Promise<{ source: string; mtimeMs: number }> {
   const named = await statOf(given)
-  if (named === null) throw new ScopeError('BAD_SETTING', `There is no snapshot ${given}.`, { subject: 'FILE' })
+  if (named === null) throw new ScopeError('BAD_SETTING', `The snapshot ${given} does not exist.`, { subject: 'FILE' })
   if (named.isFile()) return { source: given, mtimeMs: named.mtimeMs }
-  if (!named.isDirectory()) throw refused(given, 'cannot be read more than once: save it to a file first')
+  if (!named.isDirectory()) throw refused(given, 'is not a regular file. Save it to a file first')
   for (const place of databasePlaces) {
     const found = await statOf(join(given, place))
     if (found?.isFile()) return { source: join(given, place), mtimeMs: found.mtimeMs }
   }
-  throw refused(given, "is a folder, and not an etcd's data folder (it has no member/snap/db): name one snapshot file")
+  throw refused(
+    given,
+    'is a directory, but not an etcd data directory (it has no member/snap/db). Specify a snapshot file',
+  )
 }
 
 async function recognise(path: string): Promise<SnapshotFormat | null> {
@@ -113,14 +116,14 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
 async function checksumOf(file: string, given: string): Promise<boolean> {
   const behindPages = (await stat(file)).size % 512
   if (behindPages === 0 || behindPages === 32) return behindPages === 32
-  throw refused(given, 'is cut off: its size is not that of a whole snapshot. Copy it again')
+  throw refused(given, 'is truncated: its size is not valid for a snapshot. Copy it again')
 }
 
 /** A database that its etcd writes to cannot be copied whole, and opening it would have to wait for its lock. */
 async function copyAtRest(source: string, options: Options): Promise<string> {
   const atWork = refused(
     source,
-    'belongs to an etcd that is running, and is left alone: save a snapshot with etcdctl snapshot save FILE, and import that',
+    'is in use by a running etcd. Save a snapshot with etcdctl snapshot save FILE and import that file',
   )
   const before = await stat(source, { bigint: true })
   if (await isLocked(before.ino)) throw atWork
@@ -152,7 +155,7 @@ async function requireRoom(bytes: number, given: string, options: Options): Prom
 function tooLarge(given: string, { folder }: Options): ScopeError {
   return refused(
     given,
-    `is larger than what ${join(folder, '..')} has room for: set TMPDIR to a folder with three times its unpacked size`,
+    `needs more space than is available in ${join(folder, '..')}: set TMPDIR to a directory with free space of three times its unpacked size`,
   )
 }
 
@@ -184,7 +187,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
   if (path === null) {
     throw new ScopeError(
       'UNSUPPORTED',
-      `is packed with ${program}, which is not on this machine: install it, or unpack the file first`,
+      `is compressed with ${program}, which is not installed. Install it, or unpack the file first`,
     )
   }
   return async function* (source) {
@@ -198,7 +201,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
     try {
       yield* child.stdout
       await fed
-      if ((await ended) !== 0) throw new ScopeError('UNSUPPORTED', `is damaged, as ${program} says`)
+      if ((await ended) !== 0) throw new ScopeError('UNSUPPORTED', `is corrupt: ${program} failed to decompress it`)
     } finally {
       child.kill()
     }
@@ -213,7 +216,7 @@ function onlySnapshots(roomBytes: number, tooMuch: () => ScopeError): Transform 
     if (head === null || (!enough && head.length < headBytes)) return null
     const known = formatOf(head) !== null
     head = null
-    return known ? null : new ScopeError('UNSUPPORTED', 'holds no etcd snapshot')
+    return known ? null : new ScopeError('UNSUPPORTED', 'contains no etcd snapshot')
   }
   return new Transform({
     transform(chunk: Buffer, _, done) {
@@ -246,14 +249,14 @@ async function theSnapshot(entries: readonly ArchiveEntry[]): Promise<ArchiveEnt
     const rest = found.length > 3 ? ` and ${found.length - 3} more` : ''
     throw new ScopeError(
       'UNSUPPORTED',
-      `holds several snapshots (${names.join(', ')}${rest}): unpack it, and import them oldest first`,
+      `contains several snapshots (${names.join(', ')}${rest}). Unpack it and import them oldest first`,
     )
   }
   const [only] = found
   if (only !== undefined) return only.entry
   const refusal = known.find(({ format }) => format.kind === 'refused')
-  if (refusal?.format.kind !== 'refused') throw new ScopeError('UNSUPPORTED', 'holds no etcd snapshot')
-  throw new ScopeError('UNSUPPORTED', `holds ${refusal.entry.name}, which ${refusal.format.why}`)
+  if (refusal?.format.kind !== 'refused') throw new ScopeError('UNSUPPORTED', 'contains no etcd snapshot')
+  throw new ScopeError('UNSUPPORTED', `contains ${refusal.entry.name}, which ${refusal.format.why}`)
 }
 
 async function headOf(stream: Readable): Promise<Buffer> {

@@ -79,7 +79,7 @@ export async function startRestored(options: Options): Promise<RestoredEtcd> {
 function findEtcdServer(env: Options['env']): string {
   const chosen = env.ETCD_BIN?.trim() ?? ''
   if (chosen !== '' && !isExecutable(chosen)) {
-    throw new ScopeError('BAD_SETTING', `ETCD_BIN names ${chosen}, which is not a program that can be run.`, {
+    throw new ScopeError('BAD_SETTING', `ETCD_BIN is set to ${chosen}, which is not an executable file.`, {
       subject: 'ETCD_BIN',
     })
   }
@@ -87,7 +87,7 @@ function findEtcdServer(env: Options['env']): string {
   if (found !== null) return found
   throw new ScopeError(
     'UNSUPPORTED',
-    'A snapshot is read with etcd, which is not on this machine: install it (Debian: apt install etcd-server etcd-client; macOS: brew install etcd), or set ETCD_BIN to it.',
+    'Importing a snapshot requires etcd, which was not found. Install it (Debian: apt install etcd-server etcd-client; macOS: brew install etcd), or set ETCD_BIN to its path.',
   )
 }
 
@@ -101,7 +101,7 @@ function findSnapshotTool(env: Options['env'], etcd: string): string {
   if (found !== null) return found
   throw new ScopeError(
     'UNSUPPORTED',
-    'A snapshot is restored with etcdutl or etcdctl, and neither is on this machine: install one (Debian: apt install etcd-client).',
+    'Importing a snapshot requires etcdutl or etcdctl, and neither was found. Install one (Debian: apt install etcd-client).',
   )
 }
 
@@ -182,8 +182,10 @@ async function answers(
       if (failure === null) return
       signal.throwIfAborted()
       if (ended() || clock.nowMs() > deadlineMs) {
-        const what = ended() ? 'ended at once; an etcd of the version that wrote it may be needed (ETCD_BIN)' : failure
-        throw new ScopeError('UNSUPPORTED', `The etcd over the restored ${file} does not serve it: ${what}.`)
+        const what = ended()
+          ? 'it exited during startup. Try setting ETCD_BIN to the etcd version that wrote the snapshot'
+          : failure
+        throw new ScopeError('UNSUPPORTED', `The temporary etcd failed to serve the snapshot ${file}: ${what}.`)
       }
       await clock.sleep(100, signal)
     }

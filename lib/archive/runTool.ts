@@ -38,16 +38,16 @@ export function runTool(program: string, args: readonly string[], errand: Errand
 
 /** `Error: …` where the tool says one, else its last line; bbolt meets damage with a crash and pages of its stack. */
 function lastWords(text: string): string {
-  if (/^(panic: |unexpected fault address|fatal error: |goroutine \d+ )/m.test(text)) return 'it is damaged'
+  if (/^(panic: |unexpected fault address|fatal error: |goroutine \d+ )/m.test(text)) return 'the snapshot is corrupt'
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   const error = lines.findLast((line) => line.startsWith('Error: '))
-  return (error?.slice('Error: '.length) ?? lines.at(-1) ?? 'it said nothing').slice(0, 300)
+  return (error?.slice('Error: '.length) ?? lines.at(-1) ?? 'no output').slice(0, 300)
 }
 
 function failed(program: string, args: readonly string[], why: string, { file }: Errand): ScopeError {
   const what = args.slice(0, 2).join(' ')
   return new ScopeError(
     'UNSUPPORTED',
-    `${file} cannot be read: ${basename(program)} ${what} says ${why.replace(/\.?$/, '.')}`,
+    `${file} cannot be read: ${basename(program)} ${what} failed: ${why.replace(/\.?$/, '.')}`,
   )
 }

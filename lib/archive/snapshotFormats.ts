@@ -46,7 +46,7 @@ const refused: readonly Magic[] = (
     [textHex('Salted__'), 'is encrypted with OpenSSL: decrypt it first with openssl enc -d'],
     [
       textHex('SQLite format 3'),
-      'is an SQLite database, which k3s keeps in place of etcd and which has no snapshots: watch that cluster through its apiserver (ETCDSCOPE_KUBECONFIG)',
+      'is a SQLite database, not an etcd snapshot. For k3s with SQLite, watch the cluster through its apiserver (ETCDSCOPE_KUBECONFIG)',
     ],
   ] as const
 ).map(([hex, why]) => [0, hex, { kind: 'refused', why }])

@@ -32,16 +32,20 @@ export async function* textLines(
       isFirst = false
       rest = lines.pop() ?? ''
       if (rest.length > (rest.startsWith('{"') ? jsonLimit : lineLimit))
-        throw new ScopeError('BAD_SETTING', `${file} has a line of more than 1 MiB: it is no metrics text.`, {
-          subject: 'FILE',
-        })
+        throw new ScopeError(
+          'BAD_SETTING',
+          `${file} has a line longer than 1 MiB. Check that the file is in a supported text format.`,
+          {
+            subject: 'FILE',
+          },
+        )
       if (lines.length > 0) yield lines
     }
     if (rest !== '') yield openEnd(rest)
   } catch (error) {
     const damaged = gzipped && error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')
     if (!damaged) throw error
-    throw new ScopeError('BAD_SETTING', `${file} is a damaged gzip file: ${error.message}.`, {
+    throw new ScopeError('BAD_SETTING', `${file} is a corrupt gzip file: ${error.message}.`, {
       subject: 'FILE',
       cause: error,
     })
@@ -56,7 +60,7 @@ const isGzipped = async (file: string) => beginsWith(await firstBytes(file), 0x1
 async function isUtf16(file: string): Promise<boolean> {
   const bytes = await firstBytes(file)
   if (beginsWith(bytes, 0xfe, 0xff)) {
-    throw new ScopeError('BAD_SETTING', `${file} is UTF-16 with the high byte first: save it as UTF-8.`, {
+    throw new ScopeError('BAD_SETTING', `${file} is big-endian UTF-16, which is not supported. Save it as UTF-8.`, {
       subject: 'FILE',
     })
   }

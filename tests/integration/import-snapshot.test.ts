@@ -140,7 +140,7 @@ describe.each(['3.4', '3.5'] as const)('what lies around of an etcd %s', (versio
     const packed = path.join(folder, 'saved')
     await writeFile(packed, gzipSync(await readFile(await snapshotOf(etcd, 'plain'))))
     const dataDir = etcd.members[0]?.dataDir ?? ''
-    await expect(take(dataDir, version)).rejects.toThrow('belongs to an etcd that is running')
+    await expect(take(dataDir, version)).rejects.toThrow('is in use by a running etcd')
     await etcd.members[0]?.stop()
 
     for (const [cluster, file] of [
@@ -169,11 +169,11 @@ describe('what does not fit', () => {
     const before = await recordedCluster(reader, name)
 
     await expect(take(old, '3.5')).rejects.toThrow('oldest first')
-    await expect(take(foreign, '3.5')).rejects.toThrow('not of the cluster that is recorded as archive')
+    await expect(take(foreign, '3.5')).rejects.toThrow('does not belong to the cluster recorded as archive')
     const text = path.join(folder, 'text.db')
     await writeFile(text, 'no snapshot')
     await expect(take(text, '3.5')).rejects.toThrow(`${text} is not an etcd snapshot`)
-    await expect(take(path.join(folder, 'none.db'), '3.5')).rejects.toThrow('There is no snapshot')
+    await expect(take(path.join(folder, 'none.db'), '3.5')).rejects.toThrow('does not exist')
     expect(await recordedCluster(reader, name)).toEqual(before)
     expect((await reader.clusters()).map((row) => row.name)).toEqual([name])
 

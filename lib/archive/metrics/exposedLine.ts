@@ -48,16 +48,16 @@ export class LineReader<T extends object | null> {
     const known = near === 0 ? undefined : this.#known.get(line.slice(0, near))
     if (known === undefined && line.trim() === '') return null
     const end = known === undefined ? endOfSeries(line) : near
-    if (end <= 0) throw new LineFault('it is no metric with a value')
+    if (end <= 0) throw new LineFault('expected a metric name followed by a value')
     const rest = line.slice(end).trim()
     if (rest.startsWith('{')) return 'native'
     const exemplar = rest.indexOf('#')
     const [value, time, more] = (exemplar === -1 ? rest : rest.slice(0, exemplar).trimEnd()).split(/\s+/)
-    if (value === undefined || value === '') throw new LineFault('it has no value')
+    if (value === undefined || value === '') throw new LineFault('the sample has no value')
     const atMs = time === undefined ? this.#atMs : this.#timeOf(time)
-    if (atMs === null) throw new LineFault('it has no time, so nobody knows when that was: say it with --time')
+    if (atMs === null) throw new LineFault('the sample has no timestamp. Set one with --time')
     if (atMs > this.#latestMs) throw new LineFault(aheadFault(atMs, this.#latestMs))
-    if (more !== undefined) throw new LineFault('there is more than a value and a time')
+    if (more !== undefined) throw new LineFault('unexpected text after the value and timestamp')
     const series = known === undefined ? this.#seriesOf(line.slice(0, end)) : known
     return { series, value: numberOf(value, 'value'), atMs }
   }
@@ -67,9 +67,10 @@ export class LineReader<T extends object | null> {
     const isSeconds = Math.abs(time) < leastMs
     this.inSeconds ||= isSeconds
     const ms = Math.round(isSeconds ? time * 1000 : time)
-    if (!Number.isFinite(ms) || ms <= 0) throw new LineFault(`its time ${JSON.stringify(text.slice(0, 40))} is none`)
+    if (!Number.isFinite(ms) || ms <= 0)
+      throw new LineFault(`the timestamp ${JSON.stringify(text.slice(0, 40))} is invalid`)
     if (ms < firstEtcdMs) {
-      throw new LineFault(`its time, ${new Date(ms).toISOString()}, is before there was an etcd`)
+      throw new LineFault(`the timestamp ${new Date(ms).toISOString()} predates etcd`)
     }
     return ms
   }
@@ -77,7 +78,7 @@ export class LineReader<T extends object | null> {
   #seriesOf(text: string): T {
     const known = this.#known.get(text)
     if (known !== undefined) return known
-    if (this.#known.size >= seriesLimit) throw new LineFault(`it is series ${seriesLimit + 1}, and more are not read`)
+    if (this.#known.size >= seriesLimit) throw new LineFault(`the file exceeds the limit of ${seriesLimit} series`)
     const made = this.#of(seriesOf(text))
     this.#known.set(text, made)
     return made
@@ -101,13 +102,13 @@ function closingBrace(line: string, open: number): number {
     else if (char === '"') quoted = !quoted
     else if (char === '}' && !quoted) return i + 1
   }
-  throw new LineFault('its labels cannot be read')
+  throw new LineFault('the labels cannot be parsed')
 }
 
 function numberOf(text: string, what: string): number {
   if (/^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text)) return Number(text)
   const word = /^([+-]?)(nan|inf|infinity)$/i.exec(text)
-  if (word === null) throw new LineFault(`its ${what} ${JSON.stringify(text.slice(0, 40))} is no number`)
+  if (word === null) throw new LineFault(`the ${what} ${JSON.stringify(text.slice(0, 40))} is not a number`)
   return word[2]?.toLowerCase() === 'nan' ? Number.NaN : Number(`${word[1]}Infinity`)
 }
 
@@ -118,9 +119,9 @@ const lastDateMs = 8_640_000_000_000_000
 function aheadFault(ms: number, latestMs: number): string {
   const finer = [['microseconds', 1_000] as const, ['nanoseconds', 1_000_000] as const]
   const unit = finer.find(([, perMs]) => ms / perMs >= firstEtcdMs && ms / perMs <= latestMs)?.[0]
-  if (unit !== undefined) return `its time is in ${unit}: write it in milliseconds`
+  if (unit !== undefined) return `the timestamp is in ${unit}. Convert it to milliseconds`
   const written = ms > lastDateMs ? `${ms} ms` : new Date(ms).toISOString()
-  return `its time, ${written}, has not come yet`
+  return `the timestamp ${written} is in the future`
 }
 
 const metricName = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
@@ -135,19 +136,19 @@ function seriesOf(text: string): ExposedSeries {
   const inner = brace === -1 ? '' : text.slice(brace + 1, -1)
   for (label.lastIndex = 0; inner.slice(label.lastIndex).trim() !== ''; ) {
     const found = label.exec(inner)
-    if (found === null) throw new LineFault('its labels cannot be read')
+    if (found === null) throw new LineFault('the labels cannot be parsed')
     const [, plain, quoted, value] = found
     if (value !== undefined) labels[plain ?? unescaped(quoted ?? '')] = unescaped(value)
     else if (quoted !== undefined && inFront === '') {
       inFront = unescaped(quoted)
       isQuoted = true
-    } else throw new LineFault('its labels cannot be read')
+    } else throw new LineFault('the labels cannot be parsed')
   }
   // A dump of Prometheus' database gives the name among the labels.
   const { __name__: within, ...own } = labels
   const name = inFront === '' && within !== undefined ? within : inFront
   if (!isQuoted && within === undefined && !metricName.test(name))
-    throw new LineFault(`${JSON.stringify(name.slice(0, 80))} is no name of a metric`)
+    throw new LineFault(`${JSON.stringify(name.slice(0, 80))} is not a valid metric name`)
   return { name, labels: own }
 }
 

@@ -60,9 +60,7 @@ export function importedSeries({ name, labels }: ExposedSeries, reading: Reading
   if (wanted === undefined || (wanted.kind === 'histogram') !== (part !== 'value')) return null
   const target = labels.instance ?? labels.endpoint ?? reading.instance
   if (target === null || target === '') {
-    throw new LineFault(
-      `${name} has neither the label instance nor endpoint, so nobody knows whose it is: say it with --instance`,
-    )
+    throw new LineFault(`${name} has no instance or endpoint label to identify the member. Set one with --instance`)
   }
   const bound = part === 'bucket' ? boundOf(name, labels.le) : null
   return { target, metric, wanted, part, bound, labels: labelsOf(metric, labels), from: labels }
@@ -77,6 +75,6 @@ function partOf(name: string): { metric: string; part: ImportedSeries['part'] } 
 function boundOf(name: string, text: string | undefined): number {
   if (text === '+Inf' || text === 'Inf') return Number.POSITIVE_INFINITY
   const bound = text === undefined || text === '' ? Number.NaN : Number(text)
-  if (Number.isNaN(bound)) throw new LineFault(`${name} has no label le with a number`)
+  if (Number.isNaN(bound)) throw new LineFault(`${name} has no numeric le label`)
   return bound
 }

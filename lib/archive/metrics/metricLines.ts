@@ -26,10 +26,7 @@ function formOf(line: string, file: string): 'text' | 'series' | 'answer' {
   if (/^\s*\{\s*"metric"\s*:/.test(line)) return 'series'
   if (/^\s*\{\s*("(status|data)"|$)/.test(line)) return 'answer'
   if (/^"?(time|date|series)"?\s*[,;\t]/i.test(line)) {
-    throw unreadable(
-      file,
-      'is a table of a chart, whose numbers are rounded: export the metrics with promtool tsdb dump',
-    )
+    throw unreadable(file, 'is a chart export with rounded values. Export the metrics with promtool tsdb dump')
   }
   return 'text'
 }
@@ -54,7 +51,7 @@ function seriesLines(line: string, file: string): string[] {
 function answerLines(text: string, file: string): string[] {
   const { data } = parsed(text, file) as { data?: { resultType?: string; result?: readonly JsonSeries[] } }
   if (data?.resultType !== 'matrix' || !Array.isArray(data.result)) {
-    throw unreadable(file, 'holds no ranges: ask /api/v1/query_range for them')
+    throw unreadable(file, 'contains no range query results. Export them from /api/v1/query_range')
   }
   return data.result.flatMap(({ metric = {}, values = [] }: JsonSeries) => {
     const name = printed(metric)
@@ -69,7 +66,7 @@ function parsed(text: string, file: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    throw unreadable(file, `is JSON that was cut off or damaged (${error instanceof Error ? error.message : error})`)
+    throw unreadable(file, `contains truncated or invalid JSON (${error instanceof Error ? error.message : error})`)
   }
 }
 

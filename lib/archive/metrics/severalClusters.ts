@@ -78,7 +78,7 @@ export class SeveralClusters {
           const name = labelBetween([[one.from], [other.from]], all)
           // Under the same labels it is one member that became another and went back.
           if (name === null) continue
-          const why = `, and ${target} is two members at the same time, ${one.id} and ${other.id}`
+          const why = `, and ${target} reports two member IDs at the same time, ${one.id} and ${other.id}`
           return foundBy(name, [one.from[name], other.from[name]], why)
         }
       }
@@ -133,7 +133,7 @@ class PeerGroups {
     const name = labelBetween(apart, apart.flat())
     if (name === null) return null
     const values = apart.map(([first]) => first?.[name])
-    return foundBy(name, values, ', and the members of one are no peers of the others')
+    return foundBy(name, values, ', and their members are not peers of each other')
   }
 }
 

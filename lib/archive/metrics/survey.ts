@@ -113,14 +113,15 @@ export class Surveyor {
   /** Rejects with BAD_SETTING where the file was cut off, or holds several clusters: members may share addresses. */
   result(): Survey {
     if (this.#reader.inSeconds && !this.#isEnded) {
-      const sentence = 'does not end with # EOF, as OpenMetrics does: it was cut off. If it is whole, add that line'
+      const sentence =
+        'does not end with # EOF, which OpenMetrics requires, so it may be truncated. If it is complete, add that line'
       throw new ScopeError('BAD_SETTING', `${this.#file} ${sentence}. Nothing was imported.`, { subject: 'FILE' })
     }
     const several = this.#clusters.found()
     if (several !== null) {
       throw new ScopeError(
         'BAD_SETTING',
-        `${this.#file} holds several clusters, ${several.by}: choose one with --match ${several.match}. Nothing was imported.`,
+        `${this.#file} contains several clusters: ${several.by}. Choose one with --match ${several.match}. Nothing was imported.`,
         { subject: 'FILE' },
       )
     }

@@ -346,7 +346,7 @@ describe('as people have them', () => {
   test('several clusters are refused by name, and one can be chosen', async () => {
     record = await testRecord()
     const text = [one(111, 0, ',cluster="prod"'), one(999, 0, ',cluster="test"')].join('\n')
-    await expect(imported(text)).rejects.toThrow('cluster is prod, test: choose one with --match cluster=prod')
+    await expect(imported(text)).rejects.toThrow('cluster is prod, test. Choose one with --match cluster=prod')
     expect(await stored()).toBeNull()
     await imported(text, { reading: { match: { cluster: 'test' }, instance: null, atMs: null } })
     expect(await sizes()).toEqual([[0, 999, 0]])
@@ -432,17 +432,17 @@ describe('as people have them', () => {
     const reading = { match: {}, instance: 'a', atMs: at(0) }
     await imported(`${size} 7${end}`, { reading, log: (text) => log.push(text) })
     expect((await stored())?.map(({ metric }) => metric)).toEqual([size])
-    expect(log.join().includes('its last line may have been cut off, and was left out')).toBe(says)
+    expect(log.join().includes('Its last line may be truncated and was skipped')).toBe(says)
   })
 
   test.each([
-    ['a table', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'table of a chart'],
+    ['a table', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'chart export'],
     ['JSON that was cut off', rangeAnswer(size).slice(0, -5), 'cut off'],
-    ['a time without etcd', `${size}{instance="a"} 1 1000`, 'before there was an etcd'],
-    ['a time in microseconds', `${size}{instance="a"} 1 ${at(0)}000`, 'line 1: its time is in microseconds'],
-    ['a time in nanoseconds', `${size}{instance="a"} 1 ${at(0)}000000`, 'its time is in nanoseconds'],
-    ['a time to come', `${size}{instance="a"} 1 ${Date.UTC(2150, 0)}`, '2150-01-01T00:00:00.000Z, has not come yet'],
-    ['a time that no date can be', `${size}{instance="a"} 1 9e30`, 'has not come yet'],
+    ['a time without etcd', `${size}{instance="a"} 1 1000`, 'predates etcd'],
+    ['a time in microseconds', `${size}{instance="a"} 1 ${at(0)}000`, 'line 1: the timestamp is in microseconds'],
+    ['a time in nanoseconds', `${size}{instance="a"} 1 ${at(0)}000000`, 'the timestamp is in nanoseconds'],
+    ['a time to come', `${size}{instance="a"} 1 ${Date.UTC(2150, 0)}`, '2150-01-01T00:00:00.000Z is in the future'],
+    ['a time that no date can be', `${size}{instance="a"} 1 9e30`, 'is in the future'],
   ])('%s is refused with its cause', async (_what, text, cause) => {
     record = await testRecord()
     await expect(imported(text)).rejects.toThrow(cause)
@@ -458,14 +458,14 @@ function rangeAnswer(metric: string): string {
 describe('a file that cannot be read changes nothing and names the line', () => {
   const good = line('prometheus', 'etcd_server_has_leader', target('a'), 1, 0)
   test.each([
-    ['no time', 'etcd_server_has_leader{instance="a"} 1', 'line 2: it has no time'],
-    ['no number', `etcd_server_has_leader{instance="a"} one ${at(0)}`, 'its value "one" is no number'],
-    ['no value', 'etcd_server_has_leader{instance="a"}', 'it has no value'],
-    ['broken labels', `etcd_server_has_leader{instance="a} 1 ${at(0)}`, 'labels cannot be read'],
-    ['nobody', `etcd_server_has_leader{job="etcd"} 1 ${at(0)}`, 'neither the label instance nor endpoint'],
-    ['too much', `etcd_server_has_leader{instance="a"} 1 ${at(0)} 7`, 'more than a value and a time'],
-    ['a bad time', 'etcd_server_has_leader{instance="a"} 1 -4', 'its time "-4" is none'],
-    ['no bound', `etcd_disk_wal_fsync_duration_seconds_bucket{instance="a"} 1 ${at(0)}`, 'no label le'],
+    ['no time', 'etcd_server_has_leader{instance="a"} 1', 'line 2: the sample has no timestamp'],
+    ['no number', `etcd_server_has_leader{instance="a"} one ${at(0)}`, 'the value "one" is not a number'],
+    ['no value', 'etcd_server_has_leader{instance="a"}', 'the sample has no value'],
+    ['broken labels', `etcd_server_has_leader{instance="a} 1 ${at(0)}`, 'labels cannot be parsed'],
+    ['nobody', `etcd_server_has_leader{job="etcd"} 1 ${at(0)}`, 'no instance or endpoint label'],
+    ['too much', `etcd_server_has_leader{instance="a"} 1 ${at(0)} 7`, 'unexpected text after the value and timestamp'],
+    ['a bad time', 'etcd_server_has_leader{instance="a"} 1 -4', 'the timestamp "-4" is invalid'],
+    ['no bound', `etcd_disk_wal_fsync_duration_seconds_bucket{instance="a"} 1 ${at(0)}`, 'no numeric le label'],
     ['no text', '\u0000\u0001 not metrics', 'is no'],
   ])('%s', async (_, bad, message) => {
     record = await testRecord()
@@ -478,13 +478,13 @@ describe('a file that cannot be read changes nothing and names the line', () => 
     const text = Array.from({ length: 5_000 }, (_, scrape) =>
       line('prometheus', 'etcd_server_has_leader', target('a'), scrape % 7, scrape),
     ).join('\n')
-    await expect(imported(gzipSync(text).subarray(0, 2_000))).rejects.toThrow('damaged gzip file')
+    await expect(imported(gzipSync(text).subarray(0, 2_000))).rejects.toThrow('corrupt gzip file')
     expect(await stored()).toBeNull()
   })
 
   test('a file without any etcd member', async () => {
     record = await testRecord()
-    await expect(imported(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no metrics of an etcd member')
+    await expect(imported(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
     expect(await stored()).toBeNull()
   })
 })

@@ -74,7 +74,7 @@ it.each<[string, Buffer, Buffer]>([
 it.each(['zstd', 'xz'] as const)('%s is read with its program, or the program is named', async (name) => {
   const path = await given(bytesOf(name))
   await expect(opened(path, { env: { PATH: folder } })).rejects.toThrow(
-    `${path} is packed with ${name}, which is not on this machine: install it, or unpack the file first.`,
+    `${path} is compressed with ${name}, which is not installed. Install it, or unpack the file first.`,
   )
   // A program of the same name stands in for the real one, which not every machine has.
   const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await given(snapshot, 'unpacked')}"\n`
@@ -104,22 +104,22 @@ const bomb = gzipSync(Buffer.concat([database, Buffer.alloc(4_000_000)]))
 it.each<[string, Buffer, string | RegExp]>([
   ['text', Buffer.from('no snapshot'), 'is not an etcd snapshot.'],
   ['nothing', Buffer.alloc(0), 'is not an etcd snapshot.'],
-  ['packed text', gzipSync('no snapshot'), 'holds no etcd snapshot.'],
-  ['packed zeros', gzipSync(Buffer.alloc(4_000_000)), 'holds no etcd snapshot.'],
-  ['an archive without one', gzipSync(gzipSync('no snapshot')), 'holds no etcd snapshot.'],
-  ['a snapshot that is cut off', snapshot.subarray(0, 5000), 'is cut off'],
+  ['packed text', gzipSync('no snapshot'), 'contains no etcd snapshot.'],
+  ['packed zeros', gzipSync(Buffer.alloc(4_000_000)), 'contains no etcd snapshot.'],
+  ['an archive without one', gzipSync(gzipSync('no snapshot')), 'contains no etcd snapshot.'],
+  ['a snapshot that is cut off', snapshot.subarray(0, 5000), 'is truncated'],
   ['a packed one that is cut off', gzipSync(snapshot).subarray(0, 30), 'cannot be unpacked: unexpected end of file.'],
-  ['a zip that is cut off', bytesOf('zip').subarray(0, 60), 'cannot be unpacked: it is cut off or damaged.'],
+  ['a zip that is cut off', bytesOf('zip').subarray(0, 60), 'cannot be unpacked: it is truncated or corrupt.'],
   [
     'several at once',
     bytesOf('twoTgz'),
-    'holds several snapshots (s.db, t.db): unpack it, and import them oldest first.',
+    'contains several snapshots (s.db, t.db). Unpack it and import them oldest first.',
   ],
   ['one behind a password', bytesOf('zipLocked'), 'holds s.db, which is protected by a password'],
   ['age', Buffer.from('age-encryption.org/v1\n'), 'is encrypted with age: decrypt it first with age -d.'],
   ['the database of k3s without etcd', Buffer.from('SQLite format 3\0'), 'ETCDSCOPE_KUBECONFIG'],
   ['more than the disk has room for', bomb, 'set TMPDIR'],
-  ['layer upon layer', [1, 2, 3, 4, 5].reduce((bytes) => gzipSync(bytes), snapshot), 'is packed in itself'],
+  ['layer upon layer', [1, 2, 3, 4, 5].reduce((bytes) => gzipSync(bytes), snapshot), 'has too many nested archives'],
 ])('%s is refused in one sentence', async (_, bytes, why) => {
   const path = await given(bytes)
   const refusal = opened(path, { roomBytes: 1_000_000 })
@@ -129,8 +129,8 @@ it.each<[string, Buffer, string | RegExp]>([
 })
 
 it('a missing file, a device and a folder of something else are refused', async () => {
-  await expect(opened('/dev/null')).rejects.toThrow('save it to a file first')
-  await expect(opened(join(folder, 'none.db'))).rejects.toThrow('There is no snapshot')
-  await expect(opened(folder)).rejects.toThrow('name one snapshot file')
+  await expect(opened('/dev/null')).rejects.toThrow('Save it to a file first')
+  await expect(opened(join(folder, 'none.db'))).rejects.toThrow('does not exist')
+  await expect(opened(folder)).rejects.toThrow('Specify a snapshot file')
   expect(existsSync(join(temporary, 'copied'))).toBe(false)
 })

@@ -80,7 +80,7 @@ describe('a saved audit log', () => {
   })
 
   it.each(['', 'no log at all\n', '{"kind":"Pod"}\n'])('is refused when it holds no event: %j', async (text) => {
-    await expect(read(saved(text))).rejects.toThrow("holds no event of an apiserver's audit log")
+    await expect(read(saved(text))).rejects.toThrow('contains no Kubernetes audit events')
   })
 })
 
