@@ -128,6 +128,6 @@ export function codeOf<T extends string>(words: readonly T[], word: T): number {
 
 export function wordOf<T extends string>(words: readonly T[], code: number): T {
   const word = words[code]
-  if (word === undefined) throw new RangeError(`no word for code ${code} among ${words.join(', ')}`)
+  if (word === undefined) throw new RangeError(`unknown code ${code} for the values ${words.join(', ')}`)
   return word
 }

@@ -55,7 +55,7 @@ export function unpackSamples(packed: Uint8Array): SamplePage {
     at += bytes.copy(one, sumBytes, at, at + length - 1 - sumBytes)
     return one
   })
-  if (at !== bytes.byteLength) throw new RangeError('a page of samples is cut')
+  if (at !== bytes.byteLength) throw new RangeError('a sample page is truncated')
   return { columns, histograms }
 }
 
@@ -73,10 +73,11 @@ function unpackNumbers(bytes: Buffer, from: number, count: number): { numbers: n
   let at = from + 1
   if (kind === kinds.doubles) {
     const end = at + count * 8
-    if (end > bytes.byteLength) throw new RangeError('a page of samples is cut')
+    if (end > bytes.byteLength) throw new RangeError('a sample page is truncated')
     return { numbers: doublesOf(bytes.subarray(at, end), count), end }
   }
-  if (kind !== kinds.whole && kind !== kinds.steps) throw new RangeError(`a page of samples has a column of ${kind}`)
+  if (kind !== kinds.whole && kind !== kinds.steps)
+    throw new RangeError(`a sample page has the unknown column type ${kind}`)
   const numbers: number[] = []
   let before = 0
   for (let i = 0; i < count; i++) {

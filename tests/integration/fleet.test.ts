@@ -111,7 +111,7 @@ describe('collectors over one PostgreSQL', () => {
       const lines = await move(databaseUrl, file)
       expect(lines.map((line) => line.split(':')[0])).toEqual(['one', 'two'])
       expect(await move(file, again)).toEqual(lines)
-      await expect(move(file, again)).rejects.toThrow(/holds a record already/)
+      await expect(move(file, again)).rejects.toThrow(/already contains etcdscope data/)
     } finally {
       await rm(folder, { recursive: true, force: true })
     }
@@ -140,7 +140,9 @@ describe('collectors over one PostgreSQL', () => {
     await sql.unsafe(`ALTER DATABASE "${name}" SET search_path = public, pg_catalog`)
     await sql.unsafe(`CREATE FUNCTION public.pg_advisory_xact_lock(BIGINT) RETURNS VOID LANGUAGE sql AS ''`)
     await sql.end()
-    await expect(openWriter({ databaseUrl: url, clock: systemClock })).rejects.toThrow(/locks hold nothing/)
+    await expect(openWriter({ databaseUrl: url, clock: systemClock })).rejects.toThrow(
+      /does not enforce advisory locks/,
+    )
   })
 
   it("is asked as the store's statements are written, with none of its planner's own joins", () => {
@@ -227,8 +229,6 @@ describe('a standby that takes over without the newest transactions', () => {
     expect(await recordedEvents(reader, cluster, 1)).toEqual(await witnessEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     // Which of the two depends on what it was writing when the other server came.
-    expect(said.join('')).toMatch(
-      /lost its latest transactions|has lost its newest transactions|another server answers/,
-    )
+    expect(said.join('')).toMatch(/lost its latest transactions|switched to a different server/)
   })
 })

@@ -53,7 +53,7 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
       'a file that is no database',
       [],
       { DATABASE_URL: 'file:./noise.db' },
-      /noise\.db is damaged or not a SQLite file/,
+      /noise\.db is corrupt or is not a SQLite file/,
     ],
     [
       'PostgreSQL that is not there',

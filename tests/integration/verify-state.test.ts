@@ -82,7 +82,7 @@ describe('a record that was altered', () => {
       'zz/last',
       'the key is missing from',
     ],
-    ['counts otherwise', 'UPDATE change SET version = 7 WHERE revision = $head', 'zz/last', 'and 7 since'],
+    ['counts otherwise', 'UPDATE change SET version = 7 WHERE revision = $head', 'zz/last', 'history has version 7 '],
     [
       'holds another value',
       'UPDATE change SET value_id = (SELECT min(id) FROM value) WHERE revision = $head',

@@ -36,7 +36,9 @@ async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promis
     (world) => playSchedule(world, chosen),
   )
   // A reader fails once when another server answers, and forgets what it knew.
-  await shelf.reader.clusters().catch((error) => expect(error.message).toBe('another server answers'))
+  await shelf.reader
+    .clusters()
+    .catch((error) => expect(error.message).toBe('the connection switched to a different server'))
   expect(mishaps).toEqual([])
   expect(await compareRecord(shelf.reader, cluster, result), `seed ${seed}\n${log.join('\n')}`).toEqual([])
 }

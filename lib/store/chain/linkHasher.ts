@@ -90,12 +90,13 @@ export function createLinkHasher(): LinkHasher {
   }
 
   function putByte(value: number): void {
-    if (!Number.isInteger(value) || value < 0 || value > 0xff) throw new RangeError(`${value} is not a code`)
+    if (!Number.isInteger(value) || value < 0 || value > 0xff)
+      throw new RangeError(`${value} is not a valid 8-bit code`)
     view.setUint8(used, value)
     used += 1
   }
   function putSmall(value: number): void {
-    if (value >>> 0 !== value) throw new RangeError(`${value} is not a count`)
+    if (value >>> 0 !== value) throw new RangeError(`${value} is not a valid 32-bit count`)
     view.setUint32(used, value)
     used += 4
   }

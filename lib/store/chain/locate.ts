@@ -43,10 +43,10 @@ function missing(
   const from = before?.revision ?? bounds.from
   const expected = before !== undefined && before.revision === after?.revision ? before.ordinal + 1 : 0
   if (after !== undefined && after.ordinal !== expected) {
-    const reason = `its change ${expected} is missing: the next one is ${after.ordinal}`
+    const reason = `change ${expected} of this revision is missing: the next change is ${after.ordinal}`
     return { revision: after.revision, toRevision: after.revision, key: null, reason }
   }
   const last = after === undefined ? bounds.through : after.revision - 1n
   const toRevision = last < from ? from : last
-  return { revision: from, toRevision, key: null, reason: 'a change that was stored here is missing' }
+  return { revision: from, toRevision, key: null, reason: 'a recorded change is missing' }
 }

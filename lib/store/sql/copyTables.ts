@@ -21,7 +21,9 @@ const marker = 'copying'
 type Table = ReturnType<Database['tables']>[number]
 
 export function holdsRecord(name: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', `${name} holds a record already: name an empty database.`, { subject: 'to' })
+  return new ScopeError('BAD_REQUEST', `${name} already contains etcdscope data. Specify an empty database.`, {
+    subject: 'to',
+  })
 }
 
 export function copyTables(from: Database, to: Database, name: string): void {

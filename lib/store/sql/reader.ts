@@ -84,7 +84,7 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
     if (clock.nowMs() >= giveUpAtMs) {
       throw new ScopeError(
         'UNREACHABLE',
-        `There is no record at ${shownLocation(path)} yet: start the collector, or check DATABASE_URL.`,
+        `There is no etcdscope database at ${shownLocation(path)} yet. Start the collector, or check DATABASE_URL.`,
         { subject: 'DATABASE_URL' },
       )
     }

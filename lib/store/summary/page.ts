@@ -59,7 +59,7 @@ export function unpackSummaries(packed: Uint8Array): SummaryPage {
     start += length.value + 1
   }
   const body = at
-  if (body + start !== bytes.length) throw new RangeError('a page of summaries is cut')
+  if (body + start !== bytes.length) throw new RangeError('a summary page is truncated')
   starts.push(start)
   let folded: string | null = null
 

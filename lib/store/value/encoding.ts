@@ -85,7 +85,7 @@ export function decodeValue(
   const options = { chunkSize: Math.max(64, length + 1), maxOutputLength: length + 1 }
   if (encoding === DEFLATE) return inflateRawSync(bytes, options)
   if (base === null || (encoding !== PATCH && encoding !== DELTA)) {
-    throw new RangeError(`encoding ${encoding} without its base`)
+    throw new RangeError(`encoding ${encoding} is unknown or its base value is missing`)
   }
   if (encoding === PATCH) return applyPatch(bytes, base, length)
   return inflateRawSync(bytes, { ...options, dictionary: dictionaryOf(base) })

@@ -41,7 +41,7 @@ export function readPacked(
       continue
     }
     const byte = packed[from + (digit >> 1)]
-    if (byte === undefined) throw new RangeError('digits are cut short')
+    if (byte === undefined) throw new RangeError('the hex digits are truncated')
     target[to + i] = alphabet[digit % 2 === 0 ? byte >> 4 : byte & 15] ?? 0
     digit++
   }

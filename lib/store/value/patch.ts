@@ -11,7 +11,7 @@ export function applyPatch(patch: Uint8Array, base: Uint8Array, length: number):
   const tail = readVarint(patch, head.end)
   const middle = patch.subarray(tail.end)
   const fits = head.value + tail.value <= base.length && head.value + middle.length + tail.value === length
-  if (!fits) throw new RangeError('the patch does not fit its base')
+  if (!fits) throw new RangeError('the patch does not match its base value')
   const value = new Uint8Array(length)
   value.set(base.subarray(0, head.value))
   value.set(middle, head.value)

@@ -293,5 +293,5 @@ function copy(
 }
 
 function unfit(): RangeError {
-  return new RangeError('the splice does not fit its sources')
+  return new RangeError('the splice does not match its source values')
 }

@@ -10,7 +10,7 @@ export function readVarint(bytes: Uint8Array, from: number): { value: number; en
     if (byte < 0x80) return { value, end: at + 1 }
     scale *= 128
   }
-  throw new RangeError('a number is cut short')
+  throw new RangeError('a varint is truncated')
 }
 
 export function varintsOf(numbers: readonly number[]): Buffer {

@@ -12,7 +12,7 @@ describe('append', () => {
     const { append, reader, cluster, writer } = await testRecord()
     await append([change({ revision: 2n }), change({ revision: 3n })])
     await expect(append([change({ revision: 3n })])).rejects.toMatchObject({ code: 'INTERNAL' })
-    await expect(append([change({ revision: 2n }), change({ revision: 4n })])).rejects.toThrow(/stored already/)
+    await expect(append([change({ revision: 2n }), change({ revision: 4n })])).rejects.toThrow(/already stored/)
     expect((await reader.changes(cluster, {}, everything)).map((c) => c.revision)).toEqual([2n, 3n])
     expect((await writer.cursor(cluster)).revision).toBe(3n)
   })
@@ -20,7 +20,7 @@ describe('append', () => {
   it.each([
     ['ordinals that do not count up', [change({ revision: 2n, ordinal: 1 })], 2n, /ordinal 1 where 0 is due/],
     ['revisions out of order', [change({ revision: 3n }), change({ revision: 2n })], 3n, /out of order/],
-    ['an end below its last change', [change({ revision: 3n })], 2n, /lies above its end/],
+    ['an end below its last change', [change({ revision: 3n })], 2n, /is after its last revision/],
     [
       'a key that changes twice in one revision',
       [change({ revision: 2n, key: bytes('k') }), change({ revision: 2n, ordinal: 1, key: bytes('k') })],
@@ -48,7 +48,7 @@ describe('append', () => {
     await writer.append(batch(2n))
     db.exec(`INSERT INTO change (epoch_id, revision, ordinal, key_id, kind, at_ms, age, version, value_bytes)
              VALUES (1, 5, 0, 0, 0, 0, 0, 1, 0)`)
-    await expect(writer.append(batch(3n, 4n, 5n))).rejects.toThrow(/breaks a guarantee/)
+    await expect(writer.append(batch(3n, 4n, 5n))).rejects.toThrow(/violates a database constraint/)
     db.exec('DELETE FROM change WHERE revision = 5')
     expect((await writer.cursor(cluster)).revision).toBe(2n)
     const counts = ['change', 'value', 'key'].map((table) => db.prepare(`SELECT count(*) FROM ${table}`).get()?.[0])

@@ -41,7 +41,7 @@ describe('SQLite below the store', () => {
       opened()
         .prepare('SELECT ?, ?')
         .get(...values),
-    ).toThrow(/2 are asked for/)
+    ).toThrow(/SQL parameters, expected 2/)
   })
 
   it('undoes a transaction that throws, and keeps other writers out of one that runs', () => {

@@ -83,7 +83,7 @@ describe('a database that cannot be used is named in one sentence', () => {
     writeFileSync(path, 'this is no database, but it is long enough to be looked at '.repeat(40))
     await expect(openWriter({ databaseUrl: path, clock })).rejects.toMatchObject({
       code: 'STORE_UNWRITABLE',
-      message: expect.stringContaining(`${path} is damaged or not a SQLite file`),
+      message: expect.stringContaining(`${path} is corrupt or is not a SQLite file`),
     })
     await expect(openReader({ databaseUrl: path })).rejects.toThrow(/damaged/)
   })

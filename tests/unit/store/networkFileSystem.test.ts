@@ -9,11 +9,7 @@ const cifs = 0xff534d42n
 
 describe('a database on a network file system', () => {
   it.each([
-    [
-      'NFS',
-      0x6969n,
-      /\(NFS\).*set DATABASE_URL to a file on a disk of this machine, or to a PostgreSQL server \(postgresql:/,
-    ],
+    ['NFS', 0x6969n, /\(NFS\).*Set DATABASE_URL to a file on a local disk, or to a PostgreSQL server \(postgresql:/],
     ['CephFS', 0x00c36400n, /\(CephFS\)/],
     ['CIFS', cifs, /\(CIFS\)/],
     ['CIFS as a signed number', BigInt.asIntN(32, cifs), /\(CIFS\)/],

@@ -135,7 +135,7 @@ describe('a record that a released version wrote', () => {
     const db = openTables(databaseUrl)
     db.run("UPDATE _prisma_migrations SET checksum = 'of another text' WHERE migration_name LIKE '%_record'")
     db.close()
-    const sentence = /was written by a version of etcdscope that was never released.*move it away/
+    const sentence = /was written by an unreleased version of etcdscope.*Move it aside/
     await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toThrow(sentence)
     await expect(openWriter({ databaseUrl, clock: systemClock })).rejects.toThrow(sentence)
   })

@@ -214,7 +214,7 @@ describe('retention', () => {
       status: 1_800_000_000_000,
       configuration: 1_800_000_000_000,
     })
-    expect(result.problem).toMatch(/does not follow from its changes/)
+    expect(result.problem).toMatch(/does not match its changes/)
     expect(rows()).toBe(stored)
     expect((await verified(record)).firstBad).toEqual(before.firstBad)
   })
@@ -256,21 +256,21 @@ describe('a record that retention has been over', () => {
       'DELETE FROM removed WHERE key_id = (SELECT min(key_id) FROM removed)',
       /removed|follows version/,
     ],
-    ['the horizon moved', 'UPDATE horizon SET revision = revision - 1', /how far retention has gone/],
+    ['the horizon moved', 'UPDATE horizon SET revision = revision - 1', /stored retention progress/],
     [
       'the link that speaks for what is left deleted',
       'DELETE FROM chain_link WHERE kind = 8 AND seq = (SELECT max(seq) FROM chain_link WHERE kind = 8)',
-      /speaks for|missing/,
+      /accounts for|missing/,
     ],
     [
       'a thinned link pointed at another',
       `UPDATE chain_link SET body = json_set(body, '$.by', 1) WHERE kind = 9`,
-      /speaks for/,
+      /accounts for/,
     ],
     [
       'a later statement hidden',
       `UPDATE chain_link SET body = json_set(body, '$.by', (SELECT min(seq) FROM chain_link WHERE kind = 8)) WHERE kind = 9 AND seq = (SELECT max(seq) FROM chain_link WHERE kind = 9)`,
-      /speaks for|before retention/,
+      /accounts for|before retention/,
     ],
   ])('tells of %s', async (_, sql, reason) => {
     const { record, db } = await thinned()

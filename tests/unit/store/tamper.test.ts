@@ -83,7 +83,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     db.exec('DELETE FROM chain_link; DELETE FROM late_change; DELETE FROM key_before')
-    expect((await verified(record)).firstBad?.reason).toMatch(/no link of the chain opens/)
+    expect((await verified(record)).firstBad?.reason).toMatch(/no link that starts this epoch/)
     const writer = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
     onTestFinished(() => writer.close())
     await writer.ensureCluster('prod', 'etcd', false)
@@ -97,7 +97,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     const record = await testRecord()
     await record.append([change({ revision: 2n })])
     const before = (await verified(record)).chain
-    await expect(record.append([change({ revision: 2n })])).rejects.toThrow(/stored already/)
+    await expect(record.append([change({ revision: 2n })])).rejects.toThrow(/already stored/)
     expect((await verified(record)).chain).toEqual(before)
     await record.append([change({ revision: 3n })])
     expect((await verified(record)).firstBad).toBeNull()
@@ -253,16 +253,16 @@ describe('the record tampered with is found and located', () => {
     ["a key's earlier description", 'DELETE FROM key_before', /altered/],
     ['a late row', 'DELETE FROM change WHERE epoch_id = 1 AND revision = 1', /missing/],
     ['the mark of a late row', 'DELETE FROM late_change', /not written|missing/],
-    ['a deleted gap', 'DELETE FROM gap', /declared gap is missing/],
+    ['a deleted gap', 'DELETE FROM gap', /recorded gap is missing/],
     ['a widened gap', 'UPDATE gap SET to_revision = to_revision + 1', /gap was altered/],
     [
       'a made-up gap',
       `INSERT INTO gap (id, epoch_id, from_revision, to_revision, reason, at_ms) VALUES (9, 1, 3, 9, 'made up', 0)`,
-      /not declared/,
+      /not recorded by etcdscope/,
     ],
-    ['the cluster of an epoch', `UPDATE epoch SET etcd_cluster_id = 'dddd' WHERE epoch = 1`, /another etcd cluster/],
-    ['the reason of an epoch', `UPDATE epoch SET reason = 'none' WHERE epoch = 2`, /not as it was/],
-    ['a deleted epoch', 'DELETE FROM epoch WHERE epoch = 2', /epoch that is not there/],
+    ['the cluster of an epoch', `UPDATE epoch SET etcd_cluster_id = 'dddd' WHERE epoch = 1`, /etcd cluster ID differs/],
+    ['the reason of an epoch', `UPDATE epoch SET reason = 'none' WHERE epoch = 2`, /altered after it began/],
+    ['a deleted epoch', 'DELETE FROM epoch WHERE epoch = 2', /epoch that does not exist/],
     [
       'a cursor moved on',
       'UPDATE epoch SET cursor_revision = cursor_revision + 10 WHERE epoch = 2',
@@ -271,16 +271,16 @@ describe('the record tampered with is found and located', () => {
     [
       'a cursor moved back',
       'UPDATE epoch SET cursor_revision = 3 WHERE epoch = 2',
-      /links or changes|above the cursor/,
+      /links or changes|after the last recorded revision/,
     ],
     ['the last link', 'DELETE FROM chain_link WHERE seq = (SELECT max(seq) FROM chain_link)', /links or changes/],
-    ['a link in between', 'DELETE FROM chain_link WHERE seq = 5', /link 5 of the chain is missing/],
-    ['the first link', 'DELETE FROM chain_link WHERE seq = 1', /link 1 of the chain is missing/],
+    ['a link in between', 'DELETE FROM chain_link WHERE seq = 5', /hash chain link 5 is missing/],
+    ['the first link', 'DELETE FROM chain_link WHERE seq = 1', /hash chain link 1 is missing/],
     ["a link's hash", 'UPDATE chain_link SET hash = zeroblob(32) WHERE seq = 5', /link 5 .* was altered/],
     ["a link's checksums", 'UPDATE chain_link SET checksums = zeroblob(length(checksums)) WHERE seq = 5', /altered/],
     ["a link's body", `UPDATE chain_link SET body = body || ' ' WHERE kind = 2`, /altered/],
     ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 .* was altered/],
-    ["the cluster's name", `UPDATE cluster SET name = 'other'`, /not as it was/],
+    ["the cluster's name", `UPDATE cluster SET name = 'other'`, /altered after it began/],
   ])('%s', async (_, sql, reason) => {
     const record = await chainedRecord(seed)
     opened(record).exec(sql)

@@ -28,7 +28,7 @@ export function createAccessOperator({ statements, change }: LoggedParts): Acces
     const { id, name, subject, password, createdMs, seenMs } = user
     const taken = statements.raw('SELECT 1 FROM "user" WHERE subject IS NULL AND lower(name) = lower(?) AND id <> ?')
     if (subject === null && taken.get(name, id) !== undefined) {
-      throw new ScopeError('BAD_REQUEST', `name is wrong: another user is called ${JSON.stringify(name)}.`, {
+      throw new ScopeError('BAD_REQUEST', `A user named ${JSON.stringify(name)} already exists. Choose another name.`, {
         subject: 'name',
       })
     }
@@ -86,9 +86,13 @@ export function createAccessOperator({ statements, change }: LoggedParts): Acces
       change({ kind: 'token', read: () => shownToken(token.id) }, () => {
         const { id, name, hash, createdMs, createdBy, endsMs, usedMs } = token
         if (statements.raw('SELECT 1 FROM api_token WHERE name = ?').get(name) !== undefined) {
-          throw new ScopeError('BAD_REQUEST', `name is wrong: another token is called ${JSON.stringify(name)}.`, {
-            subject: 'name',
-          })
+          throw new ScopeError(
+            'BAD_REQUEST',
+            `An API token named ${JSON.stringify(name)} already exists. Choose another name.`,
+            {
+              subject: 'name',
+            },
+          )
         }
         statements
           .run(

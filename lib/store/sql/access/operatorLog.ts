@@ -109,7 +109,7 @@ export function createOperatorLogReader(statements: Statements): OperatorLogRead
           if (numberOf(row[0]) !== seq + 1) return found({ seq: seq + 1, reason: 'this entry is missing' })
           const hash = bytesOf(row[8])
           if (!hashOf(previous, seq + 1, entryOf(row)).equals(hash)) {
-            return found({ seq: seq + 1, reason: 'this entry was altered, or one before it was taken away' })
+            return found({ seq: seq + 1, reason: 'this entry was altered, or an earlier entry was deleted' })
           }
           previous = hash
           seq++
@@ -137,7 +137,7 @@ function entryOf(row: Row): Entry {
 function logRowOf(row: Row): OperatorLogRow {
   const { kind, before, after, ...entry } = entryOf(row)
   const known = operatorKinds.find((one) => one === kind)
-  if (known === undefined) throw new TypeError(`no kind of a change by people: ${kind}`)
+  if (known === undefined) throw new TypeError(`unknown operator log entry kind: ${kind}`)
   const documentOf = (text: string | null): unknown => (text === null ? null : JSON.parse(text))
   return { ...entry, seq: numberOf(row[0]), kind: known, before: documentOf(before), after: documentOf(after) }
 }

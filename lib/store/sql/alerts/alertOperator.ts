@@ -26,9 +26,13 @@ export function createAlertOperator({ statements, pulses, clock, change }: Logge
       change({ kind: 'alert rule', read: () => shownRule(id) }, () => {
         const taken = statements.raw('SELECT 1 FROM alert_rule WHERE name = ? AND source = ? AND id <> ?')
         if (taken.get(name, source, id) !== undefined) {
-          throw new ScopeError('BAD_REQUEST', `name is wrong: another rule is called ${JSON.stringify(name)}.`, {
-            subject: 'name',
-          })
+          throw new ScopeError(
+            'BAD_REQUEST',
+            `A rule named ${JSON.stringify(name)} already exists. Choose another name.`,
+            {
+              subject: 'name',
+            },
+          )
         }
         statements
           .run('INSERT OR REPLACE INTO alert_rule (id, name, source, document, updated_ms) VALUES (?, ?, ?, ?, ?)')

@@ -122,7 +122,7 @@ const phases: readonly StoredPhase[] = ['pending', 'firing', 'resolved', 'cancel
 
 function phaseOf(word: string): StoredPhase {
   const known = phases.find((phase) => phase === word)
-  if (known === undefined) throw new TypeError(`no phase of an alert: ${word}`)
+  if (known === undefined) throw new TypeError(`unknown alert phase: ${word}`)
   return known
 }
 

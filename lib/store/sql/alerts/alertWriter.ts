@@ -15,13 +15,13 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
 
   const held = () => {
     const row = lease.get()
-    if (row === undefined) throw new ScopeError('INTERNAL', 'The row of the alert engine is missing.')
+    if (row === undefined) throw new ScopeError('INTERNAL', 'The alert engine row is missing from the database.')
     return { owner: textOf(row[0]), token: bigOf(row[1]), expiresMs: numberOf(row[2]) }
   }
   const check = (ownership: { owner: string; token: bigint }) => {
     const { owner, token } = held()
     if (owner === ownership.owner && token === ownership.token) return
-    throw new ScopeError('NOT_OWNER', 'Another process evaluates the alert rules now.')
+    throw new ScopeError('NOT_OWNER', 'Another process has taken over alert rule evaluation.')
   }
 
   return {

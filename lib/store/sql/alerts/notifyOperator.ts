@@ -42,9 +42,13 @@ export function createNotifyOperator({ statements, pulses, change }: LoggedParts
     saveChannel: async ({ id, name, document, sealed, createdMs, updatedMs }) =>
       change(ofChannel(id), () => {
         if (statements.raw('SELECT 1 FROM channel WHERE name = ? AND id <> ?').get(name, id) !== undefined) {
-          throw new ScopeError('BAD_REQUEST', `name is wrong: another channel is called ${JSON.stringify(name)}.`, {
-            subject: 'name',
-          })
+          throw new ScopeError(
+            'BAD_REQUEST',
+            `A channel named ${JSON.stringify(name)} already exists. Choose another name.`,
+            {
+              subject: 'name',
+            },
+          )
         }
         statements
           .run('INSERT OR REPLACE INTO channel VALUES (?, ?, ?, ?, ?, ?)')

@@ -99,5 +99,5 @@ function channelOf(row: Row): ChannelRow {
 
 function stateOf(word: string): NotificationState {
   if (word === 'waiting' || word === 'sent' || word === 'failed') return word
-  throw new TypeError(`no state of a notification: ${word}`)
+  throw new TypeError(`unknown notification state: ${word}`)
 }

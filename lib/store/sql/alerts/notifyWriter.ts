@@ -162,7 +162,7 @@ export function createNotifyWriter({ statements, pulses, write }: OperatorParts)
 }
 
 function foreign(): ScopeError {
-  return new ScopeError('NOT_OWNER', 'Another process sends the notifications now.')
+  return new ScopeError('NOT_OWNER', 'Another process has taken over sending notifications.')
 }
 
 function groupOf(row: Row): NotifyGroupRow {

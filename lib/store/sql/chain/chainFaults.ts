@@ -68,39 +68,43 @@ export function takeAction(
     trail.opened = true
     trail.isNamed = body === JSON.stringify(now)
     const asOpened = { ...now, etcdClusterId: null }
-    return trail.isNamed || body === JSON.stringify(asOpened) ? null : 'the epoch is not as it was when it began'
+    return trail.isNamed || body === JSON.stringify(asOpened) ? null : 'the epoch was altered after it began'
   }
   trail.isNamed = body === JSON.stringify(namedBody(textOrNull(trail.facts.row[1] ?? null) ?? ''))
-  return trail.isNamed ? null : 'the epoch names another etcd cluster than the one it was recorded from'
+  return trail.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"
 }
 
 /** What the tables hold and no link tells of, or the other way round. */
 export function epochFault(trail: EpochTrail): Finding | null {
   const { facts } = trail
-  if (!trail.opened) return findingAt(trail, 0n, 'no link of the chain opens this epoch')
-  if (!trail.isNamed) return findingAt(trail, 0n, 'no link of the chain tells which etcd cluster this epoch is of')
+  if (!trail.opened) return findingAt(trail, 0n, 'the hash chain has no link that starts this epoch')
+  if (!trail.isNamed) return findingAt(trail, 0n, "the hash chain has no link with this epoch's etcd cluster ID")
   for (const [from, body] of trail.gaps) {
     const stored = facts.gaps.get(from)
     if (stored === body) continue
-    const reason = stored === undefined ? 'a declared gap is missing' : 'a declared gap was altered'
+    const reason = stored === undefined ? 'a recorded gap is missing' : 'a recorded gap was altered'
     return findingAt(trail, BigInt(from), reason)
   }
   for (const from of facts.gaps.keys()) {
-    if (!trail.gaps.has(from)) return findingAt(trail, BigInt(from), 'this gap was not declared by etcdscope')
+    if (!trail.gaps.has(from)) return findingAt(trail, BigInt(from), 'this gap was not recorded by etcdscope')
   }
   const thinned = thinningFault(trail.thinning, facts)
   if (thinned !== null) return findingAt(trail, thinned.revision, thinned.reason, thinned.toRevision)
   if (trail.through !== facts.cursor) {
     const [low, high] = trail.through < facts.cursor ? [trail.through, facts.cursor] : [facts.cursor, trail.through]
-    const reason = `the chain reaches revision ${trail.through} and the record ${facts.cursor}: links or changes are missing`
+    const reason = `the hash chain ends at revision ${trail.through}, but the history ends at revision ${facts.cursor}: links or changes are missing`
     return findingAt(trail, low, reason, high)
   }
   if (facts.strayLate !== null) {
-    return findingAt(trail, facts.strayLate, 'the link over a change that a re-sync stored late is missing')
+    return findingAt(trail, facts.strayLate, 'the hash chain link for a change stored late by a resync is missing')
   }
   if (trail.adopted) return null
   if (facts.firstRevision !== trail.firstRevision || facts.lastMs !== trail.lastMs) {
-    return findingAt(trail, facts.firstRevision ?? 0n, 'the epoch does not begin or end with its own changes')
+    return findingAt(
+      trail,
+      facts.firstRevision ?? 0n,
+      "the epoch's first revision or last timestamp does not match its changes",
+    )
   }
   return null
 }

@@ -150,5 +150,5 @@ const isBehind = (a: ChainPosition, b: ChainPosition) =>
   a.revision === b.revision ? a.ordinal > b.ordinal : a.revision > b.revision
 
 function damaged(why: string): ScopeError {
-  return new ScopeError('INTERNAL', `The change is damaged: ${why}.`)
+  return new ScopeError('INTERNAL', `The change is corrupt: ${why}.`)
 }

@@ -114,7 +114,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
   }
 
   function add(change: ChainedChange): void {
-    if (link === null) throw new TypeError('a change was added to no link')
+    if (link === null) throw new TypeError('cannot add a change: no hash chain link is open')
     if (link.last !== null && isFull(link, change)) {
       link = following(hasher, link, seal(link, { revision: link.last.revision, ordinal: null }, null))
     }
@@ -122,7 +122,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
   }
 
   function close(through: bigint): void {
-    if (link === null) throw new TypeError('no link is open')
+    if (link === null) throw new TypeError('no hash chain link is open')
     seal(link, { revision: through, ordinal: null }, null)
     link = null
   }

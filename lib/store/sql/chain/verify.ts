@@ -83,6 +83,6 @@ function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null 
     .get(epoch.id)
   if (row === undefined) return null
   const revision = bigOf(row[0])
-  const reason = `a change stands above the cursor ${bigOf(row[1])}`
+  const reason = `a change is stored after the last recorded revision ${bigOf(row[1])}`
   return { epoch: epoch.epoch, revision, toRevision: revision, key: null, reason }
 }

@@ -46,15 +46,14 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
   let trail: EpochTrail | undefined = [...trails.values()][0]
   for (let seq = 0; seq < head.links; ) {
     const page = links.all(cluster.id, seq, head.links)
-    if (page.length === 0) return broken(trail, `link ${seq + 1} of the chain is missing`)
+    if (page.length === 0) return broken(trail, `hash chain link ${seq + 1} is missing`)
     for (const row of page) {
       seq++
       const [found, of] = [numberOf(row[0]), trails.get(numberOf(row[2]))]
       // A thinned link stands for all from its first number on.
-      if (found !== seq && readThinned(row[6])?.from !== seq)
-        return broken(trail, `link ${seq} of the chain is missing`)
+      if (found !== seq && readThinned(row[6])?.from !== seq) return broken(trail, `hash chain link ${seq} is missing`)
       seq = found
-      if (of === undefined) return broken(trail, `link ${seq} of the chain tells of an epoch that is not there`)
+      if (of === undefined) return broken(trail, `hash chain link ${seq} refers to an epoch that does not exist`)
       trail = of
       const finding = await checked(walker, row, trail)
       if (finding !== null || signal?.aborted) return finding
@@ -74,7 +73,7 @@ async function checked(walker: LinkWalker, link: Row, trail: EpochTrail): Promis
     return await walker.check(link, trail)
   } catch (error) {
     if (!(error instanceof TypeError || error instanceof RangeError)) throw error
-    return broken(trail, `link ${numberOf(link[0])} of the chain or a change in it cannot be read: ${error.message}`)
+    return broken(trail, `hash chain link ${numberOf(link[0])} or one of its changes cannot be read: ${error.message}`)
   }
 }
 
@@ -102,14 +101,9 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
     const [throughRevision, throughOrdinal] = [bigOf(link[3]), numberOrNull(link[4])]
     const body = link[6] === null ? null : textOf(link[6])
     const altered = (what: string) =>
-      findingAt(
-        trail,
-        trail.through,
-        `link ${seq} of the chain ${what}`,
-        kindCovers(kind) ? throughRevision : undefined,
-      )
-    if (kind === undefined) return altered('is of no known kind')
-    if (checksums.byteLength % bytesAChecksum !== 0) return altered('was altered: its checksums are cut')
+      findingAt(trail, trail.through, `hash chain link ${seq} ${what}`, kindCovers(kind) ? throughRevision : undefined)
+    if (kind === undefined) return altered('has an unknown kind')
+    if (checksums.byteLength % bytesAChecksum !== 0) return altered('was altered: its checksums are truncated')
 
     const from = trail.through
     hasher.begin(previous)
@@ -157,7 +151,7 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
       body: kind === 'thinned' ? null : body,
     })
     if (left === null ? !computed.equals(hash) : computed.toString('hex') !== left)
-      return altered('was altered: it does not follow from the links before and its changes')
+      return altered('was altered: its hash does not match the previous link and its changes')
     previous = hash
     onLink(hash)
     return null
@@ -221,7 +215,7 @@ function disorderOf(
   const floor = trail.lastMs
   trail.lastMs = change.atMs
   if (!isThinned && change.origin === ORIGIN_WATCH && change.ordinal !== expected) {
-    return `its change ${expected} is missing: the next one is ${change.ordinal}`
+    return `change ${expected} of this revision is missing: the next change is ${change.ordinal}`
   }
-  return floor !== null && change.atMs < floor ? 'its time lies before that of the revision below' : null
+  return floor !== null && change.atMs < floor ? 'its timestamp is earlier than that of the previous revision' : null
 }

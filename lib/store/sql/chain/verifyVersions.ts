@@ -63,7 +63,7 @@ function versionFault(previous: Row | null, row: Row, stretch: Row | undefined):
   if (numberOf(row[4]) === ORIGIN_RESYNC || numberOf(row[1]) === OP_DELETE) return null
   const version = bigOf(row[2])
   const created = bigOf(row[3]) === bigOf(row[0])
-  if (created) return version === 1n ? null : `a key created there has version ${version}`
+  if (created) return version === 1n ? null : `a newly created key has version ${version} instead of 1`
   if (numberOf(previous[1]) === OP_DELETE) return `an update (version ${version}) follows a delete`
   // An apiserver tells no versions: of what it did not show from the creation on, none is stored.
   if (version === 0n || bigOf(previous[2]) === 0n) return null
@@ -75,11 +75,14 @@ function versionFault(previous: Row | null, row: Row, stretch: Row | undefined):
 function stretchFault(previous: Row | null, row: Row, stretch: Row): string | null {
   const [first, last, changes] = [bigOf(stretch[1]), bigOf(stretch[2]), bigOf(stretch[3])]
   const after = previous === null ? 0n : bigOf(previous[0])
-  if (first <= after || last < first || last >= bigOf(row[0])) return 'what was removed before it does not lie there'
+  if (first <= after || last < first || last >= bigOf(row[0]))
+    return 'the revision range removed by retention does not match the adjacent changes'
   const oneLife = previous !== null && numberOf(row[1]) !== OP_DELETE && bigOf(previous[3]) === bigOf(row[3])
   if (!oneLife || numberOf(row[4]) === ORIGIN_RESYNC || numberOf(previous[1]) === OP_DELETE) return null
   const between = bigOf(row[2]) - bigOf(previous[2]) - 1n
-  return between === changes ? null : `${changes} changes before it are said to be removed, and ${between} are missing`
+  return between === changes
+    ? null
+    : `retention recorded the removal of ${changes} preceding changes, but ${between} are missing`
 }
 
 function keyOf(statements: Statements, id: number): Buffer | null {

@@ -55,21 +55,22 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
 
 function refuseBroken(batch: AppendBatch, state: EpochState): void {
   if (batch.after !== undefined && state.cursor < batch.after) {
-    const lost = `The database has lost its newest transactions: the record ends at revision ${state.cursor}, not ${batch.after}.`
+    const lost = `The database lost its latest transactions: the history ends at revision ${state.cursor} instead of ${batch.after}.`
     throw new ScopeError('UNREACHABLE', lost)
   }
-  if (batch.through < state.cursor) broken(`its end ${batch.through} lies before the cursor ${state.cursor}`)
+  if (batch.through < state.cursor) broken(`its last revision ${batch.through} is before the cursor ${state.cursor}`)
   let previous: ChangeInput | null = null
   const keys = new Set<string>()
   for (const change of batch.changes) {
     if (change.revision <= state.cursor)
-      broken(`revision ${change.revision} is stored already (cursor ${state.cursor})`)
-    if (change.revision > batch.through) broken(`revision ${change.revision} lies above its end ${batch.through}`)
+      broken(`revision ${change.revision} is already stored (cursor ${state.cursor})`)
+    if (change.revision > batch.through)
+      broken(`revision ${change.revision} is after its last revision ${batch.through}`)
     const opens = previous === null || change.revision > previous.revision
     if (previous !== null && change.revision < previous.revision) broken(`revision ${change.revision} is out of order`)
     const expected = opens || previous === null ? 0 : previous.ordinal + 1
     if (change.ordinal !== expected) {
-      broken(`revision ${change.revision} has ordinal ${change.ordinal} where ${expected} is due`)
+      broken(`revision ${change.revision} has ordinal ${change.ordinal}, expected ${expected}`)
     }
     if (!opens && previous !== null) {
       if (previous.ordinal === 0) keys.clear()

@@ -53,7 +53,10 @@ export async function readDrafts(
   }
   const [newest] = positionOf(claims.length - 1)
   if (newest > end.through) {
-    throw new ScopeError('INTERNAL', `A re-sync through ${end.through} holds a row at revision ${newest}.`)
+    throw new ScopeError(
+      'INTERNAL',
+      `A resync through revision ${end.through} contains a row at the later revision ${newest}.`,
+    )
   }
   const times = timesInOrder(claims, state.lastMs)
   // Where no object tells a time, all that is known is that they were there at the end of the gap.

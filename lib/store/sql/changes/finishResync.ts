@@ -40,7 +40,7 @@ export async function finishResync(
     })
   const begun = own(({ epochs }) => epochs.present(cluster.id, epoch))
   if (end.through < begun.cursor) {
-    throw new ScopeError('INTERNAL', `A re-sync through ${end.through} ends before the cursor ${begun.cursor}.`)
+    throw new ScopeError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
   }
   const turns = createTurns()
   const drafts = await readDrafts(statements, begun, end, turns)

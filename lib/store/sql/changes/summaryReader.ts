@@ -104,6 +104,6 @@ export function unpacked(texts: Buffer, revision: bigint): SummaryPage {
   try {
     return unpackSummaries(texts)
   } catch (error) {
-    throw new ScopeError('INTERNAL', `The summaries at revision ${revision} are damaged.`, { cause: error })
+    throw new ScopeError('INTERNAL', `The change summaries at revision ${revision} are corrupt.`, { cause: error })
   }
 }

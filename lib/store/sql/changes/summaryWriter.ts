@@ -72,7 +72,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
 
   function of(epochId: number): EpochSummaries {
     const epoch = epochs.get(epochId)
-    if (epoch === undefined) throw new TypeError('summaries of an epoch that was not begun')
+    if (epoch === undefined) throw new TypeError('cannot write summaries for an epoch that has not started')
     return epoch
   }
 

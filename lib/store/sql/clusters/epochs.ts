@@ -36,7 +36,7 @@ export function createEpochTable(statements: Statements): EpochTable {
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
   function newest(clusterId: number, [row]: readonly Row[] = select.all(clusterId)): EpochState {
-    if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the store.`)
+    if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
     return {
       id: numberOf(row[0]),
       epoch: numberOf(row[1]),
@@ -54,7 +54,7 @@ export function createEpochTable(statements: Statements): EpochTable {
     present(clusterId, epoch, rows) {
       const state = newest(clusterId, rows)
       if (state.epoch === epoch) return state
-      throw new ScopeError('INTERNAL', `A write for epoch ${epoch} came while epoch ${state.epoch} is the present one.`)
+      throw new ScopeError('INTERNAL', `Cannot write to epoch ${epoch} because the current epoch is ${state.epoch}.`)
     },
     moveCursor: (id, to, first, lastMs) => void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),
     setResyncOpen: (id, open) => void setOpen.run(open ? 1 : 0, id),

@@ -62,8 +62,8 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
       throw new ScopeError(
         'NOT_OWNER',
         held.owner === NOBODY
-          ? 'This collector gave the cluster up; it must acquire it again before it writes.'
-          : `Another collector (${held.owner}) took this cluster over.`,
+          ? 'This collector released the cluster and must acquire it again before writing.'
+          : `Another collector (${held.owner}) has taken over this cluster.`,
       )
     },
   }

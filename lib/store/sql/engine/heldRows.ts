@@ -20,7 +20,8 @@ export function createHeldRows(mostRows: number, store: (insert: Insert, cells: 
   }
   return {
     inserter: (insert) => (row) => {
-      if (row.length !== insert.columns.length) throw new TypeError(`a row of ${insert.table} has ${row.length} cells`)
+      if (row.length !== insert.columns.length)
+        throw new TypeError(`a row for table ${insert.table} has the wrong number of values (${row.length})`)
       const cells = held.get(insert) ?? []
       if (cells.length === 0) held.set(insert, cells)
       for (const cell of row) cells.push(cell)

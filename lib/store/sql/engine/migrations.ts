@@ -38,7 +38,10 @@ export function findMigrations(engine: Database['engine']): string {
     const candidate = join(folder, 'prisma', engine, 'migrations')
     if (existsSync(candidate)) return candidate
     if (folder === dirname(folder)) {
-      throw new ScopeError('INTERNAL', `No prisma/${engine}/migrations above ${from}: the installation is incomplete.`)
+      throw new ScopeError(
+        'INTERNAL',
+        `Cannot find prisma/${engine}/migrations in ${from} or its parent directories. The installation is incomplete. Reinstall etcdscope.`,
+      )
     }
   }
 }
@@ -83,14 +86,14 @@ export function refuseForeign(path: string, applied: readonly AppliedMigration[]
     if (migration === undefined) {
       throw new ScopeError(
         'STORE_NEWER',
-        `The database ${shownLocation(path)} was written by a newer version of etcdscope (it has "${name}"); update etcdscope or choose another database.`,
+        `The database ${shownLocation(path)} was written by a newer version of etcdscope (unknown migration "${name}"). Upgrade etcdscope or use another database.`,
         { detail: { migration: name } },
       )
     }
     if (!checksumsOf(migration).includes(checksum)) {
       throw new ScopeError(
         'STORE_NEWER',
-        `The database ${shownLocation(path)} was written by a version of etcdscope that was never released, and no release can read it; move it away to begin a new record.`,
+        `The database ${shownLocation(path)} was written by an unreleased version of etcdscope and cannot be read. Move it aside to start with an empty database.`,
         { detail: { migration: name } },
       )
     }

@@ -35,7 +35,7 @@ export function refuseNetworkFileSystem(path: string, type = typeOf, platform = 
   if (found === null) return
   throw new ScopeError(
     'BAD_SETTING',
-    `The database ${path} lies on a network file system (${found}), which does not keep the locks and the shared memory that SQLite needs; set DATABASE_URL to a file on a disk of this machine, or to a PostgreSQL server (postgresql://…), which several machines can share.`,
+    `The database ${path} is on a network file system (${found}), which does not support the locking and shared memory that SQLite needs. Set DATABASE_URL to a file on a local disk, or to a PostgreSQL server (postgresql://…) to share the database between machines.`,
     { subject: 'DATABASE_URL' },
   )
 }

@@ -24,7 +24,7 @@ export function databasePath(databaseUrl: string): string {
       const scheme = databaseUrl.slice(0, databaseUrl.indexOf(':'))
       throw new ScopeError(
         'BAD_SETTING',
-        `DATABASE_URL: "${scheme}:" is no database that etcdscope knows; use file:<path> or postgresql://.`,
+        `DATABASE_URL: the scheme "${scheme}:" is not supported. Use file:<path> or postgresql://.`,
         {
           subject: 'DATABASE_URL',
         },
@@ -130,12 +130,16 @@ export function storeError(location: string, error: unknown): unknown {
   if (code === 'SQLITE_NOTADB' || code === 'SQLITE_CORRUPT') {
     return new ScopeError(
       'STORE_UNWRITABLE',
-      `The database ${path} is damaged or not a SQLite file; move it away to start a new one, or restore a copy.`,
+      `The database ${path} is corrupt or is not a SQLite file. Restore a backup, or move the file aside to start with an empty database.`,
       { cause: error },
     )
   }
   if (code === 'SQLITE_FULL' || code === 'ENOSPC' || code === 'EDQUOT') {
-    return new ScopeError('STORE_UNWRITABLE', `The disk of ${path} is full.`, { cause: error })
+    return new ScopeError(
+      'STORE_UNWRITABLE',
+      `The disk that contains ${path} is full. Free up space or enlarge the volume.`,
+      { cause: error },
+    )
   }
   if (refusals.includes(code)) {
     return new ScopeError('STORE_UNWRITABLE', `The database ${path} cannot be opened for writing: ${error.message}.`, {

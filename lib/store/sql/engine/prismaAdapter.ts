@@ -45,7 +45,7 @@ function connect(path: string): SqlDriverAdapter {
 }
 
 function refuse(): Promise<never> {
-  return Promise.reject(new TypeError('Prisma only reads here; what writes is in the writers.'))
+  return Promise.reject(new TypeError('The Prisma adapter is read-only. Use the store writers to write.'))
 }
 
 /** Prisma gives whole numbers as text where a double might not hold them. */
@@ -68,7 +68,7 @@ const columnTypes = {
 function columnTypeOf(declared: string | null) {
   if (declared === null) return ColumnTypeEnum.Int64
   const found = Object.entries(columnTypes).find(([name]) => name === declared.toUpperCase())
-  if (found === undefined) throw new TypeError(`Prisma cannot read a column of type ${declared} here yet.`)
+  if (found === undefined) throw new TypeError(`The Prisma adapter does not support the column type ${declared}.`)
   return found[1]
 }
 

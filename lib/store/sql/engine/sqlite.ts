@@ -196,7 +196,7 @@ class PreparedStatement implements Statement {
       asBytes ??= new Set()
       asBytes.add(at)
     }
-    if (misses) throw new TypeError(`a value is missing or too many, ${this.#expected} are asked for: ${this.#sql}`)
+    if (misses) throw new TypeError(`missing or extra SQL parameters, expected ${this.#expected}: ${this.#sql}`)
     return asBytes === null ? this.#own : this.#prepare(withTextAt(this.#sql, asBytes))
   }
 }

@@ -105,12 +105,10 @@ function readOr<T>(read: () => T, link: RunLink, revision: bigint): T {
   try {
     return read()
   } catch (error) {
-    throw new Unproven(`link ${link.seq} of the chain, revision ${revision}: ${sentenceOf(error)}`)
+    throw new Unproven(`hash chain link ${link.seq}, revision ${revision}: ${sentenceOf(error)}`)
   }
 }
 
 function unproven(link: RunLink): Unproven {
-  return new Unproven(
-    `link ${link.seq} of the chain, up to revision ${link.throughRevision}, does not follow from its changes`,
-  )
+  return new Unproven(`hash chain link ${link.seq}, up to revision ${link.throughRevision}, does not match its changes`)
 }

@@ -44,7 +44,7 @@ export async function retain(parts: RetainParts, cluster: ClusterRef, options: R
     }
   } catch (error) {
     if (!(error instanceof Unproven)) throw error
-    return said(`Nothing further was removed: ${error.message}. Run verify.`)
+    return said(`Retention stopped: ${error.message}. Run etcdscope verify.`)
   }
   return said(null)
 }

@@ -63,6 +63,6 @@ export function createSweepTurns(statements: Statements): SweepTurns {
 
 export class SweepEnded extends Error {
   constructor() {
-    super('Another process deletes unused values now.')
+    super('Another process has taken over deleting unused values.')
   }
 }

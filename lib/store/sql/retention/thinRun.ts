@@ -45,7 +45,8 @@ export function thinRun(
 
   const first = run.links[0]
   const last = run.links.at(-1)
-  if (first === undefined || last === undefined) throw new ScopeError('INTERNAL', 'A run without links was thinned.')
+  if (first === undefined || last === undefined)
+    throw new ScopeError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
   const newest = statements.raw('SELECT max(seq) FROM chain_link WHERE cluster_id = ?')
   const by = numberOf(newest.get(clusterId)?.[0]) + 1
   const from = readThinned(first.body)?.from ?? first.seq
@@ -53,7 +54,7 @@ export function thinRun(
     .run('DELETE FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ?')
     .run(clusterId, first.seq, last.seq)
   if (gone.changes !== run.links.length)
-    throw new ScopeError('INTERNAL', 'The links of a run are not those that were proved.')
+    throw new ScopeError('INTERNAL', 'The hash chain links to prune differ from the links that were verified.')
   statements
     .run(
       `INSERT INTO chain_link (cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums)
@@ -110,7 +111,7 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
     const rows = found[at] ?? []
     const [key, next, newest] = rows[0] ?? []
     if (next === null && newest !== null) {
-      throw new ScopeError('INTERNAL', 'The last change of a key was to be removed before its others.')
+      throw new ScopeError('INTERNAL', 'Cannot remove the last change to a key before its earlier changes.')
     }
     return { keyId, key: bytesOf(key), removed, kept: next === null ? [] : rows.map((row) => bigOf(row[1])) }
   })

@@ -75,11 +75,11 @@ export function createThinnedState(statements: Statements): ThinnedState {
 
 function removedAround(revision: bigint, stretch: Row): ScopeError {
   const [before, first, last, changes] = stretch.slice(0, 4).map(bigOf)
-  const what = changes === 1n ? 'A change of this key' : `${changes} changes of this key`
+  const what = changes === 1n ? 'A change to this key' : `${changes} changes to this key`
   const where = first === last ? `at revision ${first}` : `from revision ${first} to ${last}`
   return new ScopeError(
     'NOT_COVERED',
-    `${what} ${where} ${changes === 1n ? 'was' : 'were'} removed by retention: its state at revision ${revision} is not known, from revision ${before} on it is.`,
+    `${what} ${where} ${changes === 1n ? 'was' : 'were'} removed by retention. The key's state at revision ${revision} is unknown. Its state is known again from revision ${before}.`,
     { subject: 'at', detail: { nearest: null } },
   )
 }
@@ -87,7 +87,7 @@ function removedAround(revision: bigint, stretch: Row): ScopeError {
 function nothingLeft(revision: bigint, horizon: bigint): ScopeError {
   return new ScopeError(
     'NOT_COVERED',
-    `Nothing of this key at revision ${revision} is in the record. Up to revision ${horizon} retention removes whole keys, so it is not known whether it was there.`,
+    `It is unknown whether this key existed at revision ${revision}. Retention may have removed its entire history up to revision ${horizon}.`,
     { subject: 'at', detail: { nearest: null } },
   )
 }

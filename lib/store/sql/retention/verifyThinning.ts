@@ -38,7 +38,7 @@ export function takeThinning(
   }
   const said = readStatement(body)
   const stretches = said === null ? null : sumOf(said.stretches)
-  if (said === null || stretches === null) return `link ${seq} of the chain tells of no retention that there is`
+  if (said === null || stretches === null) return `hash chain link ${seq} contains an invalid retention entry`
   trail.statements.push({ seq, links: said.links })
   trail.stretches = stretches
   return null
@@ -57,12 +57,12 @@ export function statementFor(
       : statements.raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq = ?').get(clusterId, thinned.by)
   const said = readStatement(row?.[0])
   if (thinned === null || said === null || said.links[0] !== thinned.from || said.links[1] !== link.seq) {
-    return `no link of the chain speaks for what retention left in link ${link.seq}`
+    return `no retention entry in the hash chain accounts for the pruned link ${link.seq}`
   }
   const joins = said.before === Buffer.from(link.previous).toString('hex') && said.hash === link.hash.toString('hex')
   return joins
     ? { said, ...thinned }
-    : `link ${link.seq} of the chain, thinned by retention, does not join its neighbours`
+    : `hash chain link ${link.seq}, pruned by retention, does not match its adjacent links`
 }
 
 interface ThinningFault {
@@ -74,21 +74,21 @@ interface ThinningFault {
 /** What does not fit at the end of the walk. */
 export function thinningFault(trail: ThinningTrail, facts: EpochFacts): ThinningFault | null {
   const whole = (reason: string) => ({ revision: 0n, toRevision: facts.cursor, reason })
-  if (trail.horizons !== facts.horizons) return whole('how far retention has gone is not what the chain says')
+  if (trail.horizons !== facts.horizons) return whole('the stored retention progress does not match the hash chain')
   for (const { seq, links } of trail.statements) {
     const at = thinnedAt(trail.thinned, links[1])
-    if (at === undefined) return whole(`what retention left of link ${links[1]} of the chain is missing`)
+    if (at === undefined) return whole(`the pruned hash chain link ${links[1]} is missing`)
     if (at.by < seq) {
       return {
         revision: 0n,
         toRevision: at.through,
-        reason: `link ${at.seq} of the chain is as it was before retention`,
+        reason: `hash chain link ${at.seq} was reverted to its state before retention`,
       }
     }
   }
   return trail.stretches === facts.stretches
     ? null
-    : whole('what is said of removed changes, in the table removed, was altered')
+    : whole('the table "removed", which lists the changes removed by retention, was altered')
 }
 
 /** By bisection: they stand in order. */

@@ -100,6 +100,6 @@ function boundsText(bounds: readonly number[]): string {
 export function boundsOf(text: string): number[] {
   if (text === '') return []
   const parsed: unknown = JSON.parse(text)
-  if (!Array.isArray(parsed)) throw new TypeError('bounds are not a list')
+  if (!Array.isArray(parsed)) throw new TypeError('histogram bounds are not an array')
   return parsed.map((bound) => (typeof bound === 'number' ? bound : Number.POSITIVE_INFINITY))
 }

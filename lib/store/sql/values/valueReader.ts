@@ -63,7 +63,7 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
       links.set(next, link)
       for (const source of sourcesOf(link)) {
         // Sources are always older, so there is no circle.
-        if (source >= next) throw damaged(id, `value ${next} is made from the later ${source}`)
+        if (source >= next) throw damaged(id, `value ${next} depends on the later value ${source}`)
         wanted.push(source)
       }
       // What is not at hand lies some dozens of steps away.
@@ -86,7 +86,7 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
 
   function linkOf(id: number, ofValue: number): Link {
     const row = select.get(id)
-    if (row === undefined) throw damaged(ofValue, `value ${id}, which it is made from, is missing`)
+    if (row === undefined) throw damaged(ofValue, `its base value ${id} is missing`)
     return linkIn(row, id)
   }
 
@@ -146,7 +146,7 @@ function restored(link: Link, atHand: ReadonlyMap<number, StoredValue>): StoredV
   } catch (error) {
     throw damaged(link.id, `it cannot be decoded (${error instanceof Error ? error.message : String(error)})`)
   }
-  if (hashOf(raw) !== link.hash) throw damaged(link.id, 'it differs from its hash')
+  if (hashOf(raw) !== link.hash) throw damaged(link.id, 'it does not match its hash')
   return { id: link.id, raw, hash: link.hash, depth: depthOver(base, aid) }
 }
 
@@ -156,5 +156,5 @@ export function depthOver(base: StoredValue | null, aid: StoredValue | null): nu
 }
 
 function damaged(id: number, why: string): ScopeError {
-  return new ScopeError('INTERNAL', `Stored value ${id} is damaged: ${why}.`)
+  return new ScopeError('INTERNAL', `Stored value ${id} is corrupt: ${why}.`)
 }

@@ -20,7 +20,7 @@ export function insertOfArrays({ table, columns, update }: Insert, cells: readon
 }
 
 function itemOf(cell: Cell | undefined): string {
-  if (cell === undefined) throw new TypeError('a cell is missing')
+  if (cell === undefined) throw new TypeError('a column value is missing')
   if (cell === null) return 'NULL'
   if (typeof cell === 'string') return `"${storedText(cell).replace(/["\\]/g, '\\$&')}"`
   if (typeof cell !== 'object') return String(cell)

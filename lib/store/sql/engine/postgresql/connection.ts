@@ -69,7 +69,7 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
       if (typeof cell === 'string') return readText(cell)
       if (typeof cell !== 'bigint' || bigIntegers) return cell as Cell
       const number = Number(cell)
-      if (!Number.isSafeInteger(number)) throw new RangeError(`The value ${cell} cannot be held by a number.`)
+      if (!Number.isSafeInteger(number)) throw new RangeError(`The value ${cell} is outside the safe integer range.`)
       return number
     }),
   )

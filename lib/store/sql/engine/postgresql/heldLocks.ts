@@ -17,8 +17,8 @@ export function refuseWithoutLocks(url: string, open: () => Database): void {
     const taken = second.prepare(`SELECT pg_try_advisory_xact_lock(${triedLock})`).get()?.[0]
     first.exec('ROLLBACK')
     if (taken === 0) return
-    const why = 'its advisory locks hold nothing, so that several collectors would damage the record'
-    throw new ScopeError('BAD_SETTING', `DATABASE_URL: ${shownDatabase(url)} cannot keep a record: ${why}.`, {
+    const why = 'the server does not enforce advisory locks, so concurrent collectors would corrupt the history'
+    throw new ScopeError('BAD_SETTING', `DATABASE_URL: ${shownDatabase(url)} is not supported: ${why}.`, {
       subject: 'DATABASE_URL',
     })
   } finally {

@@ -102,7 +102,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       if (found === undefined) {
         const last = Atomics.load(counts, 0)
         if (last !== asked && Atomics.wait(counts, 0, last, answerTimeoutMs) === 'timed-out') {
-          throw new PostgresError('the server has not answered', 'TIMEOUT', null)
+          throw new PostgresError('the server did not respond in time', 'TIMEOUT', null)
         }
         continue
       }
@@ -113,7 +113,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       server = answering
       if (isOther && forgetters.length > 0) {
         for (const forget of forgetters) forget()
-        throw new PostgresError('another server answers', '08006', null)
+        throw new PostgresError('the connection switched to a different server', '08006', null)
       }
       if (!('failure' in answer)) return answer
       const { message, code } = answer.failure
@@ -147,7 +147,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
   function shapeOf(table: string): TableShape {
     const shape = allShapes().get(table)
-    if (shape === undefined) throw new TypeError(`there is no table ${table}`)
+    if (shape === undefined) throw new TypeError(`table ${table} does not exist`)
     return shape
   }
 
@@ -316,7 +316,7 @@ function placed({ names, places }: Translated, values: readonly unknown[], writt
 }
 
 const missing = (places: number, written: string) =>
-  new TypeError(`a value is missing or too many, ${places} are asked for: ${written}`)
+  new TypeError(`missing or extra SQL parameters, expected ${places}: ${written}`)
 
 const identitiesSql = `SELECT table_name::text, column_name::text, pg_get_serial_sequence(quote_ident(table_name), column_name)
   FROM information_schema.columns
