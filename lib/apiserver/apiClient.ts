@@ -29,7 +29,7 @@ export class RetryLater extends ScopeError {
   readonly afterMs: number
 
   constructor(afterMs: number) {
-    super('UNREACHABLE', 'The apiserver asks for fewer requests (429).', { detail: { retryAfterMs: afterMs } })
+    super('UNREACHABLE', 'The apiserver is rate limiting requests (429).', { detail: { retryAfterMs: afterMs } })
     this.afterMs = afterMs
   }
 }
@@ -95,7 +95,10 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
 
   async function tooLate(signal: AbortSignal): Promise<never> {
     await clock.sleep(limits.credentialMs, signal)
-    throw new ScopeError('UNAUTHENTICATED', `The credentials were not there within ${limits.credentialMs / 1000} s.`)
+    throw new ScopeError(
+      'UNAUTHENTICATED',
+      `Timed out after ${limits.credentialMs / 1000} s waiting for the kubeconfig credentials.`,
+    )
   }
 
   async function open(path: string, query: Query, signal: AbortSignal, accept = 'application/json') {
@@ -127,7 +130,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     const own = AbortSignal.any([signal, late.signal])
     const answered = new AbortController()
     void clock.sleep(limits.answerMs, AbortSignal.any([answered.signal, signal])).then(() => {
-      if (!answered.signal.aborted) late.abort(new Error(`no answer within ${limits.answerMs / 1000} s`))
+      if (!answered.signal.aborted) late.abort(new Error(`no response within ${limits.answerMs / 1000} s`))
     })
     try {
       return await request(url, used.options, own, accept)
@@ -152,7 +155,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     open,
     text,
     json: async (path, query, signal, accept) =>
-      parseJson(await text(path, query, signal, accept), `the answer to ${path}`),
+      parseJson(await text(path, query, signal, accept), `the response from ${path}`),
   }
 }
 
@@ -178,10 +181,10 @@ async function wholeText(response: IncomingMessage, limitBytes: number): Promise
   for await (const chunk of response) {
     chunks.push(chunk)
     bytes += chunk.length
-    if (bytes > limitBytes) throw new Error(`an answer of more than ${limitBytes} bytes`)
+    if (bytes > limitBytes) throw new Error(`the response exceeds ${limitBytes} bytes`)
   }
   // Without this a cut answer would read as a short one.
-  if (!response.complete) throw new Error('the answer was cut off')
+  if (!response.complete) throw new Error('the response was truncated')
   return Buffer.concat(chunks).toString('utf8')
 }
 

@@ -16,7 +16,7 @@ export interface PluginCredential {
 const hints: Readonly<Record<string, string>> = {
   aws: 'Install the AWS CLI.',
   'aws-iam-authenticator':
-    'Install aws-iam-authenticator, or let `aws eks update-kubeconfig` write the kubeconfig anew.',
+    'Install aws-iam-authenticator, or regenerate the kubeconfig with `aws eks update-kubeconfig`.',
   'gke-gcloud-auth-plugin': 'gcloud components install gke-gcloud-auth-plugin',
   kubelogin: 'az aks install-cli',
 }
@@ -25,15 +25,15 @@ const mostBytes = 1024 * 1024
 /** Rejects with UNAUTHENTICATED that names the plug-in, how it ended, and its last words or what to install. */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
-  const failed = (words: string) => new ScopeError('UNAUTHENTICATED', `The credential plug-in ${command} ${words}`)
+  const failed = (words: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${words}`)
   const { code, out, told } = await ended(exec, command).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw failed(`failed (${error.code ?? error.message}).`)
     const hint = typeof exec.installHint === 'string' ? exec.installHint.trim() : hints[command.split('/').at(-1) ?? '']
-    throw failed(`is not on this machine (ENOENT).${hint === undefined ? '' : ` ${hint}`}`)
+    throw failed(`was not found (ENOENT).${hint === undefined ? '' : ` ${hint}`}`)
   })
   if (code !== 0) throw failed(`failed: exit code ${code}${told === '' ? '' : `, "${told}"`}.`)
   const status = statusOf(out)
-  if (status === null) throw failed('failed: what it printed is no ExecCredential.')
+  if (status === null) throw failed('failed: its output is not a valid ExecCredential.')
   const textOf = (name: string) =>
     typeof status[name] === 'string' && status[name] !== '' ? String(status[name]) : null
   const expiresMs = Date.parse(textOf('expirationTimestamp') ?? '')

@@ -20,6 +20,6 @@ export async function* linesOf(chunks: AsyncIterable<Buffer>, limitBytes: number
     if (from === chunk.length) continue
     parts.push(from === 0 ? chunk : chunk.subarray(from))
     bytes += chunk.length - from
-    if (bytes > limitBytes) throw unreadable(`a line of a watch has more than ${limitBytes} bytes`)
+    if (bytes > limitBytes) throw unreadable(`a watch event exceeds ${limitBytes} bytes`)
   }
 }

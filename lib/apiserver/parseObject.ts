@@ -21,7 +21,7 @@ export function isJson(value: unknown): value is Json {
 }
 
 export function unreadable(what: string): ScopeError {
-  return new ScopeError('UNREACHABLE', `The apiserver's answer cannot be read: ${what}.`)
+  return new ScopeError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
 }
 
 /** JSON.parse quotes what it cannot read, which may be a Secret: its message goes no further. */
@@ -30,19 +30,19 @@ export function parseJson(text: string, what: string): Json {
   try {
     parsed = JSON.parse(text)
   } catch {
-    throw unreadable(`${what} is no JSON`)
+    throw unreadable(`${what} is not valid JSON`)
   }
-  if (!isJson(parsed)) throw unreadable(`${what} is no object`)
+  if (!isJson(parsed)) throw unreadable(`${what} is not a JSON object`)
   return parsed
 }
 
 export function parseWatchLine(line: string): WatchLine {
-  const { type, object } = parseJson(line, 'a line of a watch')
-  if (!isJson(object)) throw unreadable('a line of a watch has no object')
+  const { type, object } = parseJson(line, 'a watch event')
+  if (!isJson(object)) throw unreadable('a watch event has no object')
   if (type === 'ERROR') return errorLine(object)
   if (type === 'BOOKMARK') return { type, revision: revisionOf(object) }
   if (type !== 'ADDED' && type !== 'MODIFIED' && type !== 'DELETED') {
-    throw unreadable('a line of a watch is of no known type')
+    throw unreadable('a watch event has an unknown type')
   }
   const place = memberOf(line, line.indexOf('{'), 'object')
   return { type, object: servedObject(object), text: place === null ? '' : line.slice(place.from, place.to) }
@@ -72,7 +72,8 @@ export function servedObject(object: Json): ServedObject {
 export function revisionOf(object: Json): bigint {
   const metadata = object.metadata
   const text = isJson(metadata) ? metadata.resourceVersion : undefined
-  if (typeof text !== 'string' || !/^\d{1,19}$/.test(text)) throw unreadable('a resourceVersion is no revision')
+  if (typeof text !== 'string' || !/^\d{1,19}$/.test(text))
+    throw unreadable('a resourceVersion is not a valid revision')
   return BigInt(text)
 }
 

@@ -84,7 +84,7 @@ async function watchOnce(
   let isMarked = false
   response.setTimeout(limits.silenceMs, () => {
     habits.hasBookmarks = isMarked
-    response.destroy(new ScopeError('UNREACHABLE', `The watch of ${path} has been silent for too long.`))
+    response.destroy(new ScopeError('UNREACHABLE', `The watch of ${path} timed out waiting for data.`))
   })
   sink.opened()
   try {
@@ -118,7 +118,7 @@ function errorOf(
   path: string,
 ): ScopeError {
   if (code === 410 || reason === 'Expired' || reason === 'Gone') {
-    return new ScopeError('NOT_COVERED', `The apiserver no longer has that revision of ${path} (410).`)
+    return new ScopeError('NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`)
   }
   if (retryAfterMs !== null) return new RetryLater(Math.min(60_000, retryAfterMs))
   return new ScopeError('UNREACHABLE', `The watch of ${path} ended with ${reason} (${code}).`)

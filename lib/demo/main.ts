@@ -21,14 +21,15 @@ const report = (message: object) => {
 
 async function main(): Promise<void> {
   const folder = process.env.ETCDSCOPE_DEMO_DIR
-  if (folder === undefined) throw new ScopeError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR does not say where the demo lives.')
+  if (folder === undefined)
+    throw new ScopeError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR is not set. Set it to the demo data directory.')
   await waitForOther(folder)
   if (abort.signal.aborted) return
   const wished = Number(process.env.ETCDSCOPE_DEMO_SEED ?? '')
   const seed = Number.isInteger(wished) && wished > 0 ? wished : Math.floor(Math.random() * 1_000_000) + 1
   const demo = await startDemo({ folder, seed, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
-  log(`  demo      ${etcd} of three members with a made-up shop on it (seed ${seed})`)
+  log(`  demo      ${etcd} with three members and a sample shop workload (seed ${seed})`)
   report({ type: 'ready', endpoints: demo.endpoints })
   await new Promise<void>((resolve) => {
     if (abort.signal.aborted) resolve()
@@ -44,7 +45,7 @@ async function waitForOther(folder: string): Promise<void> {
     const other = await runningDemo(folder)
     if (other === null || abort.signal.aborted) return
     if (!told) {
-      log(`  demo      process ${other.pid} runs it already; this one looks on`)
+      log(`  demo      already running in process ${other.pid}; using that cluster`)
       report({ type: 'ready', endpoints: other.endpoints })
       told = true
     }

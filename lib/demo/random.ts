@@ -29,7 +29,7 @@ export function createRandom(seed: number): Random {
     whole,
     pick(items) {
       const item = items[whole(0, items.length - 1)]
-      if (item === undefined) throw new RangeError('nothing to pick from')
+      if (item === undefined) throw new RangeError('cannot pick from an empty list')
       return item
     },
     chance: (probability) => next() < probability,

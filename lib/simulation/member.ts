@@ -92,7 +92,7 @@ export class Member {
 
   /** Takes over another member's state whole; the term stays as it was until the next entry, as in etcd. */
   replaceState(state: MemberState, index: bigint): void {
-    for (const { asked } of this.#queue) asked?.answer({ error: new Error('the entry came with a snapshot') })
+    for (const { asked } of this.#queue) asked?.answer({ error: new Error('the entry was superseded by a snapshot') })
     this.#queue = []
     this.state = { keyspace: state.keyspace.clone(), alarms: new Map(state.alarms) }
     this.committedIndex = index

@@ -69,7 +69,7 @@ interface Position {
 export function createDeriver(context: DeriverContext): Deriver {
   const { cluster, writer, clock, signal, log } = context
   const troubles = context.troubles ?? new Troubles(log)
-  const part = `workloads of ${cluster.name} are not derived`
+  const part = `failed to derive the workloads of ${cluster.name}`
   let at: Position | null = null
   let writtenAtMs = Number.NEGATIVE_INFINITY
   let steppedBackMs = Number.NEGATIVE_INFINITY

@@ -73,7 +73,7 @@ describe('credentials that are good', () => {
     await expectRecorded(server, recording)
     server.expectToken('second')
     server.cut()
-    await said(recording, /refuses the credentials/)
+    await said(recording, /rejected the kubeconfig credentials/)
     const file = path.join(recording.folder, 'kubeconfig')
     writeFileSync(file, readFileSync(file, 'utf8').replace('"first"', '"second"'))
     await until('the watches to come back', () => server.openWatches.length === server.model.kinds.size, 30_000)
@@ -137,12 +137,7 @@ describe('what is wrong is said in one sentence, without secrets', () => {
   it.each([
     ['another CA', { tls: true }, { cluster: { 'certificate-authority': 'other' } }, /is not trusted: .*CA/],
     ['no CA', { tls: true }, {}, /is not trusted/],
-    [
-      'a wrong token',
-      { token: 'right' },
-      { user: { token: 'wr0ng' } },
-      /refuses the credentials of the kubeconfig \(401\)/,
-    ],
+    ['a wrong token', { token: 'right' }, { user: { token: 'wr0ng' } }, /rejected the kubeconfig credentials \(401\)/],
     [
       'a plug-in that fails',
       { token: 'x' },
@@ -153,7 +148,7 @@ describe('what is wrong is said in one sentence, without secrets', () => {
       'a plug-in that is not there',
       {},
       { user: { exec: { apiVersion: 'v1', command: '/no/such' } } },
-      /no\/such is not on this machine \(ENOENT\)/,
+      /no\/such was not found \(ENOENT\)/,
     ],
   ] as const)('%s', async (_name, server, given, words) => {
     const options = structuredClone(given) as NonNullable<RecordingOptions> & { cluster?: Record<string, string> }

@@ -172,7 +172,7 @@ it('what may not be read or lives in another etcd is named, and the rest is reco
 describe('another past', () => {
   it.each([
     ['another cluster answers', 'ffffffff-0000-4000-8000-000000000000', 9, 'cluster id changed'],
-    ['the cluster was set back', clusterUid, 0, 'the newest revision fell'],
+    ['The cluster was rolled back', clusterUid, 0, 'the newest revision fell'],
   ])('%s: a new epoch begins', async (_name, uid, pods, words) => {
     const model = smallCluster()
     for (let i = 0; i < 5; i++) model.write(paths.pods, 'ADDED', pod(`p${i}`))

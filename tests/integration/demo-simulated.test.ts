@@ -117,7 +117,9 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       await harness.start()
       await harness.recorded(200n)
       const beside = run()
-      await until('the second one to look on', () => beside.said.includes(`process ${first.child.pid} runs it already`))
+      await until('the second one to look on', () =>
+        beside.said.includes(`already running in process ${first.child.pid}`),
+      )
       first.child.kill('SIGKILL')
       await first.gone
       // The one that looked on takes the cluster over, with all that anybody was told.

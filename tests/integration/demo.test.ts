@@ -120,7 +120,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
     beside.stdout.on('data', (chunk) => {
       said += chunk
     })
-    await until('the second one to look on', () => said.includes(`process ${firstRun.pid} runs it already`), 20_000)
+    await until('the second one to look on', () => said.includes(`already running in process ${firstRun.pid}`), 20_000)
     const orphans = membersOf(folder)
     const besideGone = new Promise((resolve) => beside.once('exit', resolve))
     beside.kill('SIGTERM')

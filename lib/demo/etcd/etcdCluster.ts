@@ -31,7 +31,7 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
       const cluster = await boot(options, earlier, true)
       if (cluster !== null) return cluster
     }
-    log('The demo cluster of the last run cannot be taken up again; a new one is made.')
+    log('Cannot reuse the demo cluster from the last run. Creating a new one.')
   }
   rmSync(folder, { recursive: true, force: true })
   const ports = await freePorts(memberNames.length * 2)
@@ -43,7 +43,7 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
   }))
   const cluster = await boot(options, { version: 1, seed: options.seed, simulated: null, owner: null, members }, false)
   if (cluster !== null) return cluster
-  throw new ScopeError('UNREACHABLE', `The demo cluster did not start; its members say why in ${folder}.`)
+  throw new ScopeError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
 }
 
 /** Null when it does not answer in time; its processes are gone then. */
@@ -67,7 +67,7 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
     void child.exited.then(async () => {
       if (running.get(index) === child) running.delete(index)
       if (away.has(index) || ending.signal.aborted) return
-      log(`The demo member ${member.name} ended unexpectedly; it is started again.`)
+      log(`The demo member ${member.name} exited unexpectedly. Restarting it.`)
       await clock.sleep(2000, ending.signal)
       start(index)
     })

@@ -18,7 +18,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
   const earlier = readClusterFile(clusterFilePath(folder))
   const past = earlier?.simulated ? await readPast(memberNames.map((name) => join(folder, name))) : null
   if (past === null) {
-    if (earlier !== null) log('The demo cluster of the last run cannot be taken up again; a new one is made.')
+    if (earlier !== null) log('Cannot reuse the demo cluster from the last run. Creating a new one.')
     rmSync(folder, { recursive: true, force: true })
   }
   const seed = past === null ? options.seed : (earlier?.seed ?? options.seed)
@@ -36,7 +36,7 @@ export async function startSimulatedCluster(options: LocalClusterOptions): Promi
     token,
     past,
     folder,
-    onDiskFailure: (name, error) => log(`The demo member ${name} cannot keep its state: ${sentenceOf(error)}`),
+    onDiskFailure: (name, error) => log(`The demo member ${name} cannot save its state: ${sentenceOf(error)}`),
     keptMs: keptMinutes * 60_000,
     quotaBytes,
   })

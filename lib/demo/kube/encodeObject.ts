@@ -7,7 +7,8 @@ import { fieldsOf, messageOfKind, resolveType, ruleOf } from '../../kubernetes/d
  */
 export function encodeObject(object: { apiVersion: string; kind: string }): Buffer {
   const message = messageOfKind(object.apiVersion, object.kind)
-  if (message === undefined) throw new TypeError(`no message for ${object.apiVersion} ${object.kind}`)
+  if (message === undefined)
+    throw new TypeError(`no protobuf message is defined for ${object.apiVersion} ${object.kind}`)
   const writer = protobuf.Writer.create()
   writer.uint32(tag(1, 2)).fork()
   writer.uint32(tag(1, 2)).string(object.apiVersion)

@@ -186,7 +186,7 @@ function keyOfObject(object: KubeObject): string {
 }
 
 function narrowKind(object: KubeObject): Kind {
-  if (!isKind(object.kind)) throw new TypeError(`the demo has no ${object.kind}`)
+  if (!isKind(object.kind)) throw new TypeError(`the demo does not support the kind ${object.kind}`)
   return object.kind
 }
 

@@ -58,7 +58,7 @@ export async function runClusterEpisodes(options: {
         return
       } catch (error) {
         if (tries === triesEach) {
-          log(`demo: the episode ${episode} did not work out: ${sentenceOf(error)}`)
+          log(`demo: the ${episode} scenario failed: ${sentenceOf(error)}`)
           return
         }
         await clock.sleep(1000, signal)
@@ -93,7 +93,7 @@ async function findLeader(endpoints: readonly string[]): Promise<{ index: number
   )
   const memberIds = statuses.map((status) => status.header.member_id)
   const index = statuses.findIndex((status) => status.leader === status.header.member_id)
-  if (index < 0) throw new Error('no member says that it leads')
+  if (index < 0) throw new Error('no member reports itself as the leader')
   return { index, memberIds }
 }
 

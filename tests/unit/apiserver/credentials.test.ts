@@ -80,15 +80,13 @@ describe('a credential plug-in', () => {
       /exit code 255, "Token has expired, run aws sso login"/,
     ],
     ['no key that it printed', 'echo "bad key AKIAIOSFODNN7EXAMPLEAKIAIOSFODNN7" >&2; exit 1', /"bad key …"/],
-    ['that its answer is none', 'echo hello', /no ExecCredential/],
+    ['that its answer is none', 'echo hello', /not a valid ExecCredential/],
   ])('that fails says %s', async (_, script, words) => {
     await expect(runPlugin({ command: plugin('bad', script) })).rejects.toThrow(words)
   })
 
   it('that is missing says what to install', async () => {
     await expect(runPlugin({ command: '/none/gke-gcloud-auth-plugin' })).rejects.toThrow(/gcloud components install/)
-    await expect(runPlugin({ command: '/none/x', installHint: 'Get x.' })).rejects.toThrow(
-      /not on this machine.* Get x\./,
-    )
+    await expect(runPlugin({ command: '/none/x', installHint: 'Get x.' })).rejects.toThrow(/was not found.* Get x\./)
   })
 })

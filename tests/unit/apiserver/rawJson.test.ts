@@ -71,7 +71,7 @@ describe('lines', () => {
   })
 
   it('one that is too long is refused', async () => {
-    await expect(split(['a\n', 'b'.repeat(60), 'b'.repeat(60)])).rejects.toThrow('more than 100 bytes')
+    await expect(split(['a\n', 'b'.repeat(60), 'b'.repeat(60)])).rejects.toThrow('exceeds 100 bytes')
   })
 })
 
@@ -90,7 +90,7 @@ describe('what cannot be read', () => {
     } catch (error) {
       message = String(error)
     }
-    expect(message).toContain('cannot be read')
+    expect(message).toContain('Cannot parse the apiserver response')
     expect(message).not.toContain('c4n4ry')
   })
 })

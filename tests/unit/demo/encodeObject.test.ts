@@ -78,6 +78,6 @@ describe('an encoded object is decoded to what it was', () => {
   })
 
   it('an unknown kind is a mistake of ours', () => {
-    expect(() => encodeObject({ apiVersion: 'v1', kind: 'Nothing' })).toThrow('no message')
+    expect(() => encodeObject({ apiVersion: 'v1', kind: 'Nothing' })).toThrow('no protobuf message')
   })
 })
