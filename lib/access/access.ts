@@ -37,9 +37,10 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
   async function tokenCaller(secret: string): Promise<Caller> {
     const token = await store.tokenOf(hashOfSecret(secret))
     const nowMs = clock.nowMs()
-    if (token === null) return refused('The API token is not known: it was deleted, or copied in part.')
+    if (token === null)
+      return refused('The API token is not valid. Check that it was copied completely and has not been deleted.')
     if (token.endsMs !== null && token.endsMs <= nowMs) {
-      return refused(`The API token expired on ${new Date(token.endsMs).toISOString()}: ask for a new one.`)
+      return refused(`The API token expired on ${new Date(token.endsMs).toISOString()}. Ask an admin for a new token.`)
     }
     if (nowMs - (token.usedMs ?? 0) >= touchEveryMs) await store.touchToken(token.id, nowMs)
     const { name, role, clusters, namespaces } = token
@@ -63,7 +64,7 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
     if (name === '') return null
     const groups = groupsHeader === null ? [] : groupsOf(request.get(groupsHeader) ?? '')
     const grant = grantOfGroups(settings.groups, groups)
-    const refusal = `${name} is in no group that may use etcdscope: ask one of its admins.`
+    const refusal = `${name} is not in any group that has access to etcdscope. Ask an admin for access.`
     return grant === null ? refused(refusal) : { name, via: 'proxy', ...grant }
   }
 

@@ -52,7 +52,7 @@ async function count(counter: RateLimiterMemory, key: string, tries: number): Pr
   if (consumedPoints <= tries) return
   const seconds = Math.max(1, Math.ceil(msBeforeNext / 1000))
   const words = seconds < 90 ? `${seconds} s` : `${Math.ceil(seconds / 60)} minutes`
-  throw new ScopeError('TOO_MANY_REQUESTS', `Too many tries to sign in: try again in ${words}.`, {
+  throw new ScopeError('TOO_MANY_REQUESTS', `Too many sign-in attempts. Try again in ${words}.`, {
     detail: { retryAfterS: seconds },
   })
 }

@@ -16,7 +16,10 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
     const documents = [...(before === undefined ? [] : [before.document]), ...(document === null ? [] : [document])]
     // A built-in rule that nobody has edited has no row, and is for all clusters.
     const isTheirs = documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleOf(grant, one))
-    if (!isTheirs) throw refusal('This rule is not for your clusters alone: name only yours under "clusters".')
+    if (!isTheirs)
+      throw refusal(
+        'You can only manage rules that are limited to your clusters. List only your clusters under "clusters".',
+      )
   }
 
   async function checkSilence(silence: SilenceRow | null): Promise<void> {
@@ -25,7 +28,9 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
       ...(grant.clusters === null ? [] : ['cluster']),
       ...(grant.namespaces === null ? [] : ['namespace']),
     ]
-    throw refusal(`This silence is not for you alone: say of which ${labels.join(' and ')} the alerts are, with "=".`)
+    throw refusal(
+      `You can only manage silences that are limited to alerts you can access. Match the ${labels.join(' and ')} with "=".`,
+    )
   }
 
   return {

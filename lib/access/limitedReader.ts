@@ -35,7 +35,8 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     async (cluster, ...rest) => {
       // No query has a reference to another one; should it ever, this is a bug that must not show anything.
-      if (!isTheirs(cluster)) throw new ScopeError('INTERNAL', 'A cluster was read that is not of the one who asks.')
+      if (!isTheirs(cluster))
+        throw new ScopeError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
       return read(cluster, ...rest)
     }
   const ofKeys = <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
@@ -174,7 +175,8 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
       return isWithin ? found : null
     },
     alertHistory: (filter, page) => reader.alertHistory({ ...filter, within }, page),
-    alertStepsAfter: () => Promise.reject(new ScopeError('INTERNAL', 'Only notifications read all steps of alerts.')),
+    alertStepsAfter: () =>
+      Promise.reject(new ScopeError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
     async alertCounts() {
       if (namespaces !== null)
         return countsOf(await reader.alerts({ within, phases: ['pending', 'firing'] }, mostAlerts))

@@ -37,7 +37,7 @@ export function createPasswords(parts: {
     }
     await guesses.take(attempt)
     if (checks >= checksAtOnce) {
-      throw new ScopeError('TOO_MANY_REQUESTS', 'Too many people sign in at this moment: try again.', {
+      throw new ScopeError('TOO_MANY_REQUESTS', 'Too many sign-ins are in progress. Try again shortly.', {
         detail: { retryAfterS: 1 },
       })
     }
@@ -55,7 +55,7 @@ export function createPasswords(parts: {
     async signIn(input, request) {
       const user = await store.userNamed(input.name)
       if (!(await check(user, input, request)) || user === null) {
-        throw new ScopeError('UNAUTHENTICATED', 'Name or password is wrong.', { subject: 'password' })
+        throw new ScopeError('UNAUTHENTICATED', 'Incorrect name or password.', { subject: 'password' })
       }
       return sessions.start(user, request)
     },
@@ -76,11 +76,11 @@ export function createPasswords(parts: {
     async change({ current, password }, request) {
       const found = await sessions.find(request)
       if (found === null || found.user.password === null) {
-        throw new ScopeError('PERMISSION_DENIED', 'Only who signed in with a password has one to change.')
+        throw new ScopeError('PERMISSION_DENIED', 'You can only change your password if you signed in with a password.')
       }
       const { user } = found
       if (!(await check(user, { name: user.name, password: current }, request))) {
-        throw new ScopeError('BAD_REQUEST', 'current is wrong: it is not your password.', { subject: 'current' })
+        throw new ScopeError('BAD_REQUEST', 'The current password is incorrect.', { subject: 'current' })
       }
       const changed = { ...user, password: await hashPassword(password) }
       await operator.as(user.name).saveUser(changed)
@@ -90,7 +90,7 @@ export function createPasswords(parts: {
 }
 
 function usedUp(): ScopeError {
-  return new ScopeError('NOT_FOUND', 'This link was used already, or has expired: ask for a new one.', {
+  return new ScopeError('NOT_FOUND', 'This link has expired or has already been used. Ask an admin for a new link.', {
     subject: 'link',
   })
 }

@@ -60,16 +60,23 @@ export function createProvider(parts: {
   /** What went wrong between us and the provider is for the log: it may quote what was sent. */
   function failed(doing: string, error: unknown): ScopeError {
     log(`sign-in: ${doing} failed: ${sentenceOf(error)}`)
-    return new ScopeError('UNREACHABLE', `Signing in at ${settings.name} does not work at the moment.`, {
-      cause: error,
-    })
+    return new ScopeError(
+      'UNREACHABLE',
+      `Sign-in with ${settings.name} failed. Try again, or ask an admin to check the etcdscope log.`,
+      {
+        cause: error,
+      },
+    )
   }
 
   async function userOf(claims: Readonly<Record<string, unknown>> & { sub: string }): Promise<UserRow> {
     const grant = grantOfGroups(parts.groups, groupsOf(claimOf(claims, settings.groupsClaim)))
     const name = [claims.preferred_username, claims.email, claims.name].find((one) => typeof one === 'string')
     if (grant === null) {
-      throw new ScopeError('PERMISSION_DENIED', 'You are in no group that may use etcdscope: ask one of its admins.')
+      throw new ScopeError(
+        'PERMISSION_DENIED',
+        'You are not in any group that has access to etcdscope. Ask an admin for access.',
+      )
     }
     const subject = `${settings.issuer} ${claims.sub}`
     const known = await store.userOfSubject(subject)
@@ -85,7 +92,7 @@ export function createProvider(parts: {
   return {
     async begin(to, request) {
       const config = await configuration().catch((error) => {
-        throw failed(`asking ${settings.issuer}`, error)
+        throw failed(`OIDC discovery at ${settings.issuer}`, error)
       })
       const started = {
         state: oidc.randomState(),
@@ -107,13 +114,16 @@ export function createProvider(parts: {
     async finish(search, request) {
       const started = begun.safeParse(jsonOf(parseCookie(request.get('cookie') ?? '')[cookieName])).data
       if (started === undefined) {
-        throw new ScopeError('BAD_REQUEST', 'This sign-in was begun in another browser, or too long ago: begin anew.')
+        throw new ScopeError(
+          'BAD_REQUEST',
+          'This sign-in has expired or was started in another browser. Sign in again.',
+        )
       }
       if (search.get('error') === 'access_denied') {
-        throw new ScopeError('PERMISSION_DENIED', `${settings.name} did not let you in.`)
+        throw new ScopeError('PERMISSION_DENIED', `${settings.name} denied access.`)
       }
       const claims = await readClaims(await configuration(), search, started, request).catch((error) => {
-        throw failed('exchanging the code', error)
+        throw failed('the authorization code exchange', error)
       })
       const headers = await sessions.start(await userOf(claims), request, sessionMaxMs)
       headers.append('set-cookie', tryCookie('', 0, request))
@@ -135,7 +145,7 @@ export function createProvider(parts: {
       idTokenExpected: true,
     })
     const claims = tokens.claims()
-    if (claims === undefined) throw new ScopeError('UNREACHABLE', 'The provider sent no identity.')
+    if (claims === undefined) throw new ScopeError('UNREACHABLE', 'The identity provider did not return an ID token.')
     // Some put groups only there.
     const hasMore = claimOf(claims, settings.groupsClaim) === undefined && config.serverMetadata().userinfo_endpoint
     return hasMore ? { ...(await oidc.fetchUserInfo(config, tokens.access_token, claims.sub)), ...claims } : claims

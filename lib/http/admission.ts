@@ -19,7 +19,7 @@ export class Admission {
 
   /** Rejects with TOO_MANY_REQUESTS. */
   async count(person: string): Promise<void> {
-    await countWithin(this.#rate, person, 'You ask too often')
+    await countWithin(this.#rate, person, 'You have sent too many requests')
   }
 
   /** Answers how to leave; throws TOO_MANY_REQUESTS while there is no place. */

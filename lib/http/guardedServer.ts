@@ -40,7 +40,7 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
       return refuse(response, methodProblem(request.method ?? ''))
     }
     if (!url.startsWith('/_next/static/')) {
-      await countWithin(rate, String(request.headers['x-forwarded-for']), 'This address asks too often')
+      await countWithin(rate, String(request.headers['x-forwarded-for']), 'Too many requests from this IP address')
     }
     await handle(request, response)
   }
@@ -98,7 +98,7 @@ function isReadable(target: string): boolean {
 
 function unreadablePath(): Problem {
   return problemOf(
-    new ScopeError('BAD_REQUEST', 'The path holds a percent escape that is not UTF-8.', { subject: 'path' }),
+    new ScopeError('BAD_REQUEST', 'The path contains percent-encoding that is not valid UTF-8.', { subject: 'path' }),
   )
 }
 

@@ -18,8 +18,10 @@ export class Places {
   /** Answers how to leave, which may be called more than once. Throws TOO_MANY_REQUESTS while there is no place. */
   enter(caller: string): () => void {
     const theirs = this.#taken.get(caller) ?? 0
-    if (theirs >= this.most.ofCaller) throw tooMany(`You have ${theirs} ${this.what} open already`, retryAfterS)
-    if (this.#inAll >= this.most.inAll) throw tooMany(`The server has ${this.#inAll} ${this.what} open`, retryAfterS)
+    if (theirs >= this.most.ofCaller)
+      throw tooMany(`You have reached the limit of ${theirs} concurrent ${this.what}`, retryAfterS)
+    if (this.#inAll >= this.most.inAll)
+      throw tooMany(`The server has reached its limit of ${this.#inAll} concurrent ${this.what}`, retryAfterS)
     this.#taken.set(caller, theirs + 1)
     this.#inAll++
     let left = false

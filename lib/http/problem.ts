@@ -4,20 +4,20 @@ import { limits } from './limits'
 
 /** The one place where error codes become HTTP statuses. */
 const answers: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
-  BAD_SETTING: { status: 500, title: 'A setting is wrong' },
-  BAD_REQUEST: { status: 400, title: 'The request is wrong' },
+  BAD_SETTING: { status: 500, title: 'Invalid configuration' },
+  BAD_REQUEST: { status: 400, title: 'Bad request' },
   NOT_FOUND: { status: 404, title: 'Not found' },
-  NOT_COVERED: { status: 409, title: 'The record does not hold that moment' },
-  UNREACHABLE: { status: 503, title: 'Not reachable at the moment' },
+  NOT_COVERED: { status: 409, title: 'Not in the recorded history' },
+  UNREACHABLE: { status: 503, title: 'Temporarily unavailable' },
   UNAUTHENTICATED: { status: 401, title: 'Not signed in' },
-  PERMISSION_DENIED: { status: 403, title: 'Not allowed' },
+  PERMISSION_DENIED: { status: 403, title: 'Permission denied' },
   TOO_MANY_REQUESTS: { status: 429, title: 'Too many requests' },
-  TLS: { status: 502, title: 'TLS failed' },
-  STORE_UNWRITABLE: { status: 503, title: 'The database cannot be written' },
-  STORE_NEWER: { status: 503, title: 'The database is of a newer version' },
+  TLS: { status: 502, title: 'TLS error' },
+  STORE_UNWRITABLE: { status: 503, title: 'Database not writable' },
+  STORE_NEWER: { status: 503, title: 'Incompatible database version' },
   NOT_OWNER: { status: 409, title: 'Another collector owns the cluster' },
   UNSUPPORTED: { status: 501, title: 'Not supported' },
-  INTERNAL: { status: 500, title: 'An error of etcdscope' },
+  INTERNAL: { status: 500, title: 'Internal server error' },
 }
 
 /** RFC 9457 details of any error. What is not ours, or is a bug, says nothing of its inside. */
@@ -49,7 +49,7 @@ export function methodProblem(method: string, answered: readonly string[] = ['GE
     type: typeOf('METHOD_NOT_ALLOWED'),
     title: 'Method not allowed',
     status: 405,
-    detail: `${method} is not answered here; ${answered.join(', ')} ${answered.length === 1 ? 'is' : 'are'}.`,
+    detail: `${method} is not allowed on this path. Allowed methods: ${answered.join(', ')}.`,
     code: 'METHOD_NOT_ALLOWED',
   }
 }
@@ -58,17 +58,17 @@ const ofRequest = {
   FOREIGN_HOST: [
     421,
     'Misdirected request',
-    'The Host header names another place than this server: open it as localhost, or set ETCDSCOPE_EXTERNAL_URL to the address that people use.',
+    'The Host header does not match this server. Connect through localhost, or set ETCDSCOPE_EXTERNAL_URL to the URL that users open.',
   ],
-  URL_TOO_LONG: [414, 'Address too long', `The address is longer than ${limits.urlBytes} bytes.`],
+  URL_TOO_LONG: [414, 'URL too long', `The URL is longer than ${limits.urlBytes} bytes.`],
   HEADERS_TOO_LARGE: [
     431,
     'Headers too large',
-    `Address and headers take more than ${limits.headerBytes} bytes: delete cookies of this host.`,
+    `The URL and headers exceed ${limits.headerBytes} bytes. Delete the cookies for this host.`,
   ],
-  TOO_SLOW: [408, 'Too slow', 'The request did not arrive in time.'],
-  NOT_HTTP: [400, 'The request is wrong', 'The request is not HTTP.'],
-  OVERLOADED: [503, 'Too many connections', 'The server has too many connections open: try again in 5 s.'],
+  TOO_SLOW: [408, 'Request timeout', 'The request did not arrive in time.'],
+  NOT_HTTP: [400, 'Bad request', 'The request is not valid HTTP.'],
+  OVERLOADED: [503, 'Too many connections', 'The server has too many open connections. Try again in 5 s.'],
 } as const
 
 /** A request that is refused as a whole, before anybody looks at what it asks for. */
@@ -87,7 +87,7 @@ function internalProblem(): Problem {
     type: typeOf('INTERNAL'),
     title: answers.INTERNAL.title,
     status: answers.INTERNAL.status,
-    detail: 'The request failed inside etcdscope; its log says where.',
+    detail: 'The request failed because of an internal error. See the etcdscope log for details.',
     code: 'INTERNAL',
   }
 }

@@ -3,7 +3,7 @@ import { ScopeError } from '../core/errors'
 
 /** The one refusal of whoever asks for too much; the answer carries `Retry-After`. */
 export function tooMany(reason: string, retryAfterS: number): ScopeError {
-  return new ScopeError('TOO_MANY_REQUESTS', `${reason}: try again in ${retryAfterS} s.`, { detail: { retryAfterS } })
+  return new ScopeError('TOO_MANY_REQUESTS', `${reason}. Try again in ${retryAfterS} s.`, { detail: { retryAfterS } })
 }
 
 /** Counts one request. Rejects with TOO_MANY_REQUESTS once the caller has none left in this span of time. */

@@ -64,7 +64,7 @@ export class LiveHub {
       leave: (self) => this.#leave(self),
     })
     subscription.offer(movements)
-    if (asked !== null && !resumable) subscription.resync('This cursor is not of this record.')
+    if (asked !== null && !resumable) subscription.resync('The cursor does not match this database.')
     if (this.#closed) {
       subscription.close()
       return subscription

@@ -82,7 +82,7 @@ export class Subscription {
       const earlier = this.#waiting.get(key)
       this.#waiting.set(key, { frame: { topic, cluster, cursor }, toldThrough: earlier?.toldThrough ?? toldThrough })
     }
-    if (this.#waiting.size > waitingLimit) this.resync('Too much changed at once.')
+    if (this.#waiting.size > waitingLimit) this.resync('Too many updates are pending.')
   }
 
   /** Everything the client shows may be old. */
@@ -98,7 +98,7 @@ export class Subscription {
     if (this.#wake) {
       if (this.#due(nowMs).length > 0) this.#wake()
     } else if (nowMs - this.#takenAtMs > stalledAfterMs) {
-      this.resync('The connection was too slow to follow.')
+      this.resync('The connection was too slow to keep up with updates.')
       this.close()
     }
   }

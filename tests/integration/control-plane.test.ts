@@ -257,7 +257,7 @@ describe.skipIf(missing !== null)(`on a real control plane${missing === null ? '
       await recorded()
 
       const file = await exported('--namespace', 'shop', '--at', moment)
-      expect(file).toContain('# all of it is gone: kubectl create -f FILE\n')
+      expect(file).toContain('# none of these objects exist any more: kubectl create -f FILE\n')
       expect(file).toContain('#   password: FILL IN\n')
       expect(await plane.tryKubectl(['create', '-f', '-'], file)).toMatchObject({ code: 0, err: '' })
       await until('the pods', async () => (await podNames()).length === 3)

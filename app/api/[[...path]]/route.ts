@@ -5,5 +5,5 @@ export const dynamic = 'force-dynamic'
 
 /** Whatever no other route answers. */
 export const { GET, POST, PUT, PATCH, DELETE } = checked('unknown', async () => {
-  throw new ScopeError('NOT_FOUND', 'There is no such path; /api/v1/openapi.json lists those that are.')
+  throw new ScopeError('NOT_FOUND', 'No such API path. See /api/v1/openapi.json for the available paths.')
 })

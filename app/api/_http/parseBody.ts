@@ -17,7 +17,7 @@ export async function parseBody<B extends z.ZodType>(schema: B, request: Request
   // An unknown field is named by itself, not by the object that it stands in.
   if (issue?.code === 'unrecognized_keys') path.push(issue.keys[0] ?? '')
   const field = path.join('.') || 'body'
-  throw badBody(`${field} is wrong: ${issue?.message ?? 'not valid'}`, field)
+  throw badBody(`${field} is invalid: ${issue?.message ?? 'not valid'}`, field)
 }
 
 /** Rejects with BAD_REQUEST when it is larger, or no text. */
@@ -36,13 +36,13 @@ export async function readText(request: Request, bytesLimit = bodyBytesLimit): P
 }
 
 function jsonOf(text: string): unknown {
-  if (text.trim() === '') throw badBody('The body is missing: send JSON.')
+  if (text.trim() === '') throw badBody('The request body is missing. Send a JSON body.')
   if (depthOf(text) > depthLimit) throw badBody(`The body is nested more than ${depthLimit} levels deep.`)
   try {
     return JSON.parse(text)
   } catch {
     // The parser's own sentence quotes what was sent, which may be a secret.
-    throw badBody('The body is not JSON.')
+    throw badBody('The request body is not valid JSON.')
   }
 }
 

@@ -8,7 +8,7 @@ export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchPa
   const values: Record<string, string> = {}
   for (const [name, value] of search) {
     if (!takesAny && !known.includes(name))
-      throw badParameter(name, `${JSON.stringify(name)} is not a parameter here${listOf(known)}`)
+      throw badParameter(name, `Unknown parameter ${JSON.stringify(name)}${listOf(known)}`)
     if (Object.hasOwn(values, name)) throw badParameter(name, `${name} is given more than once.`)
     values[name] = value
   }
@@ -17,7 +17,7 @@ export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchPa
   const issue = parsed.error.issues[0]
   const name = String(issue?.path[0] ?? '')
   if (!Object.hasOwn(values, name)) throw badParameter(name, `${name} is missing.`)
-  throw badParameter(name, `${name} is wrong: ${issue?.message ?? 'not valid'}`)
+  throw badParameter(name, `${name} is invalid: ${issue?.message ?? 'not valid'}`)
 }
 
 /** Path parameters: a name that cannot be is a name that does not exist. */
@@ -33,5 +33,5 @@ function badParameter(name: string, sentence: string): ScopeError {
 }
 
 function listOf(known: readonly string[]): string {
-  return known.length === 0 ? ': it takes none.' : `; known are ${known.join(', ')}.`
+  return known.length === 0 ? '. This endpoint takes no parameters.' : `. Valid parameters: ${known.join(', ')}.`
 }

@@ -17,5 +17,5 @@ function kindOf(code: unknown): string {
 }
 
 export function noProvider(): ScopeError {
-  return new ScopeError('NOT_FOUND', 'The settings name no provider of identities to sign in at.')
+  return new ScopeError('NOT_FOUND', 'Single sign-on is not available because no identity provider is configured.')
 }

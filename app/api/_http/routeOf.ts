@@ -105,7 +105,7 @@ export function routesOf(answered: Partial<Record<Method, Answered>>): Methods {
 
 /** One GET that needs no database and is open to anyone. */
 export function checked(name: EndpointName | 'unknown', handler: Handler): Methods {
-  if (name !== 'unknown' && endpoints[name].needs !== 'anyone') throw new TypeError(`${name} is not open to anyone`)
+  if (name !== 'unknown' && endpoints[name].needs !== 'anyone') throw new TypeError(`${name} is not a public endpoint`)
   return methodsOf({ GET: guarded(name, handler) })
 }
 

@@ -20,12 +20,12 @@ export function checkWrite(method: string, headers: Headers, names: OwnNames): v
   if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw foreign()
   const type = headers.get('content-type')
   if (type !== null && !/^application\/json(\s*;|$)/i.test(type)) {
-    throw new ScopeError('BAD_REQUEST', 'A body must be JSON: send Content-Type: application/json.', {
+    throw new ScopeError('BAD_REQUEST', 'The request body must be JSON. Send Content-Type: application/json.', {
       subject: 'content-type',
     })
   }
 }
 
 function foreign(): ScopeError {
-  return new ScopeError('PERMISSION_DENIED', 'The request comes from a page of another origin, which may not write.')
+  return new ScopeError('PERMISSION_DENIED', 'Write requests from another origin are not allowed.')
 }

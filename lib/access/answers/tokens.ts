@@ -18,7 +18,8 @@ export async function createToken(
   { body }: InputOf<'createToken'>,
 ): Promise<AnswerOf<'createToken'>> {
   const present = await access.store.tokens()
-  if (present.length >= tokensLimit) throw bad('body', `There are ${present.length} tokens, which is the limit.`)
+  if (present.length >= tokensLimit)
+    throw bad('body', `The limit of ${present.length} API tokens has been reached. Delete an unused token first.`)
   const { expiresAt, ...given } = body
   const token = `${tokenPrefix}${newSecret()}`
   const row: TokenRow = {
@@ -53,7 +54,7 @@ function endOf(written: string | null, nowMs: number): number | null {
 
 function later(endsMs: number, nowMs: number): number {
   if (endsMs > nowMs && endsMs <= 8.64e15) return Math.round(endsMs)
-  throw bad('expiresAt', 'expiresAt must lie ahead.')
+  throw bad('expiresAt', 'expiresAt must be in the future.')
 }
 
 function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): ApiToken {

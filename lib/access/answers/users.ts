@@ -16,7 +16,8 @@ export async function users({ access }: Pick<AccessScope, 'access'>): Promise<An
 
 export async function createUser(scope: AccessScope, { body }: InputOf<'createUser'>): Promise<AnswerOf<'createUser'>> {
   const present = await scope.access.store.users()
-  if (present.length >= usersLimit) throw bad('body', `There are ${present.length} users, which is the limit.`)
+  if (present.length >= usersLimit)
+    throw bad('body', `The limit of ${present.length} users has been reached. Delete an unused user first.`)
   const row: UserRow = {
     ...body,
     id: `user-${randomUUID()}`,
@@ -31,11 +32,11 @@ export async function createUser(scope: AccessScope, { body }: InputOf<'createUs
 
 export async function changeUser(scope: AccessScope, { id, body }: InputOf<'changeUser'>): Promise<User> {
   const row = await rowOf(scope, id)
-  refuseOwn(scope, row, 'Ask another admin to change your own rights: so there is always one left.')
+  refuseOwn(scope, row, 'You cannot change your own permissions. Ask another admin.')
   if (row.subject !== null) {
     throw new ScopeError(
       'PERMISSION_DENIED',
-      'Rights of this user come from the groups at the provider of identities.',
+      "This user's permissions come from identity provider groups. Change the user's groups there.",
       {
         subject: 'id',
       },
@@ -48,7 +49,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
 
 export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser'>): Promise<AnswerOf<'deleteUser'>> {
   const row = await rowOf(scope, id)
-  refuseOwn(scope, row, 'Ask another admin to delete you: so there is always one left.')
+  refuseOwn(scope, row, 'You cannot delete your own account. Ask another admin.')
   await scope.operator.deleteUser(row.id)
   return { deleted: true }
 }
@@ -62,7 +63,7 @@ export async function createUserLink(
   if (row.subject === null) return linkFor(scope, row)
   throw new ScopeError(
     'PERMISSION_DENIED',
-    'This user signs in at a provider of identities and has no password here.',
+    'This user signs in through an identity provider and has no etcdscope password.',
     {
       subject: 'id',
     },

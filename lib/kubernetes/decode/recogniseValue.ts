@@ -11,7 +11,7 @@ export type Recognised =
   | { readonly encoding: 'text'; readonly text: string; readonly note: null }
   | { readonly encoding: 'encrypted' | 'binary'; readonly note: string }
 
-const partialNote = 'Some fields are newer than the tables of Kubernetes 1.36 and are not shown.'
+const partialNote = 'Some fields are not in the Kubernetes 1.36 schema and are not shown.'
 
 export function recogniseValue(value: Uint8Array): Recognised {
   const bytes = bufferOf(value)
@@ -23,10 +23,13 @@ export function recogniseValue(value: Uint8Array): Recognised {
     return { encoding: 'encrypted', note: `Encrypted at rest by the apiserver${by}${key}.` }
   }
   if (bytes[0] === 0xd9 && bytes[1] === 0xd9 && bytes[2] === 0xf7) {
-    return { encoding: 'binary', note: 'A CBOR value, which custom resources may be stored as; it is not decoded.' }
+    return {
+      encoding: 'binary',
+      note: 'The value is CBOR, a storage format for custom resources. etcdscope does not decode it.',
+    }
   }
   const text = plainText(bytes)
-  if (text === null) return { encoding: 'binary', note: 'The value is neither text nor a format known here.' }
+  if (text === null) return { encoding: 'binary', note: 'The value is neither text nor a supported binary format.' }
   return recogniseJson(text) ?? { encoding: 'text', text, note: null }
 }
 
@@ -35,7 +38,7 @@ function recogniseProtobuf(bytes: Buffer): Recognised {
   if (decoded.object !== undefined) {
     return { encoding: 'kubernetes', object: decoded.object, note: decoded.partial ? partialNote : null }
   }
-  return { encoding: 'binary', note: `Starts like a Kubernetes object but cannot be decoded: ${decoded.failure}.` }
+  return { encoding: 'binary', note: `The value has a Kubernetes header but cannot be decoded: ${decoded.failure}.` }
 }
 
 function recogniseJson(text: string): Recognised | null {

@@ -1,24 +1,24 @@
 /** Who takes a finalizer away, and what that waits for. Pure. */
 
 const known: Readonly<Record<string, string>> = {
-  'batch.kubernetes.io/job-tracking': 'the Job controller counts its Pod first',
-  'customresourcecleanup.apiextensions.k8s.io': 'objects of this kind are deleted first',
-  foregroundDeletion: 'what it owns is deleted first',
-  kubernetes: 'all that stands in the namespace is deleted first',
+  'batch.kubernetes.io/job-tracking': 'waiting for the Job controller to count the Pod',
+  'customresourcecleanup.apiextensions.k8s.io': 'waiting for all objects of this kind to be deleted',
+  foregroundDeletion: 'waiting for dependent objects to be deleted',
+  kubernetes: 'waiting for all objects in the namespace to be deleted',
   'kubernetes.io/pv-protection': 'a claim is still bound to the volume',
   'kubernetes.io/pvc-protection': 'a Pod still uses the claim',
-  orphan: 'the garbage collector lets go of what it owns first',
-  'resources-finalizer.argocd.argoproj.io': 'Argo CD deletes the resources of the application first',
-  'service.kubernetes.io/load-balancer-cleanup': 'the cloud provider takes down the load balancer first',
+  orphan: 'waiting for the garbage collector to orphan dependent objects',
+  'resources-finalizer.argocd.argoproj.io': "waiting for Argo CD to delete the application's resources",
+  'service.kubernetes.io/load-balancer-cleanup': 'waiting for the cloud provider to delete the load balancer',
 }
 
 export function finalizerWords(finalizer: string): string {
   const words = known[finalizer]
   if (words !== undefined) return words
   const attacher = /^external-attacher\/(.+)$/.exec(finalizer)?.[1]
-  if (attacher !== undefined) return `the CSI driver ${attacher} detaches the volume first`
+  if (attacher !== undefined) return `waiting for the CSI driver ${attacher} to detach the volume`
   const [domain = '', name] = finalizer.split('/')
   return name === undefined && !domain.includes('.')
-    ? 'whoever set it takes it away'
-    : `the controller of ${domain} takes it away: does it run?`
+    ? 'the client that added this finalizer must remove it'
+    : `the ${domain} controller must remove this finalizer: check that it is running`
 }

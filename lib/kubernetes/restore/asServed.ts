@@ -131,13 +131,13 @@ export const successors: ReadonlyMap<string, Successor> = new Map(
 const unconverted: ReadonlyMap<string, string> = new Map([
   [
     'autoscaling/v2beta1 HorizontalPodAutoscaler',
-    'served up to Kubernetes 1.24: kubectl convert --output-version autoscaling/v2 -f FILE, of kubectl 1.35 or before',
+    'served up to Kubernetes 1.24: kubectl convert --output-version autoscaling/v2 -f FILE (requires kubectl 1.35 or earlier)',
   ],
   ...['extensions/v1beta1', 'policy/v1beta1'].map(
     (version) =>
       [
         `${version} PodSecurityPolicy`,
-        'Kubernetes 1.25 and later have none: label the namespaces for Pod Security Admission instead',
+        'removed in Kubernetes 1.25: label the namespaces for Pod Security Admission instead',
       ] as const,
   ),
 ])
@@ -150,7 +150,7 @@ export function asServed(stored: JsonObject, live: JsonObject | null = null): Se
   if (successor === undefined) return withRules(stored, live, remark === undefined ? [] : [remark])
   const { version, since, convert = (object) => object } = successor
   return withRules({ ...convert(stored), apiVersion: version }, live, [
-    `stored as ${stored.apiVersion}; this is ${version}, which Kubernetes serves since ${since}`,
+    `stored as ${stored.apiVersion}; converted to ${version}, available since Kubernetes ${since}`,
   ])
 }
 
@@ -161,8 +161,8 @@ function withRules(object: JsonObject, live: JsonObject | null, remarks: readonl
   }
   const untold = live === null || untoldEffects(live).length === 0 ? untoldEffects(object) : []
   if (untold.length === 0) return { object, remarks }
-  const effects = `sideEffects of ${untold.join(', ')} has to be None or NoneOnDryRun, or it is refused`
-  return { object, remarks: [...remarks, `${effects}: ask whoever wrote the webhook`] }
+  const effects = `sideEffects of ${untold.join(', ')} must be None or NoneOnDryRun, or the apiserver rejects the object`
+  return { object, remarks: [...remarks, `${effects}: ask the webhook's maintainer which value applies`] }
 }
 
 /** Webhooks that may change something although a request is only a trial. */

@@ -65,7 +65,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
   const volume = kind === 'PersistentVolumeClaim' && live === null && isJsonObject(spec) ? spec.volumeName : undefined
   if (typeof volume !== 'string' || volume === '') return []
   const uid = isJsonObject(metadata) ? metadata.uid : undefined
-  const remark = `its data is on volume ${volume}: if the claim stays Pending, that is still Released`
+  const remark = `its data is on volume ${volume}: if the claim stays Pending, the volume is still Released`
   if (![volume, uid].every((word) => /^[a-z0-9][a-z0-9.-]*$/.test(String(word)))) return [remark]
   // Of a volume that another claim has by now, nothing is taken.
   const path = '/spec/claimRef/uid'
@@ -73,7 +73,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
     { op: 'test', path, value: uid },
     { op: 'remove', path },
   ])
-  return [`${remark}, and this frees it: kubectl patch pv ${volume} --type=json -p '${patch}'`]
+  return [`${remark}; to make it available, run: kubectl patch pv ${volume} --type=json -p '${patch}'`]
 }
 
 /** Containers for debugging never leave a Pod: a file without them is refused. */

@@ -75,7 +75,7 @@ export function keepingUnknownFields(
     object: { ...definition, spec: { ...rest, versions, ...(stays ? { preserveUnknownFields } : {}) } },
     remarks:
       isKept && !stays
-        ? [`it keeps fields that its schema does not name: ${keeps} says so now`, ...looseSchema(definition)]
+        ? [`${keeps} was added to preserve fields that the schema does not define`, ...looseSchema(definition)]
         : [],
   }
 }
@@ -94,7 +94,7 @@ function looseSchema({ status }: JsonObject): string[] {
     .replace(/^\[(.*)\]$/s, '$1')
     .split(/, (?=spec\.)/)
   const left = violations.filter((violation) => violation !== '' && !mended.test(violation))
-  return left.length === 0 ? [] : [`create may refuse its schema: ${left.join(', ')}`]
+  return left.length === 0 ? [] : [`kubectl create may reject its schema: ${left.join(', ')}`]
 }
 
 const mended = /Required value: must (not be empty|be specified)|preserveUnknownFields: Invalid value/

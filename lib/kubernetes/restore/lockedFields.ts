@@ -45,10 +45,10 @@ export function lockedRemark(recorded: JsonObject, live: JsonObject): string | n
 }
 
 function anewBy(kind: string): string {
-  if (kind === 'StatefulSet') return 'delete it with --cascade=orphan, which leaves its Pods, then kubectl create'
-  if (kind === 'PersistentVolumeClaim') return 'the claim keeps what it has now, for its data hangs on it'
-  if (kind === 'Job' || kind === 'Pod') return 'kubectl replace --force makes it anew, and it runs again'
-  return 'kubectl replace --force makes it anew'
+  if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then run kubectl create'
+  if (kind === 'PersistentVolumeClaim') return 'keep the claim as it is, because re-creating it could delete its data'
+  if (kind === 'Job' || kind === 'Pod') return 'kubectl replace --force re-creates it, and it runs again'
+  return 'kubectl replace --force re-creates it'
 }
 
 function at(object: JsonObject, path: Path): unknown {

@@ -58,7 +58,7 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
       ...(owners === undefined ? ownerRemarks(metadata) : []),
       ...(metadata.deletionTimestamp === undefined
         ? []
-        : [`was being deleted since ${oneLine(metadata.deletionTimestamp)}`]),
+        : [`was marked for deletion (deletionTimestamp ${oneLine(metadata.deletionTimestamp)})`]),
     ],
     leftOut: whyLeftOut(recorded),
   }
@@ -104,12 +104,12 @@ function whyLeftOut(recorded: JsonObject): string | null {
   const owner = ownersOf(metadata).find(({ controller }) => controller === true)
   // Made again by a StatefulSet, a claim would hold a new disk and not the data.
   if (recorded.kind === 'PersistentVolumeClaim' && owner?.kind !== 'Pod') return null
-  if (owner !== undefined) return `${oneLine(owner.kind)} ${oneLine(owner.name)} makes it again`
+  if (owner !== undefined) return `${oneLine(owner.kind)} ${oneLine(owner.name)} re-creates it`
   const managers = managersOf(recorded)
   const isTheirs = managers.length > 0 && managers.every(({ manager }) => controlPlane.has(manager))
   if (isTheirs || isBareAccount(recorded) || kindsOfControlPlane.has(String(recorded.kind)))
-    return 'the control plane makes it again'
-  return hasFinished(recorded) ? 'it had finished, and would run again' : null
+    return 'the control plane re-creates it'
+  return hasFinished(recorded) ? 'it had finished and would run again if restored' : null
 }
 
 /** Each namespace gets one; only what somebody added to it is worth bringing back. */

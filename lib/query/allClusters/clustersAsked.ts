@@ -15,7 +15,7 @@ export async function clustersAsked(scope: Scope, { cluster: names, label = [] }
   const all = await scope.reader.clusters()
   const missing = names?.find((name) => all.every((row) => row.name !== name))
   if (missing !== undefined)
-    throw new ScopeError('NOT_FOUND', `No cluster named ${JSON.stringify(missing)} is watched.`, { subject: 'cluster' })
+    throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(missing)} was not found.`, { subject: 'cluster' })
   return all
     .filter((row) => names === undefined || names.length === 0 || names.includes(row.name))
     .filter((row) => label.length === 0 || hasLabels(snapshotOf(row, scope.nowMs)?.document.labels ?? {}, label))

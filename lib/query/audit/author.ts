@@ -25,7 +25,7 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<An
     { order: 'asc', limit: 1, after: null },
   )
   if (row === undefined) {
-    throw new ScopeError('NOT_FOUND', `The record has no change at revision ${revision}.`, { subject: 'revision' })
+    throw new ScopeError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
   }
   const known = (await scope.reader.auditSpan(cluster)) !== null
   const [found] = known ? await scope.reader.authorsOf(cluster, [row]) : []

@@ -13,11 +13,11 @@ export async function takeEvents(
 ): Promise<AnswerOf<'sendAuditEvents'>> {
   const events = [...eventsIn(parsedOrNull(text))]
   if (events.length === 0) {
-    throw new ScopeError('BAD_REQUEST', 'The body holds no audit event: send an EventList of audit.k8s.io.', {
+    throw new ScopeError('BAD_REQUEST', 'The request body contains no audit events. Send an audit.k8s.io EventList.', {
       subject: 'body',
     })
   }
-  if (store === undefined) throw new ScopeError('UNSUPPORTED', 'Audit events are not taken here.')
+  if (store === undefined) throw new ScopeError('UNSUPPORTED', 'This server does not accept audit events.')
   return store.append(
     cluster,
     events.flatMap((event) => requestOf(event) ?? []),

@@ -53,7 +53,7 @@ type WrittenFilter = { -readonly [K in keyof ChangeFilter]: ChangeFilter[K] }
 function filterOf(input: Narrowed, nowMs: number): WrittenFilter {
   const key = keyIfGiven(input)
   if (key && input.prefix !== undefined) {
-    throw new ScopeError('BAD_REQUEST', 'Give prefix or key, not both.', { subject: 'prefix' })
+    throw new ScopeError('BAD_REQUEST', 'Specify either key or prefix, not both.', { subject: 'prefix' })
   }
   const filter: WrittenFilter = {}
   if (key) filter.key = key

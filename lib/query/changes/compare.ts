@@ -114,7 +114,7 @@ async function describe(
 ): Promise<Pick<CompareItem, 'summary' | 'significance'>> {
   if (row.unknown) {
     return {
-      summary: 'not known: its changes around one of the moments were removed',
+      summary: "unknown: retention removed the key's state at one of the compared times",
       significance: significanceOf(row),
     }
   }

@@ -155,7 +155,7 @@ async function itemOf(
 }
 
 const unknown = {
-  summary: 'not known: retention removed what the key was at one of the moments',
+  summary: "unknown: retention removed the key's state at one of the compared times",
   significance: 'spec',
 } as const
 

@@ -172,7 +172,7 @@ function endMs(object: JsonObject): number | null {
 /** A namespace says which objects remain, and which finalizers hold them. */
 function remarksOf(object: JsonObject, isHeld: boolean): string[] {
   const node = object.kind === 'Pod' && !isHeld ? textAt(objectAt(object, 'spec'), 'nodeName') : null
-  if (node) return [`the node ${node}, which has not told that it stopped`]
+  if (node) return [`the node ${node}, which has not confirmed that the Pod stopped`]
   if (object.kind !== 'Namespace' || !isJsonObject(object.status)) return []
   return (conditionsOf(object) ?? []).flatMap(({ status, message }) => (status === 'True' && message ? [message] : []))
 }

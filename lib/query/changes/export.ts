@@ -41,12 +41,12 @@ export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promis
 async function sourceOf(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Source> {
   const key = keyIfGiven(input)
   const hasPrefix = input.prefix !== undefined || input.prefixBase64 !== undefined
-  if (key !== null && hasPrefix) throw wrong('Give a key or a prefix, not both.', 'prefix')
+  if (key !== null && hasPrefix) throw wrong('Specify either key or prefix, not both.', 'prefix')
   if (input.namespace !== undefined && (key !== null || hasPrefix)) {
-    throw wrong('Give a namespace, or a key or prefix, not both.', 'namespace')
+    throw wrong('namespace cannot be combined with key or prefix.', 'namespace')
   }
   if (input.app !== undefined && input.namespace === undefined) {
-    throw wrong('An app is looked for in a namespace: give it too.', 'namespace')
+    throw wrong('namespace is required when app is specified.', 'namespace')
   }
   if (key === null) {
     const prefix = prefixOf(input)

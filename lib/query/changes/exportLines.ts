@@ -66,7 +66,7 @@ export function restorePart(
   }
   const { object, leftOut } = restorable
   if (shown.note !== null && isBare(object)) {
-    const what = `${object.apiVersion} ${object.kind}: only its metadata can be read here, nothing to apply`
+    const what = `${object.apiVersion} ${object.kind}: only its metadata can be decoded, nothing to apply`
     return { kind: 'other', text: [`${keyText(row.key)}, ${at}, ${what}`, ...restorable.remarks].map(comment).join('') }
   }
   if (leftOut !== null && !owned) {
@@ -94,7 +94,7 @@ export function unknownLine(key: Uint8Array): string {
 export function unknownPart(key: Uint8Array): YamlPart {
   return {
     kind: 'other',
-    text: comment(`${keyText(key)}: removed by retention, its state at this moment is not known`),
+    text: comment(`${keyText(key)}: removed by retention, its state at this revision is unknown`),
   }
 }
 
@@ -113,7 +113,7 @@ function withheld(
   return {
     kind: 'withheld',
     text:
-      comment(`${kind} ${resource}${named}, ${at}${known}: its data is not in the record, nothing to apply`) +
+      comment(`${kind} ${resource}${named}, ${at}${known}: its data was not recorded, nothing to apply`) +
       (isThere || kind !== 'Secret' || row.name === null ? '' : secretToFillIn(row, row.name)),
   }
 }
@@ -124,7 +124,7 @@ function secretToFillIn(row: ValueRow, name: string): string {
   const metadata = { name, ...(row.namespace === null ? {} : { namespace: row.namespace }) }
   const stringData = Object.fromEntries(entries.map((entry) => [entry.name, 'FILL IN']))
   const lines = printYaml({ apiVersion: 'v1', kind: 'Secret', metadata, stringData }).trimEnd().split('\n')
-  const intro = 'it is gone: create it before the rest, without the # in front and with its values'
+  const intro = 'this Secret no longer exists: uncomment it, fill in its values and create it before the other objects'
   return [intro, '---', ...lines].map(comment).join('')
 }
 

@@ -19,7 +19,7 @@ export async function history(scope: Scope, input: InputOf<'history'>): Promise<
     after: after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] },
   })
   if (rows.length === 0 && !after) {
-    throw new ScopeError('NOT_FOUND', 'The record holds no version of this key.', { subject: 'key' })
+    throw new ScopeError('NOT_FOUND', 'No version of this key is recorded.', { subject: 'key' })
   }
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)

@@ -15,14 +15,14 @@ export function parseInstant(text: string, nowMs: number, parameter: string): nu
 export function parseRange(range: { from: string; to: string }, nowMs: number): { fromMs: number; toMs: number } {
   const fromMs = parseInstant(range.from, nowMs, 'from')
   const toMs = parseInstant(range.to, nowMs, 'to')
-  if (fromMs >= toMs) throw new ScopeError('BAD_REQUEST', 'from must lie before to.', { subject: 'from' })
+  if (fromMs >= toMs) throw new ScopeError('BAD_REQUEST', 'from must be before to.', { subject: 'from' })
   return { fromMs, toMs }
 }
 
 /** Milliseconds, or a duration with its units: `500`, `30s`, `5 min`. Rejects with BAD_REQUEST. */
 export function parseDurationMs(text: string, parameter: string): number {
   const read = readDuration(/^\d{1,12}$/.test(text) ? `${text}ms` : text)
-  const fault = 'fault' in read ? read.fault : read.value > 0 ? null : 'must be above zero'
+  const fault = 'fault' in read ? read.fault : read.value > 0 ? null : 'must be greater than zero'
   if ('value' in read && fault === null) return read.value
   throw new ScopeError('BAD_REQUEST', `${parameter} ${fault}.`, { subject: parameter })
 }

@@ -41,7 +41,8 @@ export async function findMoment(
   const epoch = epochOf(row, options.epoch)
   if (/^\d{1,19}$/.test(at)) return momentOfRevision(scope, row, epoch, BigInt(at), parameter)
   if (at === 'now') {
-    if (epoch.storedRevision < 1n) throw notCovered('Nothing is recorded of this cluster yet.', parameter, null)
+    if (epoch.storedRevision < 1n)
+      throw notCovered('No history has been recorded for this cluster yet.', parameter, null)
     return { epoch: epoch.epoch, revision: epoch.storedRevision, uncovered: null }
   }
   return momentOfTime(scope, row, parseInstant(at, scope.nowMs, parameter), parameter)
@@ -73,10 +74,10 @@ function momentOfRevision(scope: Scope, row: ClusterRow, epoch: EpochRow, revisi
 function whyNot(row: ClusterRow, epoch: EpochRow, revision: bigint): string {
   const gap = row.gaps.find((g) => g.epoch === epoch.epoch && g.fromRevision <= revision && revision <= g.toRevision)
   if (gap)
-    return `Revision ${revision} lies in a gap of the record, ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`
+    return `Revision ${revision} is in a gap in the recorded history (revisions ${gap.fromRevision} to ${gap.toRevision}): ${gap.reason}`
   return revision > epoch.storedRevision
-    ? `Revision ${revision} is above the newest recorded one, ${epoch.storedRevision}.`
-    : `Revision ${revision} is from before the record starts.`
+    ? `Revision ${revision} is after the latest recorded revision, ${epoch.storedRevision}.`
+    : `Revision ${revision} is before the start of the recorded history.`
 }
 
 async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, parameter: string): Promise<Moment> {
@@ -96,7 +97,7 @@ async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, paramet
     s.fromMs !== null && atMs < s.fromMs ? s.fromMs - atMs : atMs - (s.toMs ?? s.fromMs ?? 0),
   )
   const uncovered = notCovered(
-    `The record does not hold ${timeOrNull(Math.min(atMs, 8.64e15))}: nothing was watched at that time.`,
+    `The recorded history does not cover ${timeOrNull(Math.min(atMs, 8.64e15))}. The cluster was not being recorded at that time.`,
     parameter,
     nearest,
   )

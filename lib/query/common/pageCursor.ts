@@ -19,7 +19,11 @@ export function readCursor<T>(text: string | undefined, kind: string, shape: z.Z
   const parsed = z.tuple([z.literal(kind)], z.unknown()).safeParse(jsonOf(text))
   const position = parsed.success ? shape.safeParse(parsed.data.slice(1)) : parsed
   if (!position.success) {
-    throw new ScopeError('BAD_REQUEST', 'cursor is not one that this list has handed out.', { subject: 'cursor' })
+    throw new ScopeError(
+      'BAD_REQUEST',
+      'cursor is not valid for this list. Use the cursor returned with the previous page.',
+      { subject: 'cursor' },
+    )
   }
   return position.data as T
 }

@@ -26,11 +26,11 @@ export function silenceOf(row: ClusterRow, snapshot: RecordedSnapshot | null, no
   if (snapshot?.fresh) return null
   if (snapshot) {
     const seconds = Math.round((nowMs - snapshot.atMs) / 1000)
-    return `No collector has reported for ${ageOf(seconds)}, since ${timeOf(snapshot.atMs)}: what is shown is the record.`
+    return `No collector has reported for ${ageOf(seconds)}, since ${timeOf(snapshot.atMs)}. Showing the last recorded state.`
   }
   if (!row.snapshot) return 'No collector has reported on this cluster yet.'
   const where = clusterSnapshot.safeParse(row.snapshot.document).error?.issues[0]?.path.join('.') ?? ''
-  return `The collector's state cannot be read (at ${where}): run the same version of etcdscope for both.`
+  return `The collector's state cannot be read (at ${where}). Run the same version of etcdscope for the collector and the web server.`
 }
 
 function ageOf(seconds: number): string {

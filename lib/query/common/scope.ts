@@ -53,7 +53,6 @@ export interface EtcdNow {
 /** Rejects with NOT_FOUND naming the cluster. */
 export async function clusterOf(scope: Scope, name: string): Promise<ClusterRow> {
   const row = await scope.reader.cluster(name)
-  if (!row)
-    throw new ScopeError('NOT_FOUND', `No cluster named ${JSON.stringify(name)} is watched.`, { subject: 'cluster' })
+  if (!row) throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(name)} was not found.`, { subject: 'cluster' })
   return row
 }

@@ -61,10 +61,10 @@ function reasonBefore(
   stretch: { readonly epoch: number; readonly fromRevision: bigint },
   isFirst: boolean,
 ): string {
-  if (isFirst) return 'the record begins later'
+  if (isFirst) return 'before recording started'
   const gap = cluster.gaps.find(
     ({ epoch, toRevision }) => epoch === stretch.epoch && toRevision === stretch.fromRevision,
   )
   const reason = cluster.epochs.find(({ epoch }) => epoch === stretch.epoch)?.reason
-  return gap?.reason ?? reason ?? 'nobody watched'
+  return gap?.reason ?? reason ?? 'the cluster was not being recorded'
 }

@@ -44,9 +44,9 @@ async function ruleItem(
   const parts = path === null ? null : await partsOf(scope, cluster, path, stored.examples)
   const remark =
     stored.keys === 0
-      ? `It covers no key${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
+      ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
       : parts !== null && parts.redacted + parts.inClear === 0
-        ? `Its path leads to nothing in ${stored.examples.length === 1 ? 'the one value' : `the ${stored.examples.length} values`} looked at`
+        ? `The path matches no field in ${stored.examples.length === 1 ? 'the one value' : `the ${stored.examples.length} values`} checked`
         : null
   return {
     typed,

@@ -31,7 +31,7 @@ export async function setRetention(
   if (scope.filePolicies?.[cluster.name] !== undefined) {
     throw new ScopeError(
       'PERMISSION_DENIED',
-      `The retention of ${cluster.name} stands in the configuration file: change it there and start again.`,
+      `Retention for ${cluster.name} is set in the configuration file. Change it there and restart etcdscope.`,
     )
   }
   await scope.operator.setRetentionPolicy(cluster, input.body, scope.nowMs)
@@ -86,9 +86,9 @@ function sizeNote(excess: number, left: number): string | null {
   if (excess === 0) return null
   const mib = Math.ceil(excess / 2 ** 20).toLocaleString('en-US')
   const parts = [
-    `About ${mib} MiB of this go for the size of the database, the oldest of the least important class first.`,
+    `About ${mib} MiB of this is removed to meet the database size limit, starting with the oldest changes of the least important class.`,
   ]
-  if (left > 0) parts.push('The size lies below what must stay.')
+  if (left > 0) parts.push('The size limit is smaller than the data that must be kept.')
   return parts.join(' ')
 }
 

@@ -76,7 +76,8 @@ async function* newcomers(scope: Scope, then: Then): AsyncGenerator<string> {
       const isOwn = row !== null && isMeant(row, place, null) && (then.app === null || isOfApp(row, then.app))
       const command = isOwn ? deletionOf(row) : null
       if (command === null) continue
-      if (named === 0) yield '# created since, and not in this file; to be as it was, it has to go:\n'
+      if (named === 0)
+        yield '# these objects were created later and are not in this file; delete them to complete the rollback:\n'
       if (named === newcomersNamed) return yield '# … and more\n'
       named += 1
       yield comment(`  ${command}`)
@@ -91,7 +92,7 @@ function deletionOf(row: ValueRow): string | null {
   if (object !== null && restorableObject(object, null)?.leftOut !== null) return null
   const where = parsed.namespace === null ? '' : ` -n ${parsed.namespace}`
   if (holders.has(parsed.resource)) {
-    return `${parsed.resource} ${parsed.name}${where}: decide by hand, with it goes all that it holds`
+    return `${parsed.resource} ${parsed.name}${where}: review manually, deleting it also deletes everything it contains`
   }
   return `kubectl delete ${parsed.resource} ${parsed.name}${where}`
 }
@@ -108,13 +109,15 @@ async function headOf(scope: Scope, then: Then): Promise<string> {
   const thinned = await thinnedAt(scope, cluster, [moment])
   const missing = thinned.map((each) => `${each.class} up to revision ${each.revision}`).join(', ')
   return [
-    `# etcdscope ${scope.version} export for review, and to put this state back`,
+    `# etcdscope ${scope.version} rollback manifest: review it before use`,
     `# cluster ${cluster.name}, epoch ${moment.epoch}, revision ${moment.revision}`,
     `# time ${writtenMs === null ? 'unknown' : timeOf(writtenMs)}`,
-    ...(missing === '' ? [] : [`# not all kept at this moment, keys may be missing: ${missing}`]),
-    ...(then.app === null ? [] : [comment(`only the app ${then.app}, with what it names`).trimEnd()]),
+    ...(missing === '' ? [] : [`# keys may be missing because retention removed changes: ${missing}`]),
+    ...(then.app === null
+      ? []
+      : [comment(`includes only the app ${then.app} and the objects it references`).trimEnd()]),
     ...(await commandOf(scope, then)),
-    '# left out: status and what else the apiserver keeps, and the data of Secrets and other redacted values\n',
+    '# left out: status, other server-managed fields, and the data of Secrets and other redacted values\n',
   ].join('\n')
 }
 
@@ -124,15 +127,15 @@ async function commandOf(scope: Scope, then: Then): Promise<string[]> {
     const { isThere } = await liveOf(scope, then, then.row)
     return [
       isThere
-        ? '# it still exists: kubectl replace -f FILE   (apply would keep what was added since)'
-        : '# it is gone: kubectl create -f FILE',
+        ? '# the object still exists: kubectl replace -f FILE   (apply would keep fields that were added later)'
+        : '# the object no longer exists: kubectl create -f FILE',
     ]
   }
-  if (await isAllGone(scope, then)) return ['# all of it is gone: kubectl create -f FILE']
+  if (await isAllGone(scope, then)) return ['# none of these objects exist any more: kubectl create -f FILE']
   return [
     '# kubectl replace -f FILE; kubectl create -f FILE',
-    '#   replace undoes what changed, additions too (apply would keep them), and says NotFound of what is gone;',
-    '#   create then makes that, and says AlreadyExists of the rest, or of a Job that it is invalid',
+    '#   replace reverts changes, including added fields (apply would keep them), and reports NotFound for deleted objects;',
+    '#   create restores the deleted objects and reports AlreadyExists for the others (an existing Job is reported as invalid)',
   ]
 }
 

@@ -54,7 +54,11 @@ export async function readRow(
 ): Promise<ValueRow | null> {
   if (unknown) return null
   const row = await scope.reader.valueAt(cluster, moment.epoch, key, modRevision)
-  if (row === null) throw new ScopeError('INTERNAL', `A key of revision ${modRevision} has no version there.`)
+  if (row === null)
+    throw new ScopeError(
+      'INTERNAL',
+      `A key modified at revision ${modRevision} has no stored version at that revision.`,
+    )
   return row
 }
 
@@ -88,9 +92,13 @@ export async function placeOfNamespace(
   const parsed = first === undefined ? null : parseKey(first.key, [])
   const prefix = first === undefined || parsed === null ? null : prefixOf({ ...parsed, key: first.key })
   if (prefix === null) {
-    throw new ScopeError('NOT_FOUND', `Nothing stood in namespace ${namespace} at revision ${moment.revision}.`, {
-      subject: 'namespace',
-    })
+    throw new ScopeError(
+      'NOT_FOUND',
+      `No objects are recorded in namespace ${namespace} at revision ${moment.revision}.`,
+      {
+        subject: 'namespace',
+      },
+    )
   }
   const own = prefixRange(`${prefix}namespaces/${namespace}`)
   return [

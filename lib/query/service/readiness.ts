@@ -13,6 +13,6 @@ export async function readiness(): Promise<{ ready: boolean; text: string }> {
     await serving.reader.pulses()
     return { ready: true, text: 'ready\n' }
   } catch (error) {
-    return { ready: false, text: `not ready: the database does not answer: ${sentenceOf(error)}\n` }
+    return { ready: false, text: `not ready: the database is not responding: ${sentenceOf(error)}\n` }
   }
 }

@@ -93,7 +93,7 @@ export function serving(): Serving {
   if (!provided) {
     throw new ScopeError(
       'UNREACHABLE',
-      'This process has no database open yet: start etcdscope with npm start or npm run dev.',
+      'The database is not open in this process. Start etcdscope with npm start or npm run dev.',
     )
   }
   return provided

@@ -48,7 +48,7 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answ
   const notes = [walked.note, text.length < whole.length ? 'Only the first 2 MiB are shown.' : null]
   if (more) notes.push(`Only the first ${itemLimit.toLocaleString('en-US')} fields are listed.`)
   if (printed.some((line) => line.node === null))
-    notes.push('The printed value is too long to tell whose its lines are.')
+    notes.push('The value is too long to attribute each line to a change.')
   const note = notes.filter((one) => one !== null).join(' ')
   return {
     ...keyFieldsOf(row.key),
@@ -108,7 +108,7 @@ async function walkBack(
 }
 
 function noteOf(oldest: ValueRow, versions: number): string {
-  return `The newest ${versions.toLocaleString('en-US')} versions were looked at, back to revision ${oldest.revision} of ${timeOf(oldest.atMs)}: lines without a revision are older.`
+  return `Only the latest ${versions.toLocaleString('en-US')} versions were checked, back to revision ${oldest.revision} at ${timeOf(oldest.atMs)}. Lines without a revision are older.`
 }
 
 function lost(revision: bigint): ScopeError {

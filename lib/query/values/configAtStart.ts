@@ -58,31 +58,31 @@ async function verdict(
   current: ChangeRow | null,
   versions: ConfigVersions,
 ): Promise<Pick<PodConfigItem, 'stale' | 'reason'>> {
-  if (atStart === undefined && current === null) return { stale: null, reason: 'The record has no version of it.' }
-  if (atStart === undefined) return { stale: null, reason: 'All its recorded versions are younger than the container.' }
+  if (atStart === undefined && current === null) return { stale: null, reason: 'No version of it is recorded.' }
+  if (atStart === undefined) return { stale: null, reason: 'All its recorded versions are newer than the container.' }
   if (atStart.op === 'delete')
     return { stale: current !== null, reason: 'It did not exist when the container started.' }
   if (current === null) return { stale: true, reason: 'It has been deleted since the container started.' }
-  const derived = atStart.atSource === 'bound' ? ', whose time is a lower bound' : ''
-  const from = `Derived: revision ${atStart.revision}${derived}, was the newest when the container started`
+  const derived = atStart.atSource === 'bound' ? ' (its timestamp is a lower bound)' : ''
+  const from = `Inferred from timestamps: revision ${atStart.revision}${derived} was the latest when the container started`
   if (atStart.revision === current.revision) return { stale: false, reason: `${from}, and still is.` }
-  if (use.way === 'imagePullSecrets') return { stale: false, reason: `${from}; it only pulls the image.` }
+  if (use.way === 'imagePullSecrets') return { stale: false, reason: `${from}; it is only used to pull the image.` }
   const same =
     (await versions.isOnlyRewritten(atStart, current)) ||
     (await versions.content(atStart, use.keys)) === (await versions.content(current, use.keys))
   if (same) {
     const what = use.keys === null ? 'content' : `${use.keys.length === 1 ? 'entry' : 'entries'} ${use.keys.join(', ')}`
-    return { stale: false, reason: `${from}; later revisions hold the same ${what}.` }
+    return { stale: false, reason: `${from}; later revisions have the same ${what}.` }
   }
   return { stale: true, reason: `${from}; ${since[use.way]}.` }
 }
 
-const readOnce = 'it is read once, at the start'
+const readOnce = 'it is read only once, at container start'
 const since: Readonly<Record<Exclude<ConfigUse['way'], 'imagePullSecrets'>, string>> = {
   env: readOnce,
   envFrom: readOnce,
   subPath: 'a file mounted by subPath is not refreshed',
-  volume: 'the kubelet has refreshed its files since, and the process may still use what it read',
+  volume: 'the kubelet has since refreshed the mounted files, but the process may still use the old content',
 }
 
 /** ConfigVersions and contents, each read once however many containers use it. */

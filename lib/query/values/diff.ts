@@ -33,7 +33,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
     }),
   ])
   if (!old.row && !now.row) {
-    throw new ScopeError('NOT_FOUND', 'The key exists at neither of the two moments.', { subject: 'key' })
+    throw new ScopeError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
   }
   const before = sideOf(old.row, other !== null)
   const after = sideOf(now.row, other !== null)

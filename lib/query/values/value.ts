@@ -65,7 +65,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       truncated: false,
       // kstatus looks at nothing of a Secret but its deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
-      note: 'Secrets are never stored: only lengths and keyed fingerprints, which tell equal values from different ones.',
+      note: 'Secrets are never stored. Only their lengths and keyed fingerprints are kept, which show whether two values are equal.',
     }
   }
   const shown = presentValue(row.key, row.value, row.revision)

@@ -73,7 +73,7 @@ async function findWorkload(
   const place = namespace === null ? '' : ` in namespace ${JSON.stringify(namespace)}`
   throw new ScopeError(
     'NOT_FOUND',
-    `The record knows no workload ${JSON.stringify(`${input.kind} ${input.name}`)}${place}.`,
+    `Workload ${JSON.stringify(`${input.kind} ${input.name}`)} was not found${place}.`,
     { subject: 'name' },
   )
 }

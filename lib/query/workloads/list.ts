@@ -97,7 +97,9 @@ function statusesOf(words: readonly string[] | undefined): ReadonlySet<WorkloadS
       const known = statuses.find((status) => status.toLowerCase() === word.toLowerCase())
       if (known !== undefined) return [known]
       const names = [...statuses, 'notCurrent'].join(', ')
-      throw new ScopeError('BAD_REQUEST', `status: ${JSON.stringify(word)} is none of ${names}.`, { subject: 'status' })
+      throw new ScopeError('BAD_REQUEST', `status: ${JSON.stringify(word)} is not valid. Use one of ${names}.`, {
+        subject: 'status',
+      })
     }),
   )
 }

@@ -160,7 +160,7 @@ describe('who is not known', () => {
 
   it('is told what is wrong with a token', async () => {
     expect((await asked('health', 'expired')).text).toContain('expired on')
-    expect((await asked('health', 'forged')).text).toContain('not known')
+    expect((await asked('health', 'forged')).text).toContain('not valid')
   })
 })
 

@@ -85,7 +85,7 @@ it('lists what is still there, the longest first, and who takes each finalizer a
     {
       kind: 'Namespace',
       name: 'old',
-      waitsFor: [{ finalizer: 'kubernetes', words: 'all that stands in the namespace is deleted first' }],
+      waitsFor: [{ finalizer: 'kubernetes', words: 'waiting for all objects in the namespace to be deleted' }],
       remarks: ['widgets. has 1 instance'],
     },
     {
@@ -94,7 +94,10 @@ it('lists what is still there, the longest first, and who takes each finalizer a
       name: 'data',
       waitsFor: [
         { finalizer: 'kubernetes.io/pvc-protection', words: 'a Pod still uses the claim' },
-        { finalizer: 'acme.example/backup', words: 'the controller of acme.example takes it away: does it run?' },
+        {
+          finalizer: 'acme.example/backup',
+          words: 'the acme.example controller must remove this finalizer: check that it is running',
+        },
       ],
     },
     {

@@ -295,7 +295,7 @@ describe('a YAML export', () => {
   it('names a Secret in a comment, and never in a document', async () => {
     const { objects, text } = await yamlOf({ at: '16' })
     const fingerprint = Buffer.from('fingerprint-two!').toString('hex')
-    expect(text).toContain(`# Secret shop/db, revision 8, fingerprint ${fingerprint}: its data is not in the record`)
+    expect(text).toContain(`# Secret shop/db, revision 8, fingerprint ${fingerprint}: its data was not recorded`)
     expect(text).toContain('# Secret "/other/secret"')
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).not.toContain(canary)
@@ -325,10 +325,10 @@ describe('what a file puts back', () => {
     expect(claim.spec.volumeName).toBe('disk-1')
     expect(job.spec).toEqual({ template: { metadata: { labels: { app: 'import' } }, spec: { containers: [] } } })
     expect(text).toContain(
-      '# left out: "/registry/replicasets/bank/api-1", revision 22: Deployment api makes it again\n',
+      '# left out: "/registry/replicasets/bank/api-1", revision 22: Deployment api re-creates it\n',
     )
     expect(text).toContain(
-      '# left out: "/registry/jobs/bank/done", revision 22: it had finished, and would run again\n',
+      '# left out: "/registry/jobs/bank/done", revision 22: it had finished and would run again if restored\n',
     )
     expect(text).toContain('#   kubectl delete configmaps extra -n bank\n')
     expect(text).toMatch(/# kubectl replace -f FILE; kubectl create -f FILE\n/)
@@ -341,8 +341,8 @@ describe('what a file puts back', () => {
       'PersistentVolumeClaim/data',
       'Deployment/api',
     ])
-    expect(text).toContain('# only the app api, with what it names\n')
-    expect(text).toMatch(/# Secret bank\/keys, .*\n# it is gone: create it before the rest/)
+    expect(text).toContain('# includes only the app api and the objects it references\n')
+    expect(text).toMatch(/# Secret bank\/keys, .*\n# this Secret no longer exists: uncomment it/)
   })
   it('is an app with its namespace where that is gone too', async () => {
     const { objects } = await yamlOf({ namespace: 'closed', app: 'api', at: lastMoment })
@@ -351,15 +351,15 @@ describe('what a file puts back', () => {
   it('takes owners from the object as it is now, and says which command restores it', async () => {
     const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: lastMoment })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
-    expect(alive.text).toContain('# it still exists: kubectl replace -f FILE')
+    expect(alive.text).toContain('# the object still exists: kubectl replace -f FILE')
     const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: lastMoment })
-    expect(gone.text).toContain('# it is gone: kubectl create -f FILE\n')
+    expect(gone.text).toContain('# the object no longer exists: kubectl create -f FILE\n')
   })
   it('names what a Secret held that is gone, for somebody to fill in', async () => {
     const { text, objects } = await yamlOf({ namespace: 'bank', at: lastMoment })
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).toMatch(
-      /# Secret bank\/keys, .*nothing to apply\n# it is gone: create it before the rest.*\n# ---\n# apiVersion: v1\n/,
+      /# Secret bank\/keys, .*nothing to apply\n# this Secret no longer exists: uncomment it.*\n# ---\n# apiVersion: v1\n/,
     )
   })
   it('is as NDJSON the same namespace, and the same app', async () => {

@@ -102,7 +102,7 @@ describe('signing in at a provider of identities', () => {
     expect(elsewhere.headers.get('location')).toBe('/sign-in?failed=late')
     const again = await ask('finishSignIn', back.search.slice(1), { headers })
     expect(again.headers.get('location')).toBe('/sign-in?failed=provider')
-    expect(logged.at(-1)).toContain('exchanging the code failed')
+    expect(logged.at(-1)).toContain('the authorization code exchange failed')
   })
 
   it.each(['https://evil.example/', '//evil.example', '/\\evil.example', 'http://own.invalid//evil.example', 'x:y'])(
@@ -120,5 +120,5 @@ it('a proxy that has signed people in tells who they are, and their groups what 
   expect((await ask('users', {}, { headers: of('ada', 'x, platform') })).status).toBe(200)
   expect((await ask('users', {}, { headers: of('bob', 'shop') })).status).toBe(403)
   const refused = await ask('health', {}, { headers: of('eve', 'x') })
-  expect([refused.status, (await refused.json()).detail]).toEqual([401, expect.stringContaining('in no group')])
+  expect([refused.status, (await refused.json()).detail]).toEqual([401, expect.stringContaining('not in any group')])
 })

@@ -101,11 +101,11 @@ it('each rule tells how many keys it covers now, what it came too late for, and 
   ]
   expect(answer.rules.map(told)).toEqual([
     ['app/tokens/*', '', 3, 1, null],
-    ['/nothing/', '', 0, 0, 'It covers no key.'],
+    ['/nothing/', '', 0, 0, 'The rule matches no keys.'],
     ['Person', 'people.example.io', 1, 0, null],
-    ['pp', '', 0, 0, 'It covers no key: did you mean people.example.io?'],
-    ['databse', '', 0, 0, 'It covers no key: did you mean databases.db.acme.example?'],
+    ['pp', '', 0, 0, 'The rule matches no keys: did you mean people.example.io?'],
+    ['databse', '', 0, 0, 'The rule matches no keys: did you mean databases.db.acme.example?'],
     ['Database: {.spec.password}', 'databases.db.acme.example', 2, 1, null],
-    ['Database: spec.token', 'databases.db.acme.example', 2, 0, 'Its path leads to nothing in the 2 values looked at.'],
+    ['Database: spec.token', 'databases.db.acme.example', 2, 0, 'The path matches no field in the 2 values checked.'],
   ])
 })

@@ -148,7 +148,7 @@ describe('answers about a time that retention has thinned', () => {
     expect(response.status).toBe(409)
     expect(await response.json()).toMatchObject({
       code: 'NOT_COVERED',
-      detail: expect.stringMatching(/changes of this key from revision 3 to \d+ were removed by retention/),
+      detail: expect.stringMatching(/changes to this key from revision 3 to \d+ were removed by retention/),
     })
     for (const name of ['diff', 'blame', 'export'] as const) {
       const query = name === 'diff' ? { key: beatKey, from: '10', to: '40' } : { key: beatKey, at: '10' }
@@ -177,7 +177,7 @@ describe('answers about a time that retention has thinned', () => {
     expect((await json('changes', {})).thinned).toHaveLength(1)
     expect((await json('compare', { from: '10', to: '45' })).thinned).toHaveLength(1)
     const exported = await (await ask('export', { at: '10' })).text()
-    expect(exported).toMatch(/# not all kept at this moment, keys may be missing: heartbeats up to revision \d+/)
+    expect(exported).toMatch(/# keys may be missing because retention removed changes: heartbeats up to revision \d+/)
   })
 
   it('list in a history what was removed of it', async () => {

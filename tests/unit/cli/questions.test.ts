@@ -43,7 +43,7 @@ describe('history', () => {
     expect(await ask('history no/such')).toEqual({
       code: 3,
       out: '',
-      err: 'etcdscope: The record holds no version of this key.\n',
+      err: 'etcdscope: No version of this key is recorded.\n',
     })
   })
 })

@@ -216,9 +216,9 @@ it.each<[string, string, object, object | null, RegExp[]]>([
     'VolumeAttributesClass',
     {},
     null,
-    [/^stored as storage.k8s.io\/v1beta1; this is storage.k8s.io\/v1, which Kubernetes serves since 1.34$/],
+    [/^stored as storage.k8s.io\/v1beta1; converted to storage.k8s.io\/v1, available since Kubernetes 1.34$/],
   ],
-  ['policy/v1beta1', 'PodSecurityPolicy', {}, null, [/^Kubernetes 1.25 and later have none: label/]],
+  ['policy/v1beta1', 'PodSecurityPolicy', {}, null, [/^removed in Kubernetes 1.25: label/]],
   ['apps/v1', 'Deployment', {}, null, []],
   ['constructor', 'name', {}, null, []],
   [
@@ -231,7 +231,7 @@ it.each<[string, string, object, object | null, RegExp[]]>([
       ],
     },
     null,
-    [/^sideEffects of a has to be None or NoneOnDryRun/],
+    [/^sideEffects of a must be None or NoneOnDryRun/],
   ],
   [
     'admissionregistration.k8s.io/v1',

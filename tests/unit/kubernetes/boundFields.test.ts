@@ -8,7 +8,7 @@ const claim = (spec: object, uid = 'u-9') => ({
   spec,
 })
 const frees =
-  "its data is on volume disk-1: if the claim stays Pending, that is still Released, and this frees it: kubectl patch pv disk-1 --type=json -p '" +
+  "its data is on volume disk-1: if the claim stays Pending, the volume is still Released; to make it available, run: kubectl patch pv disk-1 --type=json -p '" +
   '[{"op":"test","path":"/spec/claimRef/uid","value":"u-9"},{"op":"remove","path":"/spec/claimRef/uid"}]\''
 
 it.each<[string, object, object | null, string[]]>([
@@ -19,7 +19,7 @@ it.each<[string, object, object | null, string[]]>([
     'has a volume whose name a shell would run',
     claim({ volumeName: 'a; reboot' }),
     null,
-    ['its data is on volume a; reboot: if the claim stays Pending, that is still Released'],
+    ['its data is on volume a; reboot: if the claim stays Pending, the volume is still Released'],
   ],
 ])('a claim that %s says how it gets its data back', (_what, recorded, live, remarks) => {
   expect(restorableObject({ ...recorded }, live && { ...live })?.remarks).toEqual(remarks)

@@ -132,7 +132,7 @@ describe('a definition that keeps fields which its schema does not name', () => 
       expect(refusals(each)).toEqual([])
       expect(pruned(gadget, each, true)).toEqual(gadget)
     }
-    expect(remarks).toContain(`it keeps fields that its schema does not name: ${keeps} says so now`)
+    expect(remarks).toContain(`${keeps} was added to preserve fields that the schema does not define`)
   })
 
   it('stays as it is where the live one keeps them by itself', () => {
@@ -158,9 +158,11 @@ describe('a definition that keeps fields which its schema does not name', () => 
       const condition = { type: 'NonStructuralSchema', status: 'True', reason: 'Violations', message }
       return asServed(definition({ version: 'v1' }, { status: { conditions: [condition] } })).remarks.at(-1)
     }
-    expect(messageOf('spec.a.type: Required value: must not be empty at the root')).toMatch(/^it keeps fields/)
+    expect(messageOf('spec.a.type: Required value: must not be empty at the root')).toMatch(
+      /was added to preserve fields/,
+    )
     expect(messageOf('spec.a.oneOf[0].type: Forbidden: must be empty to be structural')).toMatch(
-      /^create may refuse its schema: spec.a.oneOf\[0\].type: Forbidden/,
+      /^kubectl create may reject its schema: spec.a.oneOf\[0\].type: Forbidden/,
     )
   })
 })

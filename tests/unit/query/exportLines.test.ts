@@ -33,6 +33,6 @@ it('an object of a kind that cannot be read is no document: it would empty the l
 it('a document without fields that are newer says what replace does to them', () => {
   const { kind, text } = restorePart(stored('v1', 'ConfigMap'), there, true)
   expect(kind).toBe('object')
-  expect(text).toMatch(/# Some fields are newer .* kubectl replace removes them\.\n/)
+  expect(text).toMatch(/# Some fields are not in .* kubectl replace removes them\.\n/)
   expect(restorePart(stored('v1', 'ConfigMap'), { isThere: false, object: null }, true).text).not.toContain('removes')
 })

@@ -25,7 +25,7 @@ const missing = async (cluster: Parameters<typeof clusterRow>[0], from: number, 
 describe('what is missing of a range', () => {
   it.each([
     ['nothing inside the record', { epochs: [epoch] }, [200, 900], []],
-    ['what was before the record', { epochs: [epoch] }, [50, 900], [[50, 100, 'the record begins later']]],
+    ['what was before the record', { epochs: [epoch] }, [50, 900], [[50, 100, 'before recording started']]],
     ['a gap, with its reason', { epochs: [epoch], gaps: [gap] }, [200, 900], [[400, 600, 'compacted']]],
     [
       'a gap in which no time has passed',

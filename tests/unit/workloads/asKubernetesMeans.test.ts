@@ -344,7 +344,11 @@ describe('a deletion that hangs', () => {
       change(200, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 0 }), 'web'),
     ])
     expect(await hanging(200)).toMatchObject([
-      { name: 'web-1-lost', since: isoOf(10), remarks: ['the node node-1, which has not told that it stopped'] },
+      {
+        name: 'web-1-lost',
+        since: isoOf(10),
+        remarks: ['the node node-1, which has not confirmed that the Pod stopped'],
+      },
       { name: 'web-1-held', since: isoOf(11), waitsFor: [{ finalizer: 'acme.example/drain' }], remarks: [] },
     ])
   })
