@@ -209,7 +209,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
       { ETCDSCOPE_SECRET_KEY: secret },
       /requires keys of 32 bytes, .* "openssl rand -base64 32"/,
     ],
-    ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: `${'ab'.repeat(32)} ${secret}` }, /and key 2 is none/],
+    ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: `${'ab'.repeat(32)} ${secret}` }, /but key 2 is not a valid key/],
     ['ETCDSCOPE_SECRET_KEY', { ETCDSCOPE_SECRET_KEY: 'a', ETCDSCOPE_SECRET_KEY_FILE: 'b' }, /are both set/],
     ['ETCDSCOPE_SECRET_KEY_FILE', { ETCDSCOPE_SECRET_KEY_FILE: 'password' }, /requires keys of 32 bytes/],
     ['ETCDSCOPE_TRUSTED_PROXIES', { ETCDSCOPE_TRUSTED_PROXIES: '10.0.0.1, nginx' }, /addresses or networks, such as/],
@@ -218,7 +218,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
     [
       'ETCDCTL_ENDPOINTS',
       { ETCDCTL_ENDPOINTS: 'unix:///run/etcd.sock' },
-      /unix:\/\/ address; .* set ETCDSCOPE_KUBECONFIG/,
+      /unix:\/\/ address\. .* Set ETCDSCOPE_KUBECONFIG/,
     ],
     [
       'ETCDCTL_ENDPOINTS',
@@ -609,7 +609,7 @@ role: collector
       '```yaml\nclusters: []\n```\n',
       /line 1 is not valid YAML: remove the Markdown code fence/,
     ],
-    ['a second document', `${cluster('')}---\nport: 1\n`, /line 4 .*a second document begins here/],
+    ['a second document', `${cluster('')}---\nport: 1\n`, /line 4 .*a second document \(---\) begins here/],
     [
       'a name that is a number',
       'clusters: [{ name: 1.10, endpoints: [a] }]\n',
@@ -630,12 +630,12 @@ role: collector
     [
       'a star inside a prefix',
       cluster('    redact: { keyPrefixes: [ /app/, /app/*/token ] }\n'),
-      /line 4 column \d+, clusters\[0\]\.redact\.keyPrefixes\[1\] is no prefix such as \/app\/tokens\//,
+      /line 4 column \d+, clusters\[0\]\.redact\.keyPrefixes\[1\] is not a valid prefix\. Use a form such as \/app\/tokens\//,
     ],
     [
       'an object in place of its kind',
       cluster('    redact: { resources: [ secret/db ] }\n'),
-      /redact\.resources\[0\] is no kind such as Token, tokens\.example\.io/,
+      /redact\.resources\[0\] is not a valid kind\. Use a form such as Token, tokens\.example\.io/,
     ],
     [
       'a path of nothing',
