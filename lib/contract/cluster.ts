@@ -6,11 +6,13 @@ export const backfill = z.object({
   keys: z
     .object({ read: z.number().int(), total: z.number().int().nullable() })
     .nullable()
-    .describe('while the keyspace is read whole; an apiserver tells no total'),
+    .describe('Progress of a full keyspace read. The total is null for an API server source.'),
   heldBack: z
     .object({ latencyMs: z.number(), usualMs: z.number() })
     .nullable()
-    .describe('while it pauses because etcd is slow: what a read took, and the least that one has taken'),
+    .describe(
+      'Set while the backfill is throttled because etcd is slow. Contains the current and the lowest read latency.',
+    ),
 })
 export type Backfill = z.infer<typeof backfill>
 
@@ -21,26 +23,26 @@ export const gap = z.object({
   epoch: z.number().int(),
   fromRevision: int64,
   toRevision: int64,
-  reason: z.string().describe('one sentence: why these revisions are not in the record'),
+  reason: z.string().describe('Why these revisions were not recorded.'),
   keyPrefixes: z
     .array(z.string())
     .optional()
-    .describe('what the keys begin with whose changes are missing; all keys when absent'),
-  at: time.describe('when the gap was found'),
-  from: time.nullable().describe('time of the last recorded revision before the gap'),
-  to: time.nullable().describe('time of the first recorded revision after it'),
+    .describe('Prefixes of the affected keys. If absent, all keys are affected.'),
+  at: time.describe('When the gap was detected.'),
+  from: time.nullable().describe('Time of the last recorded revision before the gap.'),
+  to: time.nullable().describe('Time of the first recorded revision after the gap.'),
 })
 
 export const epoch = z.object({
   epoch: z.number().int(),
   startedAt: time,
-  reason: z.string().nullable().describe('why the record could not go on in the epoch before; null of the first'),
+  reason: z.string().nullable().describe('Why the previous epoch ended. Null for the first epoch.'),
 })
 
 export const coverage = z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })
 
 export const alarm = z.object({
-  memberId: hexId.describe('0 when it is the whole cluster'),
+  memberId: hexId.describe('0 for a cluster-wide alarm.'),
   type: z.enum(['NOSPACE', 'CORRUPT', 'UNKNOWN']),
 })
 
@@ -62,11 +64,11 @@ export const cluster = z.object({
   epoch: z.number().int(),
   source: z.enum(['etcd', 'apiserver']),
   demo: z.boolean(),
-  labels: clusterLabels.default({}).describe('as the settings name them'),
-  version: z.string().nullable().describe("the members' lowest server version"),
+  labels: clusterLabels.default({}).describe('Labels from the configuration.'),
+  version: z.string().nullable().describe('The lowest server version among the members.'),
   state: collectorState,
-  error: z.string().nullable().describe('one sentence while something is wrong'),
-  since: time.describe('since when the state holds'),
+  error: z.string().nullable().describe('The current error, if any.'),
+  since: time.describe('When the current state began.'),
   leader: z.object({ memberId: hexId, name: z.string(), since: time.nullable() }).nullable(),
   raftTerm: int64.nullable(),
   quorum: z.object({
@@ -76,21 +78,30 @@ export const cluster = z.object({
     unknown: z.number().int().default(0).describe('Voting members whose health is unknown.'),
     responding: z.number().int().default(0).describe('Voting members that respond, with or without a leader.'),
     needed: z.number().int(),
-    tolerates: z.number().int().describe('further member failures until quorum is lost; 0 when it already is'),
+    tolerates: z
+      .number()
+      .int()
+      .describe('Number of additional member failures that quorum can survive. 0 if quorum is already lost.'),
   }),
-  revision: int64.nullable().describe('head revision, as the members report it'),
+  revision: int64.nullable().describe('Head revision reported by the members.'),
   compactRevision: int64.nullable(),
   storedRevision: int64.nullable(),
-  lagMs: z.number().nullable().describe('age of the oldest revision not yet stored; 0 when none'),
-  backfill: backfill.optional().describe('only while the state is backfilling'),
-  firstTime: time.nullable().describe('time of the first recorded revision of this epoch'),
-  epochs: z.array(epoch).default([]).describe('a restored or replaced cluster begins a new one; oldest first'),
+  lagMs: z
+    .number()
+    .nullable()
+    .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
+  backfill: backfill.optional().describe('Present only while the state is backfilling.'),
+  firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
+  epochs: z.array(epoch).default([]).describe('Oldest first. A restored or replaced cluster starts a new epoch.'),
   coverage: z.array(coverage),
   gaps: z.array(gap),
   dbSizeBytes: z.number().nullable(),
   dbSizeInUseBytes: z.number().nullable(),
   quotaBytes: z.number().nullable(),
-  noQuota: z.boolean().default(false).describe('the quota is switched off; otherwise quotaBytes null means unknown'),
+  noQuota: z
+    .boolean()
+    .default(false)
+    .describe('True if the quota is disabled. Otherwise, a null quotaBytes means that the quota is unknown.'),
   quota: z.object({
     fullAt: time.nullable(),
     growthBytesPerDay: z.number().nullable(),
@@ -98,8 +109,11 @@ export const cluster = z.object({
     reclaimableBytes: z.number().nullable(),
   }),
   alarms: z.array(alarm),
-  restrictions: z.array(restriction).default([]).describe('what is not visible of this cluster, and why'),
-  alarmsKnown: z.boolean().default(true).describe('false while there may be alarms that this user cannot see'),
+  restrictions: z
+    .array(restriction)
+    .default([])
+    .describe('Information that etcdscope cannot read from this cluster, with the reasons.'),
+  alarmsKnown: z.boolean().default(true).describe('False if there may be alarms that the etcd user cannot read.'),
   foreign: z.array(foreignEndpoint).default([]).describe('Endpoints that respond with a different cluster ID.'),
   backup: z
     .object({
@@ -112,7 +126,7 @@ export const cluster = z.object({
   diverged: z
     .array(z.object({ memberId: hexId, name: z.string() }))
     .default([])
-    .describe('members that do not hold what the others hold'),
+    .describe('Members whose data differs from that of the other members.'),
 })
 export type Cluster = z.infer<typeof cluster>
 
@@ -122,7 +136,7 @@ export const health = z.object({
   store: z.object({
     engine: z.enum(['sqlite', 'postgresql']),
     sizeBytes: z.number(),
-    error: z.string().nullable().optional().describe('why nothing can be stored at present, such as a full disk'),
+    error: z.string().nullable().optional().describe('Why the database cannot be written to, such as a full disk.'),
   }),
   collectors: z.array(
     z.object({
@@ -132,7 +146,7 @@ export const health = z.object({
       headRevision: int64.nullable(),
       lagRevisions: int64.nullable(),
       lagMs: z.number().nullable(),
-      eventsPerSecond: z.number().nullable().describe('while back-filling: rate of the last seconds'),
+      eventsPerSecond: z.number().nullable().describe('Recent ingestion rate during a backfill.'),
       error: z.string().nullable(),
     }),
   ),

@@ -14,7 +14,7 @@ export const member = z.object({
     .boolean()
     .default(true)
     .describe('False if the member cannot be polled directly. If healthy is also false, its health is unknown.'),
-  latencyMs: z.number().nullable().describe('Status round trip of the last poll'),
+  latencyMs: z.number().nullable().describe('Round-trip time of the last Status call.'),
   error: z.string().nullable(),
   raftTerm: int64.nullable(),
   raftIndex: int64.nullable(),
@@ -23,29 +23,36 @@ export const member = z.object({
   dbSizeBytes: z.number().nullable(),
   dbSizeInUseBytes: z.number().nullable(),
   quotaBytes: z.number().nullable(),
-  noQuota: z.boolean().default(false).describe('the quota is switched off; otherwise quotaBytes null means unknown'),
+  noQuota: z
+    .boolean()
+    .default(false)
+    .describe('True if the quota is disabled. Otherwise, a null quotaBytes means that the quota is unknown.'),
   hash: z
     .object({ revision: int64, compactRevision: int64, value: z.string(), agrees: z.boolean().nullable() })
     .nullable()
-    .describe('HashKV at a pinned revision; agrees is null while there is nothing to compare with'),
+    .describe('HashKV result at a pinned revision. agrees is null if there is nothing to compare with.'),
   agrees: z
     .boolean()
     .nullable()
     .default(null)
-    .describe('holds what the majority of members holds, by revision and, where allowed, by hash; null: not compared'),
-  difference: z.string().nullable().default(null).describe('what sets it apart from the others, in one sentence'),
-  seenAt: time.nullable().describe('last time this member answered'),
+    .describe('Whether the member matches the majority by revision and, if permitted, by hash. Null if not compared.'),
+  difference: z.string().nullable().default(null).describe('How the data differs from that of the other members.'),
+  seenAt: time.nullable().describe('When the member last responded.'),
   knownBugs: z
     .array(
       z.object({
         fixedIn: z.string(),
         title: z.string(),
-        meaning: z.string().default('').describe('what it means for this cluster, and what to do meanwhile'),
-        since: z.string().nullable().default(null).describe('first version that has it; null: all before the fix'),
+        meaning: z.string().default('').describe('Impact on this cluster and suggested workaround.'),
+        since: z
+          .string()
+          .nullable()
+          .default(null)
+          .describe('First affected version. Null if all versions before the fix are affected.'),
         losesData: z.boolean().default(false),
       }),
     )
-    .describe('of the version that runs, the gravest first'),
+    .describe('Known bugs in the running version, most severe first.'),
 })
 export type Member = z.infer<typeof member>
 
@@ -61,21 +68,25 @@ export const memberState = z.object({
 export type MemberState = z.infer<typeof memberState>
 
 export const leaderChange = z.object({
-  at: time.describe('when the new leader was first seen'),
+  at: time.describe('When the new leader was first seen.'),
   term: int64,
   fromMemberId: hexId.nullable(),
   fromName: z.string().nullable(),
   toMemberId: hexId,
   toName: z.string(),
-  leaderlessMs: z.number().describe('upper bound between the last look with the old leader and the first with the new'),
-  planned: z.boolean().describe('a leader move asked for: the old leader stayed up and no election time-out passed'),
+  leaderlessMs: z
+    .number()
+    .describe('Upper bound: the time between the last poll with the old leader and the first poll with the new one.'),
+  planned: z
+    .boolean()
+    .describe('True for a requested leadership transfer: the old leader stayed up and no election timeout elapsed.'),
   elections: z
     .number()
     .int()
-    .describe('terms passed: 1 for a plain change, more when elections between two polls were missed'),
+    .describe('Number of terms that elapsed. Greater than 1 if several elections happened between two polls.'),
   revision: int64.nullable(),
   causes: z
     .array(z.object({ kind: z.string(), score: z.number().min(0).max(1), evidence: z.string() }))
-    .describe('likely causes, most likely first; kind unknown with score 0 when nothing speaks for any'),
+    .describe('Likely causes, most likely first. Without evidence, the kind is "unknown" and the score is 0.'),
 })
 export type LeaderChange = z.infer<typeof leaderChange>
