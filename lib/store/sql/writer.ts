@@ -307,5 +307,5 @@ function continueBehindAll(db: Database): void {
 /** A broken constraint means that a row is there already: our bug, never a person's. */
 function withoutSql(error: unknown): unknown {
   if (!(error instanceof Error) || sqliteCodeOf(error) !== 'SQLITE_CONSTRAINT') return error
-  return new ScopeError('INTERNAL', `The write breaks a guarantee of the record: ${error.message}.`, { cause: error })
+  return new ScopeError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })
 }

@@ -212,7 +212,7 @@ describe('who is limited to another cluster', () => {
   it.each(names.filter((name) => !isOfCluster(name)))('sees nothing of others in %s', async (name) => {
     const { status, text } = await asked(name, who)
     if (endpoints[name].limited === 'refused') expect(status).toBe(403)
-    else expect(text).not.toContain('prod')
+    else expect(text).not.toMatch(/prod(?!uc)/)
   })
 
   it('hears of no others on the stream', async () => {

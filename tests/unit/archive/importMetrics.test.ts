@@ -437,7 +437,7 @@ describe('as people have them', () => {
 
   test.each([
     ['a table', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'chart export'],
-    ['JSON that was cut off', rangeAnswer(size).slice(0, -5), 'cut off'],
+    ['JSON that was cut off', rangeAnswer(size).slice(0, -5), 'truncated or invalid JSON'],
     ['a time without etcd', `${size}{instance="a"} 1 1000`, 'predates etcd'],
     ['a time in microseconds', `${size}{instance="a"} 1 ${at(0)}000`, 'line 1: the timestamp is in microseconds'],
     ['a time in nanoseconds', `${size}{instance="a"} 1 ${at(0)}000000`, 'the timestamp is in nanoseconds'],

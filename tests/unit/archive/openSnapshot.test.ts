@@ -115,7 +115,7 @@ it.each<[string, Buffer, string | RegExp]>([
     bytesOf('twoTgz'),
     'contains several snapshots (s.db, t.db). Unpack it and import them oldest first.',
   ],
-  ['one behind a password', bytesOf('zipLocked'), 'holds s.db, which is protected by a password'],
+  ['one behind a password', bytesOf('zipLocked'), 'contains s.db, which is protected by a password'],
   ['age', Buffer.from('age-encryption.org/v1\n'), 'is encrypted with age: decrypt it first with age -d.'],
   ['the database of k3s without etcd', Buffer.from('SQLite format 3\0'), 'ETCDSCOPE_KUBECONFIG'],
   ['more than the disk has room for', bomb, 'set TMPDIR'],

@@ -26,7 +26,7 @@ it('an object of a kind that cannot be read is no document: it would empty the l
   const { kind, text } = restorePart(stored('policy/v1beta1', 'PodSecurityPolicy'), there, true)
   expect(kind).toBe('other')
   expect(text).toMatch(
-    /^# "\/registry\/x\/a", revision 7, policy\/v1beta1 PodSecurityPolicy: .*nothing to apply\n# Kube.*\n$/,
+    /^# "\/registry\/x\/a", revision 7, policy\/v1beta1 PodSecurityPolicy: .*nothing to apply\n# removed in Kube.*\n$/,
   )
 })
 

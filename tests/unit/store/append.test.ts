@@ -18,7 +18,7 @@ describe('append', () => {
   })
 
   it.each([
-    ['ordinals that do not count up', [change({ revision: 2n, ordinal: 1 })], 2n, /ordinal 1 where 0 is due/],
+    ['ordinals that do not count up', [change({ revision: 2n, ordinal: 1 })], 2n, /ordinal 1, expected 0/],
     ['revisions out of order', [change({ revision: 3n }), change({ revision: 2n })], 3n, /out of order/],
     ['an end below its last change', [change({ revision: 3n })], 2n, /is after its last revision/],
     [

@@ -207,7 +207,7 @@ const deeds: [string, (at: Row) => string, RegExp][] = [
       AND value_id IS NOT NULL LIMIT 1) WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
     /altered|bytes instead/,
   ],
-  ['the bytes of a value', (at) => `UPDATE value SET bytes = zeroblob(9) WHERE id = ${at.value_id}`, /damaged/],
+  ['the bytes of a value', (at) => `UPDATE value SET bytes = zeroblob(9) WHERE id = ${at.value_id}`, /corrupt/],
 ]
 
 describe('the record tampered with is found and located', () => {
@@ -276,10 +276,10 @@ describe('the record tampered with is found and located', () => {
     ['the last link', 'DELETE FROM chain_link WHERE seq = (SELECT max(seq) FROM chain_link)', /links or changes/],
     ['a link in between', 'DELETE FROM chain_link WHERE seq = 5', /hash chain link 5 is missing/],
     ['the first link', 'DELETE FROM chain_link WHERE seq = 1', /hash chain link 1 is missing/],
-    ["a link's hash", 'UPDATE chain_link SET hash = zeroblob(32) WHERE seq = 5', /link 5 .* was altered/],
+    ["a link's hash", 'UPDATE chain_link SET hash = zeroblob(32) WHERE seq = 5', /link 5 was altered/],
     ["a link's checksums", 'UPDATE chain_link SET checksums = zeroblob(length(checksums)) WHERE seq = 5', /altered/],
     ["a link's body", `UPDATE chain_link SET body = body || ' ' WHERE kind = 2`, /altered/],
-    ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 .* was altered/],
+    ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 was altered/],
     ["the cluster's name", `UPDATE cluster SET name = 'other'`, /altered after it began/],
   ])('%s', async (_, sql, reason) => {
     const record = await chainedRecord(seed)
