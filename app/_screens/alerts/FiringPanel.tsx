@@ -31,12 +31,12 @@ export function FiringPanel({ query, alerts }: FiringPanelProps) {
   const blocked = queryState(query, {
     failed: 'The alerts could not be read',
     isEmpty: alerts.length === 0,
-    empty: { title: 'Nothing fires', children: 'Every condition of every enabled rule is as it should be.' },
+    empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
   const loud = heard(alerts)
   const groups = [...groupAlerts(loud), ...groupAlerts(alerts.filter((alert) => !loud.includes(alert)))]
   return (
-    <Panel title="Firing" note="the gravest first" flush>
+    <Panel title="Firing" note="most severe first" flush>
       {blocked ?? (
         <ul className="alert-list">
           {groups.map((group, index) => (
@@ -93,7 +93,7 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
       {alerts.length > ROWS_SHOWN && (
         <li>
           <button type="button" className="link" aria-expanded={all} onClick={() => setAll(!all)}>
-            {all ? 'Fewer' : `${plural(alerts.length - ROWS_SHOWN, 'more place', 'more places')}`}
+            {all ? 'Fewer' : `${plural(alerts.length - ROWS_SHOWN, 'more alert')}`}
           </button>
         </li>
       )}

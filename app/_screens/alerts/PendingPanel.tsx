@@ -13,7 +13,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
   const { nowMs } = useRange()
   if (alerts.length === 0) return null
   return (
-    <Panel title="Pending" note="the condition holds, not for long enough yet" flush>
+    <Panel title="Pending" note="waiting for the pending period to end" flush>
       <ul className="alert-rows">
         {alerts.map((alert) => (
           <li key={alert.id}>

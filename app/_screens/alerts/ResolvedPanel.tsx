@@ -17,11 +17,11 @@ export function ResolvedPanel({ cluster }: { cluster: string }) {
   const blocked = queryState(query, {
     failed: 'Resolved alerts could not be read',
     isEmpty: alerts.length === 0,
-    empty: { title: 'Nothing has fired and resolved yet' },
+    empty: { title: 'No resolved alerts yet' },
   })
   return (
     <Panel
-      title="Resolved lately"
+      title="Recently resolved"
       flush
       actions={
         <a className="link" href={`${alertsHref(cluster, 'history')}${search}`}>

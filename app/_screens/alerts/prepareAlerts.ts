@@ -36,10 +36,9 @@ export function prepareVerdict(input: {
   const { cluster, firing, pending, nowMs } = input
   const loud = heard(firing)
   const notes = [...severityNotes(loud, nowMs), ...quietNotes(firing, input.silences, nowMs)]
-  if (pending > 0)
-    notes.push(`${plural(pending, 'condition')} ${pending === 1 ? 'holds' : 'hold'} but not for long enough yet`)
+  if (pending > 0) notes.push(`${pending} pending`)
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
-    notes.push('Nobody is told: there is no channel')
+    notes.push('No notification channel is enabled')
   const failing = (input.channels ?? []).filter(({ enabled, health }) => enabled && health.state === 'failing')
   if (failing.length > 0) notes.push(`${failing.map(({ name }) => name).join(', ')} cannot be reached`)
   const worst = gravest(loud)
@@ -75,14 +74,14 @@ function quietNotes(firing: readonly Alert[], silences: readonly Silence[], nowM
   return [`${held.length} silenced${until}`]
 }
 
-/** "sent to #etcd-oncall 13:21:19", "waits for pager", "not sent". */
+/** "sent to #etcd-oncall 13:21:19", "queued for pager", "not sent". */
 export function notifiedWords(alert: Alert): string {
   const sent = alert.notified.filter(({ state }) => state === 'sent')
   const newest = sent.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]
   const failed = alert.notified.filter(({ state }) => state === 'failed').map(({ channel }) => channel)
   const waiting = alert.notified.filter(({ state }) => state === 'waiting').map(({ channel }) => channel)
   if (failed.length > 0) return `could not be sent to ${failed.join(', ')}`
-  if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
+  if (waiting.length > 0) return `queued for ${waiting.join(', ')}`
   if (newest !== undefined) {
     const others = sent.length - 1
     return `sent to ${newest.channel}${others > 0 ? ` and ${others} more` : ''} ${formatClock(Date.parse(newest.at))}`

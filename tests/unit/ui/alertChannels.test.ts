@@ -117,7 +117,7 @@ describe('a channel in the list', () => {
         },
       ),
       'Failing',
-      'a.example refuses, 2 messages wait, next try in 9 s, 1 message given up',
+      'a.example refuses, 2 messages queued, retry in 9 s, 1 message dropped',
     ],
   ])('%s', (_what, one, word, trouble) => {
     expect(stateOf(one).word).toBe(word)
@@ -135,13 +135,13 @@ describe('a channel in the list', () => {
   })
 
   it('is named in the sentence over all when it cannot be reached', () => {
-    expect(verdictOf([])).toMatchObject({ tone: 'warn', sentence: 'Nobody is told of alerts' })
-    expect(verdictOf([channel()])).toMatchObject({ tone: 'ok', sentence: '1 channel is told of alerts', reasons: '' })
+    expect(verdictOf([])).toMatchObject({ tone: 'warn', sentence: 'No channel is enabled' })
+    expect(verdictOf([channel()])).toMatchObject({ tone: 'ok', sentence: '1 channel is enabled', reasons: '' })
     const failing = channel({}, { state: 'failing', lastError: 'a.example refuses.', waiting: 1 })
     expect(verdictOf([channel(), failing])).toMatchObject({
       tone: 'critical',
       sentence: '1 channel cannot be reached',
-      reasons: 'ops: a.example refuses. 1 message waits. ',
+      reasons: 'ops: a.example refuses. 1 message queued. ',
     })
   })
 })

@@ -47,6 +47,7 @@ export function ruleOf(overrides: Partial<AlertRule> = {}): AlertRule {
     source: 'builtin',
     readOnly: false,
     modified: false,
+    runbook: null,
     unit: 'seconds',
     expression: 'histogram_quantile(0.99, …)',
     promql: true,

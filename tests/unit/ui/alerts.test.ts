@@ -29,7 +29,7 @@ describe('the verdict', () => {
   })
 
   it('says when nobody is told', () => {
-    expect(verdictOf({ channels: [] }).reasons).toContain('Nobody is told')
+    expect(verdictOf({ channels: [] }).reasons).toContain('No notification channel is enabled')
     expect(verdictOf({ channels: undefined }).reasons).not.toContain('Nobody')
   })
 })
@@ -60,7 +60,7 @@ describe('words about one alert', () => {
     [
       'waiting',
       { notified: [{ channel: 'pager', at: '2026-11-28T12:11:00.000Z', state: 'waiting' }] },
-      /^waits for pager$/,
+      /^queued for pager$/,
     ],
     [
       'a failure before all else',

@@ -1,20 +1,53 @@
 import { describe, expect, it } from 'vitest'
-import { newRule, presets } from '@/app/_screens/alerts/rules/draft'
-import { ruleName } from '@/app/_screens/alerts/rules/measureWords'
+import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
+import { newRule, newRuleFrom } from '@/app/_screens/alerts/rules/draft'
+import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
 import { lookbackSpan, usualLookback } from '@/app/_screens/alerts/rules/prepareBacktest'
-import { toldChannels } from '@/app/_screens/alerts/rules/toldChannels'
+import { kindConditions, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
 import { wrongAt } from '@/app/_ui/FormParts'
-import type { Channel } from '@/lib/contract'
+import { checkRule } from '@/lib/alerts/rules/checkRule'
+import { windowedStates } from '@/lib/alerts/rules/words'
+import { alertRuleInput, alertState, type Channel } from '@/lib/contract'
 
 const channel = (name: string, more: Partial<Channel> = {}) =>
   ({ name, enabled: true, minSeverity: 'warning', matchers: [], ...more }) as unknown as Channel
 
-describe('a rule, written', () => {
-  it('has a name without being given one', () => {
-    expect(ruleName(presets['leader-changes'] ?? newRule)).toBe('More than 3: Changes of leader over 1 h')
+describe('the rule editor', () => {
+  it.each([null, 'leader-changes', 'constructor'])('starts with leader churn for the template ID %s', (id) => {
+    expect(newRuleFrom(id)).toMatchObject({
+      measure: { state: 'leader-changes', windowMs: 3_600_000 },
+      comparison: '>',
+      thresholds: [{ value: 3, forMs: 0 }],
+    })
   })
 
-  it('says whom it tells', () => {
+  it('offers only starting points that can be saved unchanged', () => {
+    const conditions = [
+      ...templates.map(({ condition }) => condition),
+      ...Object.values(kindConditions),
+      ...alertState.options.map(stateCondition),
+    ]
+    for (const condition of conditions) {
+      const rule = { ...condition, name: defaultName(condition.measure, []) }
+      expect(() => checkRule(alertRuleInput.parse(rule)), rule.name).not.toThrow()
+    }
+  })
+
+  it('offers a window for exactly the states that have one', () => {
+    const offered = alertState.options.filter((state) => 'windowMs' in stateCondition(state).measure)
+    expect(new Set(offered)).toEqual(windowedStates)
+  })
+
+  it('gives an unnamed rule a valid name that is not taken', () => {
+    expect(defaultName(newRule.measure, [])).toBe('Leader churn')
+    expect(defaultName(newRule.measure, ['Leader churn', 'Leader churn 2'])).toBe('Leader churn 3')
+    const where = { resources: ['roles', 'secrets'] }
+    expect(defaultName({ kind: 'changes', where, by: [], windowMs: 60_000 }, [])).toBe(
+      'Changes of roles secrets over 1 min',
+    )
+  })
+
+  it('lists the channels that would be notified', () => {
     const channels = [
       channel('#ops'),
       channel('off', { enabled: false }),
@@ -22,7 +55,7 @@ describe('a rule, written', () => {
       channel('shop', { matchers: [{ name: 'cluster', op: '=', value: 'shop' }] }),
       channel('by member', { matchers: [{ name: 'member', op: '=', value: 'etcd-1' }] }),
     ]
-    expect(toldChannels({ ...newRule, name: 'x' }, channels, 'prod').map(({ name }) => name)).toEqual([
+    expect(matchingChannels({ ...newRule, name: 'x' }, channels, 'prod').map(({ name }) => name)).toEqual([
       '#ops',
       'by member',
     ])

@@ -30,7 +30,12 @@ const severityWords = { info: 'all', warning: 'warning and up', critical: 'criti
 /** Fields that show their own refusal; what is wrong elsewhere stands on top. */
 const shown = /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|template\.)/
 
-/** Where a channel goes, what it is told and when. */
+/** On a narrow screen the panel opens below the content, out of sight. */
+function reveal(form: HTMLFormElement | null) {
+  form?.closest('aside')?.scrollIntoView({ block: 'nearest' })
+}
+
+/** Where a channel goes, which alerts it receives and when. */
 export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const client = useQueryClient()
   const { nowMs } = useRange()
@@ -92,8 +97,10 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           </span>
         </p>
       )}
-      {readOnly && <p className="mid">{refusal ?? 'From the settings file: change it there and restart.'}</p>}
-      <form id="channel-form" onSubmit={submit}>
+      {readOnly && (
+        <p className="mid">{refusal ?? 'Defined in the configuration file. Edit the file and restart etcdscope.'}</p>
+      )}
+      <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
           {elsewhere !== null && <Wrong>{problemSentence(elsewhere)}</Wrong>}
@@ -112,22 +119,29 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             stored={channel?.secretSet === true ? channel.target.kind : null}
             wrong={wrong}
           />
-          <FormGroup label="Is told of" wrong={wrong('minSeverity')}>
+          <FormGroup label="Minimum severity" wrong={wrong('minSeverity')}>
             <Segmented
-              label="Least severity"
+              label="Minimum severity"
               value={draft.minSeverity}
               options={severities.map((value) => ({ value, label: severityWords[value] }))}
               onChange={(minSeverity) => change({ minSeverity })}
             />
           </FormGroup>
-          <FormGroup label="Only alerts with these labels" hint="none: all of them" wrong={wrong('matchers')}>
+          <FormGroup
+            label="Only alerts with these labels"
+            hint="Leave empty to receive all alerts."
+            wrong={wrong('matchers')}
+          >
             <MatcherFields
               matchers={draft.matchers}
               wrong={problem?.parameter ?? null}
               onChange={(matchers) => change({ matchers })}
             />
           </FormGroup>
-          <FormGroup label="Quiet hours" hint="No day chosen: every day. What happened is told at their end.">
+          <FormGroup
+            label="Quiet hours"
+            hint="Select no day for every day. Delayed notifications are sent when quiet hours end."
+          >
             <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} wrong={wrong} />
           </FormGroup>
           <Timing draft={draft} change={change} wrong={wrong} />
@@ -137,7 +151,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
               checked={draft.sendResolved}
               onChange={(event) => change({ sendResolved: event.target.checked })}
             />
-            is told when an alert is over
+            Notify when an alert resolves
           </label>
           <label className="form-check">
             <input
@@ -145,7 +159,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
               checked={draft.enabled}
               onChange={(event) => change({ enabled: event.target.checked })}
             />
-            is in use
+            Enabled
           </label>
         </fieldset>
       </form>
@@ -160,17 +174,27 @@ interface PartProps {
 }
 
 const spans = [
-  { field: 'groupWait', name: 'groupWaitMs', label: 'First message waits', hint: 'for what comes with it' },
-  { field: 'groupInterval', name: 'groupIntervalMs', label: 'Between messages of a group', hint: undefined },
+  {
+    field: 'groupWait',
+    name: 'groupWaitMs',
+    label: 'Group wait',
+    hint: 'Time to collect related alerts before the first notification.',
+  },
+  {
+    field: 'groupInterval',
+    name: 'groupIntervalMs',
+    label: 'Group interval',
+    hint: 'Minimum time between notifications for a group.',
+  },
   {
     field: 'repeatInterval',
     name: 'repeatIntervalMs',
-    label: 'Repeated each',
-    hint: 'until it is acknowledged or over',
+    label: 'Repeat interval',
+    hint: 'Repeats stop when the alert is acknowledged or resolved.',
   },
 ] as const
 const texts = [
-  { field: 'title', name: 'template.title', label: 'Title', hint: 'empty: the rule, the cluster and the summary' },
+  { field: 'title', name: 'template.title', label: 'Title', hint: 'Defaults to the status and the summary.' },
   {
     field: 'body',
     name: 'template.body',
@@ -184,11 +208,11 @@ function Timing({ draft, change, wrong }: PartProps) {
   const faults = [...spans, ...texts].some(({ name }) => wrong(name) !== null) || wrong('groupBy') !== null
   return (
     <details className="form-more" open={faults || undefined}>
-      <summary>Grouping, repeats and words</summary>
+      <summary>Grouping and templates</summary>
       <div className="form">
         <FormField
-          label="Told together by"
-          hint="labels, with commas, beside those of the rule"
+          label="Group by"
+          hint="Comma-separated labels, in addition to those of the rule."
           wrong={wrong('groupBy')}
         >
           <input

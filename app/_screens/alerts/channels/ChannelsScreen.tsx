@@ -14,13 +14,13 @@ import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Channel } from '@/lib/contract'
 import { AlertTabs } from '../AlertTabs'
-import { ChannelForm } from './ChannelForm'
+import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
 import '../alerts.css'
 
 const none: readonly Channel[] = []
 
-/** Who is told, and whether they can be reached. */
+/** Lists the notification channels and their delivery status. */
 export function ChannelsScreen({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const query = useChannels()
@@ -28,25 +28,16 @@ export function ChannelsScreen({ cluster }: { cluster: string }) {
   const mayAdd = useRefusal('createChannel') === null
   const channels = query.data ?? none
   const columns = useMemo(() => channelColumns(nowMs).filter(({ id }) => mayAdd || id !== 'test'), [nowMs, mayAdd])
-  const chosen = channels.find(({ id }) => id === open) ?? null
   const blocked = queryState(query, {
     failed: 'The channels could not be read',
     isEmpty: channels.length === 0,
     empty: {
-      title: 'Nobody is told of alerts',
-      children: 'A channel sends them to a chat, a pager, Alertmanager, a webhook or by mail.',
+      title: 'No channels yet',
+      children: 'A channel sends alerts to a chat, a pager, Alertmanager, a webhook or an email address.',
       action: mayAdd ? { label: 'New channel', onAct: () => setOpen('new') } : undefined,
     },
   })
-  const side =
-    open === 'new' || chosen !== null ? (
-      <ChannelForm
-        key={chosen?.id ?? 'new'}
-        channel={chosen}
-        onClose={() => setOpen(null)}
-        onCreated={(id) => setOpen(id, 'replace')}
-      />
-    ) : null
+  const side = open !== null && <ChannelSide id={open} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
   return (
     <WithSide side={side} wide>
       <Verdict {...verdictOf(query.data)} actions={<AlertTabs cluster={cluster} tab="channels" />} />
@@ -85,17 +76,17 @@ export function verdictOf(channels: readonly Channel[] | undefined) {
   const used = channels.filter(({ enabled }) => enabled)
   const failing = used.filter(({ health }) => health.state === 'failing')
   const waiting = used.reduce((sum, { health }) => sum + health.waiting, 0)
-  if (used.length === 0) return { tone: 'warn' as const, sentence: 'Nobody is told of alerts' }
+  if (used.length === 0) return { tone: 'warn' as const, sentence: 'No channel is enabled' }
   const reasons = [
     ...failing.map(({ name, health }) => `${name}: ${health.lastError ?? 'not reached'}`),
-    ...(waiting > 0 ? [`${plural(waiting, 'message')} ${waiting === 1 ? 'waits' : 'wait'}`] : []),
+    ...(waiting > 0 ? [`${plural(waiting, 'message')} queued`] : []),
   ]
   return {
     tone: failing.length > 0 ? ('critical' as const) : ('ok' as const),
     sentence:
       failing.length > 0
         ? `${plural(failing.length, 'channel')} cannot be reached`
-        : `${plural(used.length, 'channel')} ${used.length === 1 ? 'is' : 'are'} told of alerts`,
+        : `${plural(used.length, 'channel')} ${used.length === 1 ? 'is' : 'are'} enabled`,
     reasons: reasons.map((reason) => `${reason.replace(/\.$/, '')}. `).join(''),
   }
 }

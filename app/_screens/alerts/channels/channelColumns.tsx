@@ -28,7 +28,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
       cell: (channel) => (
         <div>
           <span title={channel.name}>{channel.name}</span>
-          <small>{channel.source === 'settings' ? 'settings file' : kindWords(channel.target.kind)}</small>
+          <small>{channel.source === 'settings' ? 'config file' : kindWords(channel.target.kind)}</small>
         </div>
       ),
     },
@@ -43,7 +43,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
     },
     {
       id: 'target',
-      head: 'Goes to',
+      head: 'Destination',
       width: 'minmax(160px, 2fr)',
       sort: (channel) => targetWords(channel),
       cell: (channel) => (
@@ -56,7 +56,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
     },
     {
       id: 'sent',
-      head: 'Last',
+      head: 'Last delivery',
       width: 'minmax(170px, 2fr)',
       sort: ({ health }) => (health.lastSentAt === null ? 0 : Date.parse(health.lastSentAt)),
       text: ({ health }) => health.lastSentAt ?? '',
@@ -94,9 +94,9 @@ export function sentWords({ health }: Channel, nowMs: number): string {
 export function troubleWords({ health }: Channel, nowMs: number): string {
   const parts = []
   if (health.state === 'failing' && health.lastError !== null) parts.push(health.lastError.replace(/\.$/, ''))
-  if (health.waiting > 0) parts.push(`${plural(health.waiting, 'message')} ${health.waiting === 1 ? 'waits' : 'wait'}`)
+  if (health.waiting > 0) parts.push(`${plural(health.waiting, 'message')} queued`)
   const nextMs = health.nextTryAt === null ? 0 : Date.parse(health.nextTryAt) - nowMs
-  if (nextMs > 0) parts.push(`next try in ${formatSpan(nextMs)}`)
-  if (health.failed > 0) parts.push(`${plural(health.failed, 'message')} given up`)
+  if (nextMs > 0) parts.push(`retry in ${formatSpan(nextMs)}`)
+  if (health.failed > 0) parts.push(`${plural(health.failed, 'message')} dropped`)
   return parts.join(', ')
 }

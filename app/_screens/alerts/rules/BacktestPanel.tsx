@@ -60,7 +60,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
     <>
       <div className="backtest-head">
         <div>
-          <b>{words?.sentence ?? 'What it would have done'}</b>
+          <b>{words?.sentence ?? 'Preview'}</b>
           <span className="dim">{words?.note ?? ''}</span>
           {query.isError && answer !== undefined && (
             <StaleNote>as before the last edit: {query.error.message}</StaleNote>
@@ -91,9 +91,9 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
             }))}
             state={queryState(query, {
               plot: true,
-              failed: 'The rule could not be tried',
+              failed: 'The rule could not be previewed',
               isEmpty: series.every(({ points }) => points.every(([, value]) => value === null)),
-              empty: { title: 'Nothing was measured in this time', children: 'Another range may hold some.' },
+              empty: { title: 'No data in this range', children: 'Try a longer range.' },
             })}
           />
         </ChartScope>

@@ -7,20 +7,25 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { listOf, pairsOf, pairsText } from './draft'
 import type { FieldProps } from './fields'
-import { ruleName } from './measureWords'
 
 const missing = [
   { value: 'resolve', label: 'resolves the alert' },
   { value: 'keep', label: 'keeps the alert as it is' },
-  { value: 'fire', label: 'counts as trouble' },
+  { value: 'fire', label: 'fires the alert' },
 ] as const
 const onOff = [
-  { value: 'on', label: 'On' },
-  { value: 'off', label: 'Off' },
+  { value: 'on', label: 'Enabled' },
+  { value: 'off', label: 'Disabled' },
 ] as const
 
-/** Name, where it applies, what is told. */
-export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
+/** The rule's name, scope and notification texts. */
+export function DetailFields({
+  draft,
+  change,
+  readOnly,
+  wrong,
+  namePlaceholder,
+}: FieldProps & { namePlaceholder: string }) {
   const clusters = useClusters()
   const [labels, setLabels] = useState(() => pairsText(draft.labels))
   const { summary = '', description = '', ...others } = draft.annotations
@@ -30,17 +35,17 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
   }
   return (
     <Panel
-      title="What is told"
-      note={Object.keys(others).length > 0 ? `also ${Object.keys(others).join(', ')}` : undefined}
+      title="Notification"
+      note={Object.keys(others).length > 0 ? `Other annotations: ${Object.keys(others).join(', ')}` : undefined}
     >
       <fieldset className="rule-details" disabled={readOnly}>
-        <legend className="visually-hidden">Name and words of the rule</legend>
+        <legend className="visually-hidden">Name and notification texts</legend>
         <FormField label="Name" wrong={wrong('name')}>
           <input
             className="text-field"
             aria-invalid={wrong('name') !== null}
             value={draft.name}
-            placeholder={ruleName(draft)}
+            placeholder={namePlaceholder}
             maxLength={120}
             onChange={(event) => change({ name: event.target.value })}
           />
@@ -48,12 +53,13 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
         <FormField
           label="Summary"
           wrong={wrong('annotations')}
-          hint="{{ value }}, {{ threshold }}, {{ cluster }} and {{ labels.member }} are filled in"
+          hint="Placeholders: {{ cluster }}, {{ value }}, {{ threshold }}, {{ window }}, {{ labels.member }}"
         >
           <input
             className="text-field"
             aria-invalid={wrong('annotations') !== null}
             value={summary}
+            placeholder="Generated from the condition"
             onChange={(event) => annotate({ summary: event.target.value })}
           />
         </FormField>
@@ -64,7 +70,7 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
             onChange={(event) => annotate({ description: event.target.value })}
           />
         </FormField>
-        <FormField label="Run-book" wrong={wrong('runbookUrl')} hint="a link that the notification carries">
+        <FormField label="Runbook URL" wrong={wrong('runbookUrl')} hint="Linked from notifications.">
           <input
             className="text-field"
             type="url"
@@ -76,7 +82,7 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
         <FormField
           label="Clusters"
           wrong={wrong('clusters')}
-          hint={`empty: every cluster. Watched: ${(clusters.data ?? []).map(({ name }) => name).join(', ')}`}
+          hint={`Leave empty for all clusters: ${(clusters.data ?? []).map(({ name }) => name).join(', ')}`}
         >
           <input
             className="text-field"
@@ -86,9 +92,9 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
           />
         </FormField>
         <FormField
-          label="Told together by"
+          label="Group by"
           wrong={wrong('groupBy')}
-          hint="labels, with commas: alerts with equal values are one notification"
+          hint="Comma-separated labels. Alerts with the same values share a notification."
         >
           <input
             className="text-field"
@@ -97,7 +103,7 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
             onChange={(event) => change({ groupBy: listOf(event.target.value) ?? [] })}
           />
         </FormField>
-        <FormField label="Further labels" wrong={wrong('labels')} hint="name=value, a line each">
+        <FormField label="Additional labels" wrong={wrong('labels')} hint="One name=value pair per line.">
           <textarea
             className="text-field mono"
             rows={2}
@@ -113,7 +119,7 @@ export function DetailFields({ draft, change, readOnly, wrong }: FieldProps) {
           <span>
             Missing data
             <Select
-              label="What missing data does"
+              label="Missing data"
               value={draft.missingData}
               options={missing}
               onChange={(missingData) => change({ missingData })}

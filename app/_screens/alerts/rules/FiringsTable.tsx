@@ -41,13 +41,13 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
                 </span>
               </td>
               <td title={exactMoment(row.fromMs)}>{formatMoment(row.fromMs, 0)}</td>
-              <td className="end num">{row.openMs === null ? 'still' : formatDuration(row.openMs)}</td>
+              <td className="end num">{row.openMs === null ? 'ongoing' : formatDuration(row.openMs)}</td>
               <td className="end num">{row.peak === null ? 'no data' : formatMetric(row.peak, unit)}</td>
               <td>
                 {row.leaderChange !== null && (
                   <a className="link" href={incidentHref(cluster, row.leaderChange.term)}>
                     <MarkTag kind={row.leaderChange.planned ? 'planned' : 'leader'} />{' '}
-                    {row.leaderChange.planned ? 'leader moved' : 'leader lost'}
+                    {row.leaderChange.planned ? 'planned leader change' : 'leader change'}
                   </a>
                 )}
               </td>

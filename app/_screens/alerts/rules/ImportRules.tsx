@@ -50,7 +50,7 @@ export function ImportRules() {
           <span>{failure !== null ? problemSentence(failure) : data && importWords(data.name, data.found)}</span>
           {data !== undefined && failure === null && (
             <Button tone="ink" disabled={save.isPending} onClick={() => save.mutate(data.yaml)}>
-              Take them
+              Apply
             </Button>
           )}
           <Button onClick={() => [check, save].forEach((one) => void one.reset())}>Close</Button>

@@ -5,15 +5,16 @@ import { useMetrics } from '@/app/_client/queries'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames } from '@/lib/contract/plain'
-import { emptyMeasure, listOf } from './draft'
+import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
 import { stateWords } from './measureWords'
+import { countsLeaderChanges, kindConditions, stateCondition } from './templates'
 
 const kinds = [
-  { value: 'metric', label: 'A metric' },
-  { value: 'changes', label: 'Changes' },
-  { value: 'state', label: 'A state' },
-  { value: 'expression', label: 'An expression' },
+  { value: 'state', label: 'Cluster state' },
+  { value: 'metric', label: 'Metric' },
+  { value: 'changes', label: 'Key changes' },
+  { value: 'expression', label: 'Expression' },
 ] as const
 
 const windows = [60_000, 120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_000, 14_400_000, 86_400_000, 604_800_000]
@@ -31,13 +32,13 @@ export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster
       <div className="rule-line">
         When
         <Segmented
-          label="What is measured"
+          label="Rule type"
           value={measure.kind}
           options={kinds}
-          onChange={(kind) => set(emptyMeasure(kind))}
+          onChange={(kind) => change(kindConditions[kind])}
         />
         {measure.kind === 'metric' && <MetricFields cluster={cluster} measure={measure} set={set} />}
-        {measure.kind === 'state' && <StateFields measure={measure} set={set} />}
+        {measure.kind === 'state' && <StateFields measure={measure} change={change} />}
         {measure.kind === 'changes' && <ChangeFields measure={measure} set={set} />}
       </div>
       {measure.kind === 'expression' && <ExpressionField measure={measure} set={set} />}
@@ -109,17 +110,34 @@ function MetricFields({
   )
 }
 
-function StateFields({ measure, set }: { measure: Of<'state'>; set: (next: AlertMeasure) => void }) {
+/** The checkbox chooses between the two leader states, so the list offers only one of them. */
+const stateOptions = alertStates
+  .filter((state) => state !== 'unplanned-leader-changes')
+  .map((value) => ({ value, label: stateWords[value] }))
+
+function StateFields({ measure, change }: { measure: Of<'state'>; change: FieldProps['change'] }) {
+  const set = (part: Partial<Of<'state'>>) => change({ measure: { ...measure, ...part } })
+  const isLeaderChurn = countsLeaderChanges(measure)
   return (
     <>
       <Select
         label="State"
-        value={measure.state}
-        options={alertStates.map((value) => ({ value, label: stateWords[value] }))}
-        onChange={(state) => set({ ...measure, state })}
+        value={isLeaderChurn ? 'leader-changes' : measure.state}
+        options={stateOptions}
+        onChange={(state) => change(stateCondition(state))}
       />
       {measure.windowMs !== undefined && (
-        <OverWindow valueMs={measure.windowMs} onChange={(windowMs) => set({ ...measure, windowMs })} />
+        <OverWindow valueMs={measure.windowMs} onChange={(windowMs) => set({ windowMs })} />
+      )}
+      {isLeaderChurn && (
+        <label className="form-check" title="Planned changes are move-leader requests and handovers at shutdown.">
+          <input
+            type="checkbox"
+            checked={measure.state === 'leader-changes'}
+            onChange={({ target }) => set({ state: target.checked ? 'leader-changes' : 'unplanned-leader-changes' })}
+          />
+          Count planned changes
+        </label>
       )}
     </>
   )
@@ -142,7 +160,7 @@ function GroupSelect({ by, onChange }: { by: Of<'changes'>['by']; onChange: (by:
     : [...groupings, { value, label: `each ${by.join(', ')}` }]
   return (
     <Select
-      label="Which changes are one alert"
+      label="Count changes per"
       value={value}
       options={options}
       onChange={(next) => onChange(changeGroupNames.filter((name) => next.split(',').includes(name)))}
@@ -160,7 +178,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
     <>
       of
       <InlineText
-        label="Resources, with commas"
+        label="Resources, comma-separated"
         placeholder="any resource"
         widthCh={18}
         value={(where.resources ?? []).join(', ')}
@@ -168,7 +186,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
       />
       in
       <InlineText
-        label="Namespaces, with commas"
+        label="Namespaces, comma-separated"
         placeholder="any namespace"
         widthCh={14}
         value={(where.namespaces ?? []).join(', ')}
@@ -184,7 +202,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
       />
       by
       <InlineText
-        label="Managers, with commas"
+        label="Managers, comma-separated"
         placeholder="anyone"
         widthCh={14}
         value={(where.managers ?? []).join(', ')}
@@ -192,7 +210,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
       />
       but not by
       <InlineText
-        label="Managers whose changes do not count, with commas"
+        label="Excluded managers, comma-separated"
         placeholder="nobody"
         widthCh={14}
         value={(where.notManagers ?? []).join(', ')}
@@ -200,7 +218,7 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
       />
       in the field
       <InlineText
-        label="Path of a field"
+        label="Field path"
         placeholder="any"
         widthCh={14}
         value={where.path ?? ''}
@@ -263,7 +281,7 @@ async function readExpression(text: string): Promise<ReadExpression> {
   try {
     json = JSON.parse(text)
   } catch {
-    return { expression: null, problem: 'This is not JSON yet' }
+    return { expression: null, problem: 'This is not valid JSON.' }
   }
   // The schemas are loaded by the few who write an expression, and not by everybody who opens a page.
   const { alertExpression } = await import('@/lib/contract')

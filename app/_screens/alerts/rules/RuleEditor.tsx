@@ -9,25 +9,30 @@ import { useRefusal } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import { Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
+import { WithSide } from '@/app/_ui/SidePanel'
 import type { AlertRule, AlertRuleInput } from '@/lib/contract'
 import { alertsHref, ruleHref } from '@/lib/contract/plain'
+import { ChannelSide } from '../channels/ChannelSide'
+import { RunbookPanel } from '../RunbookPanel'
 import { BacktestPanel } from './BacktestPanel'
 import { DetailFields } from './DetailFields'
+import { defaultName } from './defaultName'
 import { isSame } from './draft'
 import { MeasureFields } from './MeasureFields'
-import { ruleName } from './measureWords'
+import { NotifyLine } from './NotifyLine'
+import { TemplatePicker } from './TemplatePicker'
 import { ThresholdFields } from './ThresholdFields'
-import { ToldLine } from './ToldLine'
 
 interface RuleEditorProps {
   readonly cluster: string
   /** Null for a new one. */
   readonly rule: AlertRule | null
   readonly original: AlertRuleInput
+  readonly otherNames: readonly string[]
 }
 
 /** A rule as a sentence, and under it what it would have done. */
-export function RuleEditor({ cluster, rule, original }: RuleEditorProps) {
+export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorProps) {
   const [draft, setDraft] = useState(original)
   // What is typed shows at once; the question to the record follows when there is time.
   const asked = useDeferredValue(draft)
@@ -41,11 +46,15 @@ export function RuleEditor({ cluster, rule, original }: RuleEditorProps) {
   const wrong = (field: string) => wrongAt(problem, field)
   const isPlaced = shownFields.some((field) => wrong(field) !== null)
   const fieldProps = { draft, change, readOnly, wrong }
+  const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft
+  // Channels open beside the editor, because navigating to them would discard the draft.
+  const [channelId, setChannelId] = useState<string | null>(null)
   return (
-    <section className="stack" aria-label="Rule editor">
+    <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} />} wide>
+      {rule === null && !readOnly && <TemplatePicker {...fieldProps} />}
       <Panel
-        title={rule === null ? 'New rule' : 'Edit rule'}
-        note={readOnly ? (refusal ?? 'from the settings file: change it there') : undefined}
+        title="Condition"
+        note={readOnly ? (refusal ?? 'Defined in the configuration file') : undefined}
         flush
         actions={
           <>
@@ -53,11 +62,7 @@ export function RuleEditor({ cluster, rule, original }: RuleEditorProps) {
             <Button disabled={!changed || readOnly} onClick={() => setDraft(original)}>
               Discard
             </Button>
-            <Button
-              tone="ink"
-              disabled={!changed || readOnly || saving.busy}
-              onClick={() => saving.save(draft.name.trim() === '' ? { ...draft, name: ruleName(draft) } : draft)}
-            >
+            <Button tone="ink" disabled={!changed || readOnly || saving.busy} onClick={() => saving.save(named)}>
               Save rule
             </Button>
           </>
@@ -73,7 +78,7 @@ export function RuleEditor({ cluster, rule, original }: RuleEditorProps) {
           <MeasureFields cluster={cluster} {...fieldProps} />
           <ThresholdFields unit={unit} {...fieldProps} />
           {wrong('thresholds') !== null && <Wrong>{wrong('thresholds')}</Wrong>}
-          <ToldLine cluster={cluster} draft={draft} />
+          <NotifyLine cluster={cluster} draft={named} onOpenChannel={setChannelId} />
         </fieldset>
         <BacktestPanel
           cluster={cluster}
@@ -91,8 +96,9 @@ export function RuleEditor({ cluster, rule, original }: RuleEditorProps) {
           }
         />
       </Panel>
-      <DetailFields {...fieldProps} />
-    </section>
+      <DetailFields {...fieldProps} namePlaceholder={named.name} />
+      {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
+    </WithSide>
   )
 }
 
@@ -102,7 +108,7 @@ const shownFields = ['name', 'annotations', 'runbookUrl', 'clusters', 'groupBy',
 function Removal({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => void; busy: boolean }) {
   const [sure, setSure] = useState(false)
   if (rule.source === 'builtin' && !rule.modified) return null
-  const words = rule.source === 'builtin' ? 'Back to the original' : 'Delete'
+  const words = rule.source === 'builtin' ? 'Reset to default' : 'Delete'
   return (
     <Button
       tone={sure ? 'danger' : 'plain'}
@@ -110,7 +116,7 @@ function Removal({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => vo
       onBlur={() => setSure(false)}
       onClick={() => (sure ? onRemove() : setSure(true))}
     >
-      {sure ? `${words}: sure?` : words}
+      {sure ? `${words}?` : words}
     </Button>
   )
 }

@@ -6,7 +6,7 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { AlertTabs } from '../AlertTabs'
-import { draftOf, newRule, presets } from './draft'
+import { draftOf, newRuleFrom } from './draft'
 import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
 import './rules.css'
@@ -15,14 +15,14 @@ import { shortExpression } from './measureWords'
 /** One rule, read and written; `new` is one that is not there yet. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   const query = useAlertRules(null)
-  const [preset] = useUrlParam('for')
+  const [templateId] = useUrlParam('for')
   const rule = query.data?.find((one) => one.id === id || one.name === id)
   const blocked = id === 'new' ? null : queryState(query, { failed: 'The rule could not be read' })
   const isThere = id === 'new' || rule !== undefined
   return (
     <div className="stack">
       <Verdict
-        sentence={id === 'new' ? 'A new rule' : (rule?.name ?? 'Rule')}
+        sentence={id === 'new' ? 'New rule' : (rule?.name ?? 'Rule')}
         reasons={rule === undefined ? undefined : shortExpression(rule.expression)}
         actions={<AlertTabs cluster={cluster} tab="rules" />}
       />
@@ -33,13 +33,12 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
           key={rule?.id ?? 'new'}
           cluster={cluster}
           rule={rule ?? null}
-          original={rule === undefined ? (presets[preset ?? ''] ?? newRule) : draftOf(rule)}
+          otherNames={(query.data ?? []).filter((one) => one !== rule).map(({ name }) => name)}
+          original={rule === undefined ? newRuleFrom(templateId) : draftOf(rule)}
         />
       ) : (
         <div className="panel">
-          <UnknownState title="There is no such rule">
-            It may have been removed. The rules are one click away.
-          </UnknownState>
+          <UnknownState title="Rule not found">It may have been deleted.</UnknownState>
         </div>
       )}
     </div>

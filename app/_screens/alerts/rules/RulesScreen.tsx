@@ -32,14 +32,14 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   const blocked = queryState(query, {
     failed: 'The rules could not be read',
     isEmpty: shown.length === 0,
-    empty: { title: text === null ? 'There is no rule' : 'No rule has these words' },
+    empty: { title: text === null ? 'No rules' : 'No matching rules' },
   })
   return (
     <div className="stack">
       <Verdict {...verdictOf(query.data)} actions={<AlertTabs cluster={cluster} tab="rules" />} />
       <Panel
         title="Rules"
-        note={`${plural(shown.length, 'rule')} that apply to ${cluster}`}
+        note={`${plural(shown.length, 'rule')} for ${cluster}`}
         flush
         actions={
           <>
@@ -98,8 +98,8 @@ function verdictOf(rules: readonly AlertRule[] | undefined) {
   const off = rules.filter(({ enabled }) => !enabled).length
   const firing = rules.filter(({ state }) => state === 'firing').length
   const reasons = [
-    `${firing} ${firing === 1 ? 'fires' : 'fire'} now`,
-    ...(off > 0 ? [`${off} switched off`] : []),
+    `${firing} firing`,
+    ...(off > 0 ? [`${off} disabled`] : []),
     ...broken.map(({ name, error }) => `${name}: ${error}`),
   ]
   return {
@@ -107,7 +107,7 @@ function verdictOf(rules: readonly AlertRule[] | undefined) {
     sentence:
       broken.length > 0
         ? `${plural(broken.length, 'rule')} cannot be evaluated`
-        : `${plural(rules.length - off, 'rule')} watch this cluster`,
+        : `${plural(rules.length - off, 'rule')} enabled`,
     reasons: reasons.map((reason) => `${reason.replace(/\.$/, '')}. `).join(''),
   }
 }

@@ -12,7 +12,7 @@ import { figureText, parseFigure } from './figure'
 
 const comparisonWords = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
 
-/** "is above 500 ms for 10 min then open warning", a line a severity. */
+/** "is above 500 ms for 10 min then fire as warning", a line a severity. */
 export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldProps & { unit: string }) {
   const { thresholds } = draft
   const free = freeSeverity(draft)
@@ -37,14 +37,14 @@ export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldP
       />
       for
       <Read
-        label="How long it must hold"
+        label="Pending period"
         value={threshold.forMs}
         textOf={holdText}
         read={readHold}
         wrong={wrong(`thresholds.${index}.forMs`) !== null}
         onChange={(forMs) => set(index, { forMs })}
       />
-      then open
+      then fire as
       <Select
         label="Severity"
         value={threshold.severity}

@@ -1,15 +1,12 @@
-import type { AlertMeasure, AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
+import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
+import { templates } from './templates'
 
 /** A rule while it is written. Pure. */
-
-const WINDOW_MS = 300_000
 
 export const newRule: AlertRuleInput = {
   name: '',
   enabled: true,
-  measure: emptyMeasure('metric'),
-  comparison: '>',
-  thresholds: [{ severity: 'warning', value: 0.5, forMs: 600_000 }],
+  ...templates[0].condition,
   groupBy: [],
   clusters: [],
   missingData: 'resolve',
@@ -18,34 +15,8 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-/** Rules that other screens offer to write, by the name in the address. */
-export const presets: Readonly<Record<string, AlertRuleInput>> = {
-  'leader-changes': {
-    ...newRule,
-    measure: { kind: 'state', state: 'leader-changes', windowMs: 3_600_000 },
-    thresholds: [{ severity: 'warning', value: 3, forMs: 0 }],
-    annotations: { summary: '{{ cluster }}: {{ value }} leader changes within an hour' },
-  },
-}
-
-export function emptyMeasure(kind: AlertMeasure['kind']): AlertMeasure {
-  switch (kind) {
-    case 'metric':
-      return {
-        kind,
-        metric: 'etcd_disk_wal_fsync_duration_seconds',
-        where: [],
-        agg: 'p99',
-        windowMs: WINDOW_MS,
-        across: 'each',
-      }
-    case 'changes':
-      return { kind, where: { resources: ['configmaps'] }, windowMs: 60_000, by: [] }
-    case 'state':
-      return { kind, state: 'unplanned-leader-changes', windowMs: 900_000 }
-    case 'expression':
-      return { kind, expression: { op: 'latest', metric: 'up', where: [] } }
-  }
+export function newRuleFrom(templateId: string | null): AlertRuleInput {
+  return { ...newRule, ...templates.find(({ id }) => id === templateId)?.condition }
 }
 
 /** What can be written of a stored rule; the rest of it is the server's. */

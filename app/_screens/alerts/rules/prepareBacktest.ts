@@ -58,13 +58,13 @@ export function backtestWords(answer: BacktestAnswer, lookback: Lookback): { sen
   const past = { '1h': 'hour', '24h': '24 hours', '7d': '7 days', '30d': '30 days' }[lookback]
   const count = times === 0 ? 'not have fired' : `have fired ${times === 1 ? 'once' : `${times} times`}`
   const lines = answer.series?.length ?? 0
-  const drawn = `${lines > LINES ? `; the line is the farthest of ${lines} series` : ''}${unmeasuredWords(answer)}`
+  const drawn = `${lines > LINES ? `; the line is the worst of ${lines} series` : ''}${unmeasuredWords(answer)}`
   return {
     sentence: `Would ${count} in the last ${past}`,
     note:
       times === 0
-        ? `Looked at ${plural(answer.evaluations, 'time')}, every ${formatDuration(answer.intervalMs)}${drawn}`
-        : `open for ${formatDuration(answer.openMs)} in all, longest ${formatDuration(answer.longestMs)}${drawn}`,
+        ? `${plural(answer.evaluations, 'evaluation')}, one every ${formatDuration(answer.intervalMs)}${drawn}`
+        : `Firing for ${formatDuration(answer.openMs)} in total, longest ${formatDuration(answer.longestMs)}${drawn}`,
   }
 }
 

@@ -8,13 +8,13 @@ import { measureWords, templateWords, thresholdWords } from './measureWords'
 const states: Readonly<Record<AlertRule['state'], { readonly rank: number; readonly word: string }>> = {
   firing: { rank: 0, word: 'Firing' },
   pending: { rank: 1, word: 'Pending' },
-  inactive: { rank: 2, word: 'Quiet' },
-  disabled: { rank: 3, word: 'Off' },
+  inactive: { rank: 2, word: 'Inactive' },
+  disabled: { rank: 3, word: 'Disabled' },
 }
 const sources: Readonly<Record<AlertRule['source'], string>> = {
-  builtin: 'built in',
-  database: 'made here',
-  settings: 'settings file',
+  builtin: 'built-in',
+  database: 'custom',
+  settings: 'config file',
 }
 
 export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
@@ -30,7 +30,7 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
           <a className="link" href={ruleHref(cluster, rule.id)} title={rule.name}>
             {rule.name}
           </a>
-          <small title={rule.annotations.summary}>{templateWords(rule.annotations.summary ?? '')}</small>
+          <small title={purposeOf(rule)}>{purposeOf(rule)}</small>
         </div>
       ),
     },
@@ -41,7 +41,7 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
       width: '104px',
       sort: ({ state }) => states[state].rank,
       text: ({ state }) => states[state].word,
-      cell: (rule) => <Status tone={toneOf(rule)}>{rule.error === null ? states[rule.state].word : 'Broken'}</Status>,
+      cell: (rule) => <Status tone={toneOf(rule)}>{rule.error === null ? states[rule.state].word : 'Error'}</Status>,
     },
     {
       id: 'condition',
@@ -61,7 +61,7 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
     },
     {
       id: 'source',
-      head: 'From',
+      head: 'Source',
       width: '116px',
       sort: ({ source }) => sources[source],
       cell: ({ source, modified }) => (
@@ -71,6 +71,9 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
     },
   ]
 }
+
+const purposeOf = ({ runbook, annotations }: AlertRule) =>
+  runbook?.meaning.replaceAll('`', '') ?? templateWords(annotations.summary ?? '')
 
 function toneOf(rule: AlertRule): StatusTone {
   if (rule.error !== null) return 'warn'

@@ -98,7 +98,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           )}
           <FormGroup
             label="Alerts with these labels"
-            hint="All must hold. A pattern matches the whole value."
+            hint="All labels must match. A pattern must match the entire value."
             wrong={wrong('matchers')}
           >
             <MatcherFields
@@ -127,7 +127,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               />
             </FormField>
           )}
-          <FormField label="From" hint="empty: from now on" wrong={wrong('startsAt')}>
+          <FormField label="From" hint="Leave empty to start now." wrong={wrong('startsAt')}>
             <input
               type="datetime-local"
               step={1}
@@ -136,7 +136,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
               onChange={(event) => change({ starts: event.target.value })}
             />
           </FormField>
-          <FormGroup label="For" wrong={wrong('endsAt')} hint="What still fires then is told.">
+          <FormGroup label="For" wrong={wrong('endsAt')} hint="Alerts that are still firing afterwards are sent.">
             <Segmented
               label="How long"
               value={draft.lasts}

@@ -2,7 +2,7 @@ import type { AlertRuleInput, Channel } from '@/lib/contract'
 import { gravestFirst } from '@/lib/words/severity'
 
 /** Channels that a rule's alerts can reach, as far as is known before one fires. Pure. */
-export function toldChannels(
+export function matchingChannels(
   rule: Pick<AlertRuleInput, 'name' | 'thresholds' | 'labels'>,
   channels: readonly Channel[],
   cluster: string,

@@ -1,0 +1,37 @@
+import { Panel } from '@/app/_ui/Panel'
+import type { Runbook } from '@/lib/contract'
+
+/** Notifications link to `#runbook`. The panel renders after the page has loaded, too late for the browser to scroll. */
+function scrollIfLinked(element: HTMLElement | null) {
+  if (window.location.hash === '#runbook') element?.scrollIntoView({ block: 'center' })
+}
+
+export function RunbookPanel({ runbook }: { runbook: Runbook }) {
+  return (
+    <Panel title="Runbook">
+      <div id="runbook" className="runbook" ref={scrollIfLinked}>
+        <h3>Meaning</h3>
+        <p>{withCode(runbook.meaning)}</p>
+        <h3>Impact</h3>
+        <p>{withCode(runbook.impact)}</p>
+        <h3>Diagnosis</h3>
+        <Steps steps={runbook.diagnosis} />
+        <h3>Mitigation</h3>
+        <Steps steps={runbook.mitigation} />
+      </div>
+    </Panel>
+  )
+}
+
+function Steps({ steps }: { steps: readonly string[] }) {
+  return (
+    <ol>
+      {steps.map((step) => (
+        <li key={step}>{withCode(step)}</li>
+      ))}
+    </ol>
+  )
+}
+
+const withCode = (text: string) =>
+  text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))

@@ -1,0 +1,38 @@
+'use client'
+
+import { useChannels } from '@/app/_client/queries'
+import { useRefusal } from '@/app/_client/session'
+import { Button } from '@/app/_ui/Button'
+import type { AlertRuleInput } from '@/lib/contract'
+import { matchingChannels } from './matchingChannels'
+
+interface NotifyLineProps {
+  readonly cluster: string
+  readonly draft: AlertRuleInput
+  /** Receives a channel ID, or `new`. */
+  readonly onOpenChannel: (id: string) => void
+}
+
+/** Shows which channels would receive the rule's alerts. Channels select alerts; a rule does not name channels. */
+export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
+  const mayAdd = useRefusal('createChannel') === null
+  const { data: channels } = useChannels({ enabled: useRefusal('channels') === null })
+  if (channels === undefined) return null
+  const matching = matchingChannels(draft, channels, cluster)
+  return (
+    <div className="rule-line">
+      and notify
+      {matching.length === 0 && <b>no channel</b>}
+      {matching.map(({ id, name, health }) => (
+        <Button key={id} tone={health.state === 'failing' ? 'danger' : 'plain'} onClick={() => onOpenChannel(id)}>
+          {health.state === 'failing' ? `${name} (failing)` : name}
+        </Button>
+      ))}
+      {mayAdd && (
+        <Button icon="plus" onClick={() => onOpenChannel('new')}>
+          Add a channel
+        </Button>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,129 @@
+import type { AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
+
+/** Starting points for a rule. A threshold only makes sense for its own measure, so the two always change together. */
+export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 3_600_000
+
+function condition(measure: AlertMeasure, comparison: Comparison, value: number, forMs = 0): Condition {
+  return { measure, comparison, thresholds: [{ severity: 'warning', value, forMs }] }
+}
+
+interface StateDefaults {
+  readonly comparison?: Comparison
+  readonly value?: number
+  readonly forMs?: number
+  /** Set for exactly the states that count over a window. */
+  readonly windowMs?: number
+}
+
+/** Unless listed here, a state fires as soon as it is above 0. */
+const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
+  'leader-changes': { value: 3, windowMs: HOUR_MS },
+  'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },
+  'failures-tolerated': { comparison: '<', value: 1, forMs: 10 * MINUTE_MS },
+  'applied-lag': { value: 5_000, forMs: 2 * MINUTE_MS },
+  'quota-hours-left': { comparison: '<', value: 48, forMs: 10 * MINUTE_MS },
+  'certificate-days-left': { comparison: '<', value: 30 },
+  'writer-share': { value: 0.8, forMs: 15 * MINUTE_MS, windowMs: 15 * MINUTE_MS },
+  'recording-lag-seconds': { value: 60, forMs: 2 * MINUTE_MS },
+  'gap-revisions': { windowMs: 15 * MINUTE_MS },
+  'source-reachable': { comparison: '<', value: 1, forMs: 2 * MINUTE_MS },
+  'workload-unconverged-seconds': { value: 600 },
+  'deletion-hangs-seconds': { value: 900 },
+  'writers-fight': { value: 10, windowMs: HOUR_MS },
+  'node-not-ready': { forMs: 5 * MINUTE_MS },
+  'secret-age-days': { value: 365 },
+  'outside-writes': { windowMs: 10 * MINUTE_MS },
+  'rbac-widened': { windowMs: 10 * MINUTE_MS },
+  'requests-refused': { value: 10, windowMs: 10 * MINUTE_MS },
+  'sessions-opened': { windowMs: 10 * MINUTE_MS },
+  'secrets-read': { value: 10, windowMs: 10 * MINUTE_MS },
+}
+
+export function stateCondition(state: AlertStateName): Condition {
+  const { comparison = '>', value = 0, forMs = 0, ...window } = stateDefaults[state] ?? {}
+  return condition({ kind: 'state', state, ...window }, comparison, value, forMs)
+}
+
+export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> = {
+  state: stateCondition('leader-changes'),
+  metric: condition(
+    {
+      kind: 'metric',
+      metric: 'etcd_disk_wal_fsync_duration_seconds',
+      where: [],
+      agg: 'p99',
+      windowMs: 5 * MINUTE_MS,
+      across: 'each',
+    },
+    '>',
+    0.5,
+    10 * MINUTE_MS,
+  ),
+  changes: condition(
+    {
+      kind: 'changes',
+      where: { resources: ['configmaps'] },
+      windowMs: 5 * MINUTE_MS,
+      by: ['resource', 'namespace', 'name'],
+    },
+    '>',
+    0,
+  ),
+  expression: condition(
+    { kind: 'expression', expression: { op: 'latest', metric: 'up', where: [] } },
+    '<',
+    1,
+    5 * MINUTE_MS,
+  ),
+}
+
+/** `id` is the value of the `for` URL parameter. The first template is the default. */
+export const templates = [
+  {
+    id: 'leader-changes',
+    title: 'Leader churn',
+    hint: 'The leader changes too often.',
+    condition: kindConditions.state,
+  },
+  { id: 'slow-disk', title: 'Slow disk', hint: 'WAL fsync latency is high.', condition: kindConditions.metric },
+  {
+    id: 'database-full',
+    title: 'Database filling up',
+    hint: 'The quota will be reached soon.',
+    condition: stateCondition('quota-hours-left'),
+  },
+  {
+    id: 'configuration',
+    title: 'ConfigMap changed',
+    hint: 'A ConfigMap was written.',
+    condition: kindConditions.changes,
+  },
+  {
+    id: 'workload',
+    title: 'Workload not converged',
+    hint: 'Actual state differs from desired.',
+    condition: stateCondition('workload-unconverged-seconds'),
+  },
+  {
+    id: 'certificate',
+    title: 'Certificate expiring',
+    hint: 'A certificate needs renewal.',
+    condition: stateCondition('certificate-days-left'),
+  },
+] as const
+
+export const countsLeaderChanges = (measure: AlertMeasure): boolean =>
+  measure.kind === 'state' && (measure.state === 'leader-changes' || measure.state === 'unplanned-leader-changes')
+
+function subjectOf(measure: AlertMeasure): string | undefined {
+  if (measure.kind === 'state') return countsLeaderChanges(measure) ? 'leader-changes' : measure.state
+  if (measure.kind === 'changes') return measure.where.resources?.join()
+  return measure.kind === 'metric' ? measure.metric : undefined
+}
+
+/** The template that measures the same thing, whatever the window and the thresholds are. */
+export const templateOf = (measure: AlertMeasure) =>
+  templates.find((template) => subjectOf(template.condition.measure) === subjectOf(measure))
