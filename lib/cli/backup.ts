@@ -41,7 +41,7 @@ export async function backUp({ databaseUrl, to, terminal, signal }: Backup): Pro
     // As confidential as the clusters: nobody else may read it.
     writeFileSync(draft, '', { mode: 0o600 })
     await copyApart(databaseUrl, `file:${draft}`, { terminal, signal })
-    terminal.progress('Checking the copy …')
+    terminal.progress('Verifying the copy …')
     const checked = await checkCopy(draft, signal)
     renameSync(draft, to)
     await onDisk(dirname(to))
@@ -85,7 +85,10 @@ export async function copyApart(
     await systemClock.sleep(lookEveryMs, ended.signal)
   }
   if ((await code) !== 0) {
-    throw new ScopeError('STORE_UNWRITABLE', complaint.trim().replace(/^etcdscope: /, '') || 'The copy broke off.')
+    throw new ScopeError(
+      'STORE_UNWRITABLE',
+      complaint.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.',
+    )
   }
   if (to.startsWith('file:')) await onDisk(to.slice('file:'.length))
 }
@@ -149,7 +152,7 @@ export function copyKeys(files: readonly string[], folder: string): void {
     const to = join(folder, basename(file))
     if (!existsSync(to)) copyFileSync(file, to)
     else if (!readFileSync(to).equals(readFileSync(file))) {
-      throw new ScopeError('STORE_UNWRITABLE', `${to} is the key of another record: choose another folder.`)
+      throw new ScopeError('STORE_UNWRITABLE', `${to} is the key of a different database. Choose another directory.`)
     }
   }
 }

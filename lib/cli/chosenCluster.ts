@@ -8,7 +8,7 @@ export const clusterOption = {
   cluster: {
     short: 'c',
     value: 'NAME',
-    help: 'which cluster; not needed when there is only one',
+    help: 'cluster name (optional if there is only one)',
     completes: 'cluster',
   },
 } as const satisfies CommandSpec['options']
@@ -18,18 +18,18 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   const clusters = (await source.ask('clusters', {})).items
   const names = clusters.map(({ name }) => name)
   const [only, another] = clusters
-  if (only === undefined) throw new ScopeError('NOT_FOUND', 'Nothing has been recorded yet: there is no cluster.')
+  if (only === undefined) throw new ScopeError('NOT_FOUND', 'No cluster has been recorded yet.')
   if (named === undefined) {
     if (another === undefined) return only
-    throw new ScopeError('BAD_REQUEST', `There are several clusters: add --cluster with one of ${names.join(', ')}.`, {
+    throw new ScopeError('BAD_REQUEST', `There are several clusters. Add --cluster with one of ${names.join(', ')}.`, {
       subject: '--cluster',
     })
   }
   const chosen = clusters.find(({ name }) => name === named)
   if (chosen !== undefined) return chosen
   const meant = nearestName(named, names)
-  const hint = meant === null ? `known are ${names.join(', ')}.` : `did you mean "${meant}"?`
-  throw new ScopeError('NOT_FOUND', `There is no cluster ${JSON.stringify(named.slice(0, 80))}; ${hint}`, {
+  const hint = meant === null ? `Known clusters: ${names.join(', ')}.` : `Did you mean "${meant}"?`
+  throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(named.slice(0, 80))} was not found. ${hint}`, {
     subject: '--cluster',
   })
 }

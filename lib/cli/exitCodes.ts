@@ -9,10 +9,10 @@ export const exitCodes = {
 } as const
 
 export const exitCodeWords: Readonly<Record<number, string>> = {
-  [exitCodes.done]: 'done',
-  [exitCodes.failure]: 'failure: a setting, the database or the server',
-  [exitCodes.wrongCall]: 'wrong call: an unknown command, option or value',
-  [exitCodes.notFound]: 'not found, or not in the record at that moment',
+  [exitCodes.done]: 'success',
+  [exitCodes.failure]: 'configuration, database or server error',
+  [exitCodes.wrongCall]: 'invalid command, option or value',
+  [exitCodes.notFound]: 'not found, or not recorded at the requested time',
 }
 
 export function exitCodeOf(error: unknown, failureCode: number): number {

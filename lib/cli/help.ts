@@ -5,38 +5,47 @@ import { usageOf } from './readCall'
 /** Help is for 80 columns, on any screen: it is read in pagers and copied into tickets. */
 const columns = 80
 
-const settings = `settings come from the environment:
-  ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD
-                             the cluster to watch, as etcdctl takes them; nothing set: a demo cluster
-  ETCDCTL_DISCOVERY_SRV      a domain whose SRV records name its members
-  ETCDSCOPE_KUBECONFIG, ETCDSCOPE_KUBE_CONTEXT, ETCDSCOPE_IN_CLUSTER=1
-                             a Kubernetes cluster through its apiserver, where etcd cannot be reached
-  ETCDSCOPE_CONFIG           a YAML file with several clusters
-  ETCDSCOPE_CLUSTER          the name of the cluster (default)
-  ETCDSCOPE_DEMO=1           the demo even if something is configured
-  DATABASE_URL               where the record lies, as file:PATH; the start prints the place
-  PORT, HOST                 where the pages are served (4380 on 127.0.0.1)
-  ETCDSCOPE_LOG=json         the log as JSON lines; OTEL_EXPORTER_OTLP_ENDPOINT: spans by OpenTelemetry
-  ETCDSCOPE_URL, ETCDSCOPE_TOKEN
-                             a running etcdscope that commands ask, instead of reading the record here
-  .env                       a file in the working folder that may set all of these
-`
+const environment = [
+  [
+    'ETCDCTL_ENDPOINTS',
+    'etcd endpoints to watch; ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER and ETCDCTL_PASSWORD also work ' +
+      'as in etcdctl',
+  ],
+  ['ETCDCTL_DISCOVERY_SRV', 'domain whose SRV records list the members'],
+  [
+    'ETCDSCOPE_KUBECONFIG, ETCDSCOPE_KUBE_CONTEXT, ETCDSCOPE_IN_CLUSTER=1',
+    'record through the Kubernetes API server if etcd is not reachable',
+  ],
+  ['ETCDSCOPE_CONFIG', 'path of the YAML configuration file'],
+  ['ETCDSCOPE_CLUSTER', 'cluster name (default: "default")'],
+  ['ETCDSCOPE_DEMO=1', 'run the demo even if a cluster is configured'],
+  ['DATABASE_URL', 'file:PATH or a postgresql:// URL'],
+  ['HOST, PORT', 'listen address (default: 127.0.0.1, 4380)'],
+  ['ETCDSCOPE_LOG=json', 'write logs as JSON lines'],
+  ['OTEL_EXPORTER_OTLP_ENDPOINT', 'send OpenTelemetry traces to this endpoint'],
+  ['ETCDSCOPE_URL, ETCDSCOPE_TOKEN', 'query a running etcdscope instead of the database'],
+]
 
 export function overallHelp(commands: readonly Command[]): string {
   const rows = commands.filter(({ spec }) => spec.hidden !== true).map(({ spec }) => [spec.name, spec.summary] as const)
   return [
-    'etcdscope: every revision, every leader change, desired versus actual of etcd clusters',
+    'etcdscope records the revisions, leader changes and workloads of etcd clusters.',
     '',
     'usage: etcdscope [command] [options]',
     '',
     ...listed(rows),
     '',
     ...listed([
-      ['COMMAND --help', 'what a command does, its options and examples'],
-      ['--version', 'the version'],
+      ['COMMAND --help', 'show the options and examples for a command'],
+      ['--version', 'print the version'],
     ]),
     '',
-    settings,
+    'environment variables:',
+    ...listed(environment),
+    '',
+    'A .env file in the working directory can set all of these except OTEL_*.',
+    'If no cluster is configured, etcdscope starts a demo cluster.',
+    '',
   ].join('\n')
 }
 

@@ -2,7 +2,7 @@ import type { CommandSpec } from './command'
 
 /** `metadata.managedFields` is longer than most objects and says who owns what; kubectl leaves it out as well. */
 export const managedFieldsOption = {
-  'show-managed-fields': { help: 'with metadata.managedFields, which are left out as kubectl does' },
+  'show-managed-fields': { help: 'include metadata.managedFields' },
 } as const satisfies CommandSpec['options']
 
 export function withoutManagedFields(object: unknown): unknown {

@@ -25,17 +25,21 @@ export async function migrateRecord(options: {
   const { settings } = readSettings(env)
   const place = { cwd: process.cwd(), dataDir: settings.dataDir }
   if (options.to === undefined)
-    throw new ScopeError('BAD_REQUEST', '--to names the database to copy into.', { subject: 'to' })
+    throw new ScopeError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
   const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, place)
   const to = resolveDatabaseUrl('--to', options.to, place)
   recordFile(from.databaseUrl)
   if (from.databaseUrl === to.databaseUrl) {
-    throw new ScopeError('BAD_REQUEST', `${shownDatabase(to.databaseUrl)} is the record itself.`, { subject: 'to' })
+    throw new ScopeError(
+      'BAD_REQUEST',
+      `${shownDatabase(to.databaseUrl)} is both the source and the target database.`,
+      { subject: 'to' },
+    )
   }
   try {
     terminal.progress(`Copying to ${shownDatabase(to.databaseUrl)} …`)
     await copyApart(from.databaseUrl, to.databaseUrl, { terminal, signal })
-    terminal.progress('Checking both …')
+    terminal.progress('Verifying both databases …')
     const clusters = await compared(from.databaseUrl, to.databaseUrl, signal)
     const keys = dirname(to.databaseUrl) === dirname(from.databaseUrl) ? [] : keyFilesIn(from.dataDir)
     return { clusters, keys }
@@ -55,7 +59,7 @@ async function compared(from: string, to: string, signal: AbortSignal): Promise<
       if (own.firstBad === null && (firstBad !== null || own.chain.holdsKnownHead !== true)) {
         throw new ScopeError(
           'INTERNAL',
-          `${name} is not the same in both databases: ${firstBad?.reason ?? 'its chain differs'}.`,
+          `${name} is not the same in both databases: ${firstBad?.reason ?? 'the hash chains differ'}.`,
         )
       }
       clusters.push({ name, changes: checkedChanges, head: chain.head })
@@ -69,6 +73,6 @@ async function compared(from: string, to: string, signal: AbortSignal): Promise<
 
 async function verified(reader: RecordReader, name: string, signal: AbortSignal, head?: string) {
   const cluster = await reader.cluster(name)
-  if (cluster === null) throw new ScopeError('NOT_FOUND', `${name} is in one of the databases alone.`)
+  if (cluster === null) throw new ScopeError('NOT_FOUND', `${name} exists in only one of the databases.`)
   return reader.verify(cluster, signal, head)
 }

@@ -7,7 +7,7 @@ import type { Source } from './source/source'
 /** What a command says that is about one key. */
 export const keyArgument = {
   shown: 'KEY',
-  help: 'a key as etcd has it, or an object as KIND/NAME or KIND/NAMESPACE/NAME',
+  help: 'an etcd key, or an object as KIND/NAME or KIND/NAMESPACE/NAME',
   completes: 'key',
 } as const
 
@@ -42,7 +42,7 @@ export async function keyMeant(
   if (namespaces.length === 1) return keyNameOf(found)
   throw new ScopeError(
     'BAD_REQUEST',
-    `${typed} is in several namespaces: add -n with one of ${namespaces.slice(0, 10).join(', ')}.`,
+    `${typed} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`,
     { subject: 'KEY' },
   )
 }

@@ -36,5 +36,5 @@ export async function* allPages<Item>(ask: AskPage<Page<Item>>): AsyncGenerator<
 
 export const limitOption = {
   value: 'COUNT',
-  form: { pattern: /^[1-9]\d{0,8}$/, refusal: 'must be a whole number above 0' },
+  form: { pattern: /^[1-9]\d{0,8}$/, refusal: 'must be a positive integer' },
 } as const

@@ -6,14 +6,17 @@ import { visibleJson } from './terminal/visibleText'
 const sourceOptions = {
   server: {
     value: 'URL',
-    help: 'ask a running etcdscope instead of reading the record on this machine (also ETCDSCOPE_URL)',
+    help: 'query a running etcdscope instead of the database (overrides ETCDSCOPE_URL)',
   },
-  token: { value: 'TOKEN', help: 'an API token for it; better in ETCDSCOPE_TOKEN, since others can see what is typed' },
+  token: {
+    value: 'TOKEN',
+    help: 'API token for --server (prefer ETCDSCOPE_TOKEN, which is not visible in the process list)',
+  },
 } as const satisfies CommandSpec['options']
 
 const formatOptions = {
-  output: { short: 'o', value: 'FORMAT', choices: ['text', 'json'], help: 'text for people (the default) or json' },
-  json: { help: 'the same as -o json' },
+  output: { short: 'o', value: 'FORMAT', choices: ['text', 'json'], help: 'output format: text (default) or json' },
+  json: { help: 'same as -o json' },
 } as const satisfies CommandSpec['options']
 
 type GivenWith<S extends CommandSpec, O extends NonNullable<CommandSpec['options']>> = Given<S> &

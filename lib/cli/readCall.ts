@@ -64,12 +64,12 @@ function readGiven(args: readonly string[], spec: CommandSpec, commands: readonl
   }
   const missing = names.slice(positionals.length).find(([, argument]) => argument.optional !== true)
   if (missing !== undefined) {
-    throw wrongCall(`${spec.name} needs ${missing[1].shown}: ${usageOf(spec)}.`, missing[1].shown)
+    throw wrongCall(`${spec.name} requires ${missing[1].shown}. Usage: ${usageOf(spec)}`, missing[1].shown)
   }
   const needed = Object.entries(options).find(([name, option]) => option.needed === true && !(name in given))
   if (needed !== undefined) {
     const shown = `--${needed[0]} ${needed[1].value}`
-    throw wrongCall(`${spec.name} needs ${shown}: ${usageOf(spec)}.`, shown)
+    throw wrongCall(`${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`, shown)
   }
   return given
 }
@@ -82,7 +82,7 @@ function optionValue(
 ): string | boolean {
   if (option.value === undefined) {
     if (value === undefined) return true
-    throw wrongCall(`${rawName} is a switch and takes no value.`, rawName)
+    throw wrongCall(`${rawName} does not take a value.`, rawName)
   }
   // `--from --to now`: the value was forgotten. A time may begin with one dash.
   if (value === undefined || (!isInline && value.startsWith('--'))) {
@@ -95,7 +95,7 @@ function optionValue(
 function oneOf(choices: readonly string[] | undefined, subject: string, value: string): string {
   if (choices === undefined || choices.includes(value)) return value
   const meant = nearestName(value, choices)
-  const hint = meant === null ? '.' : `; did you mean "${meant}"?`
+  const hint = meant === null ? '.' : `. Did you mean "${meant}"?`
   throw wrongCall(`${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`, subject)
 }
 
@@ -111,20 +111,20 @@ export function usageOf(spec: CommandSpec): string {
 function unknownWord(word: string, commands: readonly Command[], spec?: CommandSpec): ScopeError {
   const known = commands.filter((command) => command.spec.hidden !== true).map((command) => command.spec.name)
   if (spec !== undefined && spec.name !== 'serve') {
-    return wrongCall(`${quoted(word)} is one argument too many: ${usageOf(spec)}.`, word)
+    return wrongCall(`Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`, word)
   }
-  return wrongCall(`${quoted(word)} is not a command or option; ${hintOf(word, known, 'etcdscope --help')}`, word)
+  return wrongCall(`Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`, word)
 }
 
 function unknownOption(rawName: string, spec: CommandSpec): ScopeError {
   const known = Object.keys(spec.options ?? {}).map((name) => `--${name}`)
   const list = spec.name === 'serve' ? 'etcdscope --help' : `etcdscope ${spec.name} --help`
-  return wrongCall(`${quoted(rawName)} is not a command or option; ${hintOf(rawName, known, list)}`, rawName)
+  return wrongCall(`Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`, rawName)
 }
 
 function hintOf(word: string, known: readonly string[], list: string): string {
   const meant = nearestName(word, known)
-  return meant === null ? `${list} lists them.` : `did you mean "${meant}"?`
+  return meant === null ? `See ${list}.` : `Did you mean "${meant}"?`
 }
 
 function quoted(word: string): string {

@@ -27,14 +27,14 @@ export function configClusters(config: ReadConfig, around: Surroundings): Cluste
   const { clusters } = config.content
   if (clusters.length > maxClusters) {
     const at = config.where(['clusters'])
-    throw badSetting(at, `${at} lists ${clusters.length} clusters; at most ${maxClusters} are taken.`)
+    throw badSetting(at, `${at} lists ${clusters.length} clusters. The maximum is ${maxClusters}.`)
   }
   const names = new Set<string>()
   const common = retentionOf(config.content.retention, (name) => config.where(['retention', name]))
   return clusters.map((cluster, index) => {
     if (names.has(cluster.name)) {
       const at = config.where(['clusters', index, 'name'])
-      throw badSetting(at, `${at} repeats the name "${cluster.name}"; each cluster needs its own.`)
+      throw badSetting(at, `${at} repeats the name "${cluster.name}". Cluster names must be unique.`)
     }
     names.add(cluster.name)
     return configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), common, around)
@@ -52,7 +52,7 @@ function configCluster(
   const kubernetes = clusterKubernetes(cluster, where, around)
   const discovery = discoveryOf(cluster, where)
   if (cluster.endpoints === undefined && discovery === null && kubernetes === null) {
-    throw badSetting(where('endpoints'), `${where('endpoints')} is missing; give it, or kubernetes, or both.`)
+    throw badSetting(where('endpoints'), `${where('endpoints')} is missing. Set endpoints, discoverySrv or kubernetes.`)
   }
   const endpoints =
     cluster.endpoints === undefined
@@ -60,8 +60,8 @@ function configCluster(
       : normaliseEndpoints(where('endpoints'), cluster.endpoints, cluster.tls !== undefined)
   const encrypted = discovery !== null || endpoints.some((endpoint) => endpoint.startsWith('https:'))
   if (!encrypted && cluster.tls !== undefined) {
-    const why = endpoints.length === 0 ? 'without endpoints' : 'although the endpoints say http://'
-    throw badSetting(where('tls'), `${where('tls')} is given ${why}.`)
+    const why = endpoints.length === 0 ? 'without endpoints' : 'although the endpoints use http://'
+    throw badSetting(where('tls'), `${where('tls')} is set ${why}.`)
   }
   return {
     name: cluster.name,
@@ -92,7 +92,10 @@ function auditOf(
   const read = keep === undefined ? { value: clusterDefaults.auditKeepMs } : readAge(keep)
   const isAge = 'value' in read && read.value !== null && read.value >= minKeptMs && read.value <= maxKeptMs
   if (!isAge)
-    throw badSetting(where('audit', 'keep'), `${where('audit', 'keep')} must be an age from 1h to 100y, such as 90d.`)
+    throw badSetting(
+      where('audit', 'keep'),
+      `${where('audit', 'keep')} must be a duration from 1h to 100y, such as 90d.`,
+    )
   return {
     logFile: logFile === undefined ? null : resolve(folder, logFile),
     keepMs: Math.round(read.value ?? 0),
@@ -105,9 +108,9 @@ function discoveryOf(cluster: ConfigCluster, where: Where): DiscoverySettings | 
   const subject = where('discoverySrv')
   if (discoverySrv === undefined) {
     if (discoverySrvName === null) return null
-    throw badSetting(subject, `${subject} is missing; discoverySrvName is only the name in it.`)
+    throw badSetting(subject, `${subject} is missing. It is required when discoverySrvName is set.`)
   }
-  if (endpoints !== undefined) throw badSetting(subject, `${subject} and endpoints exclude each other.`)
+  if (endpoints !== undefined) throw badSetting(subject, `${subject} and endpoints are mutually exclusive.`)
   return { domain: discoverySrv.trim(), name: discoverySrvName, onlySecure: false, subject }
 }
 
@@ -170,7 +173,7 @@ function passwordOf(auth: NonNullable<ConfigCluster['auth']>, where: Where, arou
   const password = around.env[name] ?? ''
   if (password === '') {
     const at = where('auth', 'passwordEnv')
-    throw badSetting(at, `${at} names the variable ${name}, which is not set.`)
+    throw badSetting(at, `${at} refers to the environment variable ${name}, which is not set.`)
   }
   return password
 }

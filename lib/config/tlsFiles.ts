@@ -36,17 +36,17 @@ export function readTls(files: TlsFiles, folder: string): TlsSettings {
 
 function readPems(files: TlsFiles, folder: string): Pick<TlsSettings, 'ca' | 'cert' | 'key'> {
   if (files.cert !== null && files.key === null) {
-    throw badSetting(files.cert.subject, `${files.cert.subject} is given without its key.`)
+    throw badSetting(files.cert.subject, `${files.cert.subject} is set without its key.`)
   }
   if (files.key !== null && files.cert === null) {
-    throw badSetting(files.key.subject, `${files.key.subject} is given without its certificate.`)
+    throw badSetting(files.key.subject, `${files.key.subject} is set without its certificate.`)
   }
   const ca = files.ca === null ? null : readCertificate(files.ca, folder)
   const cert = files.cert === null ? null : readCertificate(files.cert, folder)
   const key = files.key === null ? null : readPrivateKey(files.key, folder)
   if (cert !== null && key !== null && !cert.certificate.checkPrivateKey(key.privateKey)) {
     const subject = files.key?.subject ?? ''
-    throw badSetting(subject, `${subject} is not the key of the certificate beside it.`)
+    throw badSetting(subject, `${subject} does not match the client certificate.`)
   }
   return {
     ca: ca?.pem ?? null,
@@ -60,9 +60,9 @@ export function readCertificate(file: NamedFile, folder: string): { pem: Buffer;
   const bytes = readNamedFile(file, folder)
   const text = pemTextOf(bytes)
   if (text !== null && !/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/.test(text)) {
-    if (text.includes('PRIVATE KEY-----')) throw wrong(file, 'holds a private key where a certificate belongs')
+    if (text.includes('PRIVATE KEY-----')) throw wrong(file, 'contains a private key instead of a certificate')
     if (text.includes('CERTIFICATE REQUEST-----'))
-      throw wrong(file, 'holds a request for a certificate, not the certificate')
+      throw wrong(file, 'contains a certificate signing request instead of a certificate')
   }
   // Only the first certificate of a bundle is parsed below.
   if (text?.includes('-----END') && text.match(/-----BEGIN /g)?.length !== text.match(/-----END [^-]+-----/g)?.length) {
@@ -72,7 +72,7 @@ export function readCertificate(file: NamedFile, folder: string): { pem: Buffer;
     const certificate = new X509Certificate(text ?? bytes)
     return { pem: Buffer.from(text ?? certificate.toString()), certificate }
   } catch {
-    throw wrong(file, isPkcs12(bytes) ? pkcs12 : 'holds no PEM certificate')
+    throw wrong(file, isPkcs12(bytes) ? pkcs12 : 'does not contain a PEM certificate')
   }
 }
 
@@ -80,10 +80,10 @@ function readPrivateKey(file: NamedFile, folder: string): { pem: Buffer; private
   const bytes = readNamedFile(file, folder)
   const text = pemTextOf(bytes)
   if (text !== null && !text.includes('PRIVATE KEY-----') && text.includes('CERTIFICATE-----')) {
-    throw wrong(file, 'holds a certificate where its private key belongs')
+    throw wrong(file, 'contains a certificate instead of a private key')
   }
   if (text !== null && /BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text)) {
-    throw wrong(file, 'is a key with a passphrase: write one without, with openssl pkey')
+    throw wrong(file, 'is protected by a passphrase. Remove the passphrase with openssl pkey')
   }
   if (text === null && isPkcs12(bytes)) throw wrong(file, pkcs12)
   const forms: readonly (() => KeyObject)[] =
@@ -98,7 +98,7 @@ function readPrivateKey(file: NamedFile, folder: string): { pem: Buffer; private
       // The next form may be the right one; none is told below.
     }
   }
-  throw wrong(file, 'holds no readable PEM private key')
+  throw wrong(file, 'does not contain a readable PEM private key')
 }
 
 /** The file as PEM text in UTF-8; null when it is none. Kubernetes Secrets and kubeconfigs hold it once more in base64. */
@@ -109,7 +109,7 @@ function pemTextOf(bytes: Buffer): string | null {
   return text.includes('-----BEGIN') ? text : null
 }
 
-const pkcs12 = 'is a PKCS#12 bundle: take it apart with openssl pkcs12 -nodes'
+const pkcs12 = 'is a PKCS#12 bundle. Convert it to PEM with openssl pkcs12 -nodes'
 
 /** A sequence that begins with the version 3. */
 function isPkcs12(bytes: Buffer): boolean {
@@ -117,5 +117,5 @@ function isPkcs12(bytes: Buffer): boolean {
 }
 
 function wrong(file: NamedFile, what: string) {
-  return badSetting(file.subject, `${file.subject} names ${file.path}, which ${what}.`)
+  return badSetting(file.subject, `${file.subject} points to ${file.path}, which ${what}.`)
 }

@@ -11,9 +11,9 @@ export function clusterLine(cluster: ClusterSettings): string {
 
 function apiserverWords({ kubernetes }: ClusterSettings): readonly string[] {
   if (!kubernetes) return []
-  if (kubernetes.kubeconfig === null) return ['the apiserver of this pod']
+  if (kubernetes.kubeconfig === null) return ['the in-cluster API server']
   const context = kubernetes.context === null ? '' : `, context ${kubernetes.context}`
-  return [`the apiserver of ${kubernetes.kubeconfig}${context}`]
+  return [`the API server from ${kubernetes.kubeconfig}${context}`]
 }
 
 export function dataLine(settings: Settings): string {
@@ -26,11 +26,11 @@ export function addressLine(host: string, port: number): string {
 
 /** What the first admin opens; `path` as lib/access/signInLink makes it. */
 export function firstAdminLine(address: string, path: string): string {
-  return `  sign in   ${address}${path} makes the first admin: it works once, within an hour`
+  return `  sign in   ${address}${path} creates the first admin (single use, valid for 1 hour)`
 }
 
 export function openWarning(): string {
-  return '  warning   whoever reaches this address may see and change everything, as ETCDSCOPE_INSECURE=1 says'
+  return '  warning   authentication is disabled by ETCDSCOPE_INSECURE=1. Any client that can connect has full access.'
 }
 
 export function addressOf(host: string, port: number): string {
@@ -40,6 +40,6 @@ export function addressOf(host: string, port: number): string {
 
 /** People behind it count as one, and where nobody signs in, all of them may do everything. */
 export function unnamedProxyWarning(address: string, signIn: boolean): string {
-  const then = signIn ? 'so that people are told apart' : 'so that whoever comes through it has to sign in'
-  return `Requests come through a proxy at ${address}: name it in ETCDSCOPE_TRUSTED_PROXIES, ${then}.`
+  const then = signIn ? 'so that clients are identified by their own IP addresses' : 'so that its clients must sign in'
+  return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES ${then}.`
 }

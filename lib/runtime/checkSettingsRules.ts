@@ -11,7 +11,7 @@ export function checkSettingsRules({
   for (const { rule, at } of alerts.rules) {
     const unknown = rule.clusters.find((name) => !clusters.some((cluster) => cluster.name === name))
     if (unknown !== undefined && !demo) {
-      throw badRule(at, `${at}.clusters names ${JSON.stringify(unknown)}, which is no cluster of this file.`)
+      throw badRule(at, `${at}.clusters refers to ${JSON.stringify(unknown)}, which is not defined in this file.`)
     }
     try {
       checkRule(rule)

@@ -36,7 +36,7 @@ runChild(async ({ signal, report, greeting }) => {
 
   const clock = createSteadyClock(undefined, (byMs) =>
     log(
-      `this machine's clock jumped by ${Math.round(byMs / 1000)} s; it is believed once it has stood for two minutes`,
+      `The system clock jumped by ${Math.round(byMs / 1000)} s. The new time is accepted after it has persisted for two minutes.`,
     ),
   )
   const writer = await openWriter({ databaseUrl: settings.databaseUrl, clock })
@@ -69,7 +69,8 @@ async function checkFingerprintKey(writer: RecordWriter, key: Buffer): Promise<v
   if (await writer.isKeyOfRecord(check)) return
   throw new ScopeError(
     'BAD_SETTING',
-    'Secrets of this record have fingerprints of another key: give each collector the same ETCDSCOPE_FINGERPRINT_KEY, or the fingerprint.key of the one that began it.',
+    'The Secret fingerprints in this database were created with a different key. Give every collector the ' +
+      'same ETCDSCOPE_FINGERPRINT_KEY, or copy fingerprint.key from the first collector.',
     { subject: 'ETCDSCOPE_FINGERPRINT_KEY' },
   )
 }

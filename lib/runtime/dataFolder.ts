@@ -73,14 +73,15 @@ function checked(key: Buffer, path: string): Buffer {
   if (key.length === keyBytes) return key
   throw new ScopeError(
     'STORE_UNWRITABLE',
-    `${path} holds ${key.length} bytes where a key of ${keyBytes} must be; bring back the original, or remove it to start with a new one.`,
+    `${path} contains ${key.length} bytes, but a key must have ${keyBytes}. Restore the original file, or ` +
+      'delete it to generate a new key.',
   )
 }
 
 function unwritable(dataDir: string, error: unknown): ScopeError {
   return new ScopeError(
     'STORE_UNWRITABLE',
-    `The data folder ${dataDir} cannot be written (${codeOf(error)}); make it writable or set DATABASE_URL to another place.`,
+    `The data directory ${dataDir} is not writable (${codeOf(error)}). Make it writable or set DATABASE_URL to another location.`,
     { subject: 'DATABASE_URL', cause: error },
   )
 }

@@ -30,7 +30,9 @@ export function createEtcdNow(clusters: () => readonly ClusterSettings[], clock:
   ): Promise<{ readonly found: T; readonly problem: null } | { readonly found: null; readonly problem: string }> {
     const settings = settingsOf(name)
     if (settings === undefined || settings.endpoints.length === 0) {
-      const problem = 'This process has no connection to its etcd: none is set, or it is recorded through its apiserver'
+      const problem =
+        'This instance has no etcd connection for the cluster. Either no endpoints are configured, or the ' +
+        'cluster is recorded through its API server'
       return { found: null, problem }
     }
     let problem = ''
@@ -79,7 +81,7 @@ export function createEtcdNow(clusters: () => readonly ClusterSettings[], clock:
     async check(input) {
       const settings = input.cluster === undefined ? typedCluster(input) : settingsOf(input.cluster)
       if (settings === undefined || settings.endpoints.length === 0) {
-        const sentence = `This process has no endpoints of ${JSON.stringify(input.cluster)}.`
+        const sentence = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
         throw new ScopeError('BAD_REQUEST', sentence, { subject: 'cluster' })
       }
       const checked = settings.endpoints.map(async (endpoint) => ({
@@ -133,7 +135,7 @@ const variables = {
 function typedCluster(input: ConnectionInput): ClusterSettings | undefined {
   // etcdctl would take this machine instead.
   if (!input.endpoints?.trim()) {
-    throw new ScopeError('BAD_REQUEST', 'Name an endpoint: host:port or a URL.', { subject: 'endpoints' })
+    throw new ScopeError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })
   }
   const fields = Object.entries(variables) as [keyof typeof variables, string][]
   const env = Object.fromEntries(fields.map(([field, variable]) => [variable, input[field]]))

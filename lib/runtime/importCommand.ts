@@ -35,7 +35,7 @@ export async function importSnapshotFile(wanted: Wanted): Promise<void> {
     const nothing = result.fromRevision > result.throughRevision
     log(
       nothing
-        ? `${wanted.cluster} holds everything of ${wanted.file} already, up to revision ${result.throughRevision}.`
+        ? `${wanted.cluster} already contains everything in ${wanted.file}, up to revision ${result.throughRevision}.`
         : `${wanted.cluster} is recorded up to revision ${result.throughRevision}.`,
     )
   })
@@ -49,14 +49,15 @@ export async function importMetricsFile(wanted: Wanted & WantedReading): Promise
     const result = await importMetrics({ ...parts, file: resolve(wanted.file), cluster: wanted.cluster, reading, log })
     const range = [result.fromMs, result.toMs].map((ms) => new Date(ms).toISOString())
     log(
-      `${wanted.cluster} has the metrics of ${result.members.join(', ')} from ${range[0]} to ${range[1]}: ${samplesText(result.samples)}.`,
+      `${wanted.cluster}: imported metrics for ${result.members.join(', ')} from ${range[0]} to ${range[1]} ` +
+        `(${samplesText(result.samples)}).`,
     )
-    const others = wanted.match === undefined ? '' : 'of other clusters, or '
+    const others = wanted.match === undefined ? '' : 'other clusters or '
     if (result.leftOut > 0) {
-      log(`Left out: ${samplesText(result.leftOut)} ${others}of metrics that etcdscope does not keep.`)
+      log(`Skipped ${samplesText(result.leftOut)} from ${others}metrics that etcdscope does not collect.`)
     }
     if (result.native > 0) {
-      log(`Left out: ${samplesText(result.native)} of native histograms, whose buckets are not etcd's.`)
+      log(`Skipped ${samplesText(result.native)} from native histograms, which are not supported.`)
     }
   })
 }
@@ -70,11 +71,9 @@ export async function importAuditFile(wanted: Wanted): Promise<void> {
       const { file, cluster } = wanted
       const result = await importAudit({ file: resolve(file), cluster, store, reader, log, signal })
       const { stored, doubles, leftOut, isJoined } = result
-      log(
-        `${cluster} has ${stored} more requests of its apiserver${doubles > 0 ? `; ${doubles} were there already` : ''}.`,
-      )
-      if (leftOut > 0) log(`Left out: ${leftOut} lines that are no whole event, as at the ends of rotated files.`)
-      if (!isJoined) log('The collector joins them to the changes while it runs.')
+      log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
+      if (leftOut > 0) log(`Skipped ${leftOut} lines that are not complete events. Log rotation can cause this.`)
+      if (!isJoined) log('The requests will be matched to changes when the collector runs.')
     } finally {
       await store.close()
     }
@@ -94,7 +93,7 @@ function readingOf({ match = '', instance, time }: WantedReading): Reading {
   const labels = pairs.map((pair) => {
     const [name = '', ...value] = pair.split('=')
     if (value.length === 0) {
-      throw new ScopeError('BAD_SETTING', `--match: ${pair} is no NAME=VALUE.`, { subject: 'match' })
+      throw new ScopeError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
     }
     return [
       name.trim(),
@@ -117,7 +116,9 @@ interface Parts {
 
 async function beside({ cluster }: Wanted, settings: Settings, work: (parts: Parts) => Promise<void>) {
   if (!clusterNamePattern.test(cluster)) {
-    throw new ScopeError('BAD_SETTING', `--cluster: a name has ${clusterNameRule}.`, { subject: 'cluster' })
+    throw new ScopeError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
+      subject: 'cluster',
+    })
   }
   const abort = new AbortController()
   onStopSignals({ onStop: () => abort.abort(), onForce: () => process.exit(130) })
@@ -129,7 +130,7 @@ async function beside({ cluster }: Wanted, settings: Settings, work: (parts: Par
     await work({ writer, reader, clock: systemClock, signal: abort.signal })
   } catch (error) {
     if (!abort.signal.aborted) throw error
-    log('The import was stopped; what is recorded stays, and the same command goes on from there.')
+    log('The import was interrupted. Imported data is kept. Run the same command to resume.')
     process.exitCode = 130
   } finally {
     await reader.close()

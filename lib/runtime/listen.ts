@@ -42,19 +42,15 @@ function refusal(address: { host: string; port: number }, attempts: number, code
   const sentences: Readonly<Record<string, string>> = {
     EADDRINUSE:
       attempts === 1
-        ? `PORT ${port} on ${host} is taken by another program; choose another one.`
-        : `The ports ${port} to ${port + attempts - 1} on ${host} are all taken; set PORT to a free one.`,
-    EACCES: `PORT ${port} on ${host} may not be opened by this user; choose one above 1023.`,
+        ? `PORT ${port} on ${host} is already in use. Choose another port.`
+        : `Ports ${port} to ${port + attempts - 1} on ${host} are all in use. Set PORT to a free port.`,
+    EACCES: `PORT ${port} on ${host} cannot be opened: permission denied. Choose a port above 1023.`,
     EADDRNOTAVAIL: `HOST ${host} is not an address of this machine.`,
-    ENOTFOUND: `HOST ${host} is not known to this machine.`,
+    ENOTFOUND: `HOST ${host} cannot be resolved.`,
   }
-  return new ScopeError(
-    'BAD_SETTING',
-    sentences[code] ?? `HOST ${host} with PORT ${port} cannot be opened (${code}).`,
-    {
-      subject: 'PORT',
-    },
-  )
+  return new ScopeError('BAD_SETTING', sentences[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
+    subject: 'PORT',
+  })
 }
 
 function codeOf(error: unknown): string {

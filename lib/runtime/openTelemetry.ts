@@ -55,12 +55,12 @@ async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
 /** An exporter fails silently, and would for ever. */
 function toldOf(exporter: SpanExporter): SpanExporter {
   const troubles = new Troubles(logLine)
-  const part = 'traces are not sent'
+  const part = 'trace export failed'
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
         if (result.code === ExportResultCode.SUCCESS) troubles.over(part)
-        else troubles.failed(part, new ScopeError('UNREACHABLE', `${part}: ${result.error?.message ?? 'no answer'}`))
+        else troubles.failed(part, new ScopeError('UNREACHABLE', `${part}: ${result.error?.message ?? 'no response'}`))
         done(result)
       }),
     shutdown: () => exporter.shutdown(),

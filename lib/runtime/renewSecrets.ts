@@ -22,7 +22,8 @@ export async function renewSecrets(options: {
   if (unreadable.length > 0) {
     const names = unreadable.map(({ name }) => JSON.stringify(name)).join(', ')
     log(
-      `The secrets of ${names} were encrypted with another key: bring it back in ETCDSCOPE_SECRET_KEY, or enter them again.`,
+      `The secrets of ${names} were encrypted with a different key. Add that key to ETCDSCOPE_SECRET_KEY, or ` +
+        'enter the secrets again.',
       'error',
     )
   }
@@ -33,5 +34,5 @@ export async function renewSecrets(options: {
     if (secrets !== null) await operator.resealChannel(id, { from: sealed, to: sealSecrets(keys, id, secrets) })
   }
   await operator.close()
-  log('The secrets of channels are encrypted with the first key; copies of the database made before need the old one.')
+  log('Channel secrets were re-encrypted with the first key. Earlier backups still need the old key.')
 }

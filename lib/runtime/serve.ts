@@ -190,7 +190,7 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
       streamPosition: async () => newestSeq(await reader.pulses()),
     })
     if (web.port !== settings.port && settings.port !== 0) {
-      log(`  note      port ${settings.port} is taken by another program, so ${web.port} is used`)
+      log(`  note      port ${settings.port} is already in use, using ${web.port} instead`)
     }
     log(addressLine(settings.host, web.port))
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {

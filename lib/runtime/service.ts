@@ -53,7 +53,7 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
   }
   onStopSignals({
     onStop: () => {
-      logLine('etcdscope stops.')
+      logLine('etcdscope is shutting down.')
       stop(0)
     },
     onForce: () => process.exit(130),

@@ -42,10 +42,7 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
       if (abort.signal.aborted) return
       if (clock.nowMs() - startedMs > wellAfterMs) backoff.reset()
       const delayMs = backoff.next()
-      log(
-        `The ${name} ended unexpectedly (${ending}); it is started again in ${(delayMs / 1000).toFixed(1)} s.`,
-        'error',
-      )
+      log(`The ${name} exited unexpectedly (${ending}). Restarting in ${(delayMs / 1000).toFixed(1)} s.`, 'error')
       await clock.sleep(delayMs, abort.signal)
     }
   })()

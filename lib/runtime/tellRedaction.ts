@@ -53,7 +53,9 @@ async function tellOne(
     const rule = `  note      ${cluster.name}, redaction rule ${JSON.stringify(typed)}.`
     if (remark !== null) log(`${rule} ${remark}`)
     if (inClear > 0)
-      log(`${rule} Stored in clear before it was written: ${inClear}; the Settings screen tells what can be done.`)
+      log(
+        `${rule} Versions stored in clear text before the rule was added: ${inClear}. See the Settings page for next steps.`,
+      )
   }
 }
 

@@ -3,11 +3,11 @@ import { command } from '../command'
 export const adminLink = command(
   {
     name: 'admin-link',
-    summary: 'make a link that lets whoever opens it become an admin',
+    summary: 'print a one-time link for creating an admin',
     about:
-      'For when the link of the first start has run out, or no admin can sign in any more. It works once, within an hour, ' +
-      'and takes the place of an earlier one. Whoever may write the record may make it.',
-    examples: [{ line: 'etcdscope admin-link', does: 'open the printed address, and choose a name and a password' }],
+      'Use this if the link from the first start has expired or no admin can sign in. The link is valid for 1 ' +
+      'hour and replaces any earlier link. The command requires write access to the database.',
+    examples: [{ line: 'etcdscope admin-link', does: 'print the link, then open it to choose a name and password' }],
   },
   async (_, { terminal, env }) => {
     const { makeSignInLink } = await import('../../access/signInLink')

@@ -9,17 +9,28 @@ import { type Column, Table } from '../terminal/table'
 export const alerts = question(
   {
     name: 'alerts',
-    summary: 'alerts that fire, or those of the past, newest first',
+    summary: 'list firing or past alerts, newest first',
     options: {
-      state: { value: 'STATE', choices: ['firing', 'pending', 'resolved', 'all'], help: 'firing unless given' },
-      severity: { value: 'SEVERITY', choices: ['critical', 'warning', 'info'], help: 'only these' },
-      rule: { value: 'NAME', help: 'of one rule' },
-      limit: { ...limitOption, help: 'at most so many (50)' },
-      cluster: { ...clusterOption.cluster, help: 'of one cluster' },
+      state: {
+        value: 'STATE',
+        choices: ['firing', 'pending', 'resolved', 'all'],
+        help: 'firing (default), pending, resolved or all',
+      },
+      severity: {
+        value: 'SEVERITY',
+        choices: ['critical', 'warning', 'info'],
+        help: 'filter by severity: critical, warning or info',
+      },
+      rule: { value: 'NAME', help: 'filter by rule' },
+      limit: { ...limitOption, help: 'maximum number of alerts (default: 50)' },
+      cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
     examples: [
-      { line: 'etcdscope alerts', does: 'what fires now' },
-      { line: 'etcdscope alerts --state all --severity critical', does: 'the critical ones, also those that are over' },
+      { line: 'etcdscope alerts', does: 'list firing alerts' },
+      {
+        line: 'etcdscope alerts --state all --severity critical',
+        does: 'list critical alerts, including resolved ones',
+      },
     ],
   },
   async ({ state = 'firing', severity, rule, limit, cluster }, { source, terminal, asJson, printJson }) => {
@@ -37,7 +48,7 @@ export const alerts = question(
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
     if (items.length === 0) terminal.note(state === 'all' ? 'No alert has fired yet.' : `No alert is ${state}.`)
-    if (nextCursor !== null) terminal.note('There are older ones: --limit shows more.')
+    if (nextCursor !== null) terminal.note('There are older alerts. Use --limit to show more.')
   },
 )
 

@@ -8,22 +8,25 @@ import { endedBySignals } from '../endedBySignals'
 export const backup = command(
   {
     name: 'backup',
-    summary: 'copy the record while it is written, and prove the copy',
+    summary: 'back up the database and verify the backup',
     about:
-      'The copy is one moment of the record; with DATABASE_URL=file:FILE every command reads it, and `etcdscope restore` ' +
-      'brings it back. The key files in the data folder belong to it: they open the secrets of channels and tell equal ' +
-      'Secrets from changed ones. They are copied only when asked for, because a copy without them holds no secret in ' +
-      'clear.',
-    arguments: { file: { shown: 'FILE', help: 'where to write it', completes: 'file' } },
+      'The backup is a consistent snapshot and can be taken while etcdscope is running. Restore it with ' +
+      '`etcdscope restore`, or query it with DATABASE_URL=file:FILE. The key files in the data directory are ' +
+      'needed to decrypt channel secrets and to compare Secret fingerprints. They are copied only with ' +
+      '--with-keys.',
+    arguments: { file: { shown: 'FILE', help: 'path of the backup file', completes: 'file' } },
     options: {
-      'with-keys': { help: 'copy the key files into the same folder: keep it as safe as the clusters' },
-      force: { help: 'replace FILE when it exists' },
+      'with-keys': { help: 'also copy the key files to the backup directory (protect it like cluster credentials)' },
+      force: { help: 'overwrite FILE if it exists' },
     },
     examples: [
-      { line: 'etcdscope backup /backup/etcdscope.db --force', does: 'the newest copy, every night by cron' },
-      { line: 'etcdscope backup /safe/etcdscope.db --with-keys', does: 'all that a restored etcdscope needs' },
+      {
+        line: 'etcdscope backup /backup/etcdscope.db --force',
+        does: 'replace the previous backup, for example from cron',
+      },
+      { line: 'etcdscope backup /safe/etcdscope.db --with-keys', does: 'back up everything needed for a full restore' },
     ],
-    exitCodes: { 1: 'no copy was written, or the record was broken before it was copied' },
+    exitCodes: { 1: 'the backup failed, or the source database failed verification' },
   },
   ({ file, 'with-keys': withKeys, force }, { terminal, env, abort }) =>
     endedBySignals(abort, async () => {
@@ -37,30 +40,33 @@ export const backup = command(
       if (withKeys) copyKeys(keys, dirname(to))
       const { bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
       await terminal.write(`${to}: ${formatBytes(bytes)}, ${exactNumber(changes)} changes, checked\n`)
-      if (!withKeys && keys.length > 0) terminal.note(`Keep a copy of ${keys.join(' and ')} too, in another place.`)
+      if (!withKeys && keys.length > 0) terminal.note(`Also back up ${keys.join(' and ')} to a separate location.`)
       if (secretKeys.length > 0)
-        terminal.note('The secrets of channels open only with the secret key that is set today.')
+        terminal.note('Keep the current secret key. It is needed to decrypt the channel secrets in this backup.')
       if (broken.length === 0) return 0
-      terminal.note(`etcdscope: The record of ${broken.join(' and ')} is broken: etcdscope verify says where.`)
+      terminal.note(
+        `etcdscope: The history of ${broken.join(' and ')} failed verification. Run etcdscope verify for details.`,
+      )
       return 1
     }),
 )
 
 function refuseTarget(to: string, record: string, force: boolean): void {
   if (!existsSync(dirname(to)))
-    throw new ScopeError('NOT_FOUND', `There is no folder ${dirname(to)}.`, { subject: 'FILE' })
+    throw new ScopeError('NOT_FOUND', `The directory ${dirname(to)} does not exist.`, { subject: 'FILE' })
   if (!existsSync(to)) return
   if (existsSync(record) && realpathSync(to) === realpathSync(record)) {
-    throw new ScopeError('BAD_REQUEST', `${to} is the record itself: choose another file.`, { subject: 'FILE' })
+    throw new ScopeError('BAD_REQUEST', `${to} is the source database. Choose another file.`, { subject: 'FILE' })
   }
-  if (!force) throw new ScopeError('BAD_REQUEST', `${to} exists already: --force replaces it.`, { subject: 'FILE' })
+  if (!force)
+    throw new ScopeError('BAD_REQUEST', `${to} already exists. Use --force to overwrite it.`, { subject: 'FILE' })
 }
 
 /** The part of `backup` that runs in a process of its own. */
 export const copy = command(
   {
     name: '__copy',
-    summary: 'copy a record',
+    summary: 'copy a database',
     examples: [],
     hidden: true,
   },

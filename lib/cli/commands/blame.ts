@@ -10,8 +10,8 @@ import { typedMoment } from '../typedMoment'
 export const blame = question(
   {
     name: 'blame',
-    summary: 'who last changed each line of a value, and when',
-    about: '"<=12345" means: in that version or in one that is not recorded before it.',
+    summary: 'show who last changed each line of a value, and when',
+    about: '"<=12345" means that the line changed in that revision or in an earlier one that was not recorded.',
     arguments: { key: keyArgument },
     options: {
       at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
@@ -19,7 +19,7 @@ export const blame = question(
       ...clusterOption,
       ...managedFieldsOption,
     },
-    examples: [{ line: 'etcdscope blame deploy/web -n shop', does: 'whose each line of the Deployment is' }],
+    examples: [{ line: 'etcdscope blame deploy/web -n shop', does: 'show who wrote each line of a Deployment' }],
   },
   async ({ key, at, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)

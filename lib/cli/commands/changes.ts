@@ -14,36 +14,46 @@ import { typedTime } from '../typedMoment'
 const usualLimit = 50
 /** Changes of several clusters come newest first, and are held until the oldest can be printed. */
 const heldMost = 100_000
-const older = 'There are older ones: --limit or --from shows more.'
-const nothing = 'Nothing was recorded that matches.'
+const older = 'There are older changes. Use --limit or --from to show more.'
+const nothing = 'No matching changes were recorded.'
 
 export const changes = question(
   {
     name: 'changes',
-    summary: 'what was written, in all clusters or one, the newest last; --follow goes on with what comes in one',
+    summary: 'list or follow recorded changes, newest last',
     about:
-      'Without a filter only changes of specifications and metadata are shown: heartbeats and status are most of all ' +
-      'writes. JSON is one change a line.',
+      'Status updates and heartbeats are hidden unless you use --all, --search or a prefix. All clusters are ' +
+      'included by default, but --follow works on one cluster. JSON output has one change per line.',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'only keys that begin so', optional: true, completes: 'key' },
+      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
-      follow: { short: 'f', help: 'go on with new changes as they are recorded, until Ctrl C' },
-      all: { short: 'a', help: 'status and heartbeats too' },
-      from: { value: 'TIME', help: 'since then: 1h, yesterday, 2026-01-31 14:00 (all of it, without a limit)' },
-      to: { value: 'TIME', help: 'up to then' },
-      namespace: { short: 'n', value: 'NAMES', help: 'one or several with commas' },
-      resource: { short: 'r', value: 'KINDS', help: 'deploy, pods, widgets.example.io; several with commas' },
-      manager: { short: 'm', value: 'NAMES', help: 'written by: kubectl, kubelet; several with commas' },
-      op: { value: 'OPS', help: 'create, update, delete; several with commas' },
-      search: { short: 's', value: 'TEXT', help: 'with this text in key or change' },
-      limit: { ...limitOption, help: 'the newest so many (50)' },
-      cluster: { ...clusterOption.cluster, help: 'of one cluster' },
+      follow: { short: 'f', help: 'stream new changes until you press Ctrl+C' },
+      all: { short: 'a', help: 'include status updates and heartbeats' },
+      from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
+      to: { value: 'TIME', help: 'end time' },
+      namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
+      resource: {
+        short: 'r',
+        value: 'KINDS',
+        help: 'comma-separated resources, such as deploy, pods or widgets.example.io',
+      },
+      manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
+      op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
+      search: { short: 's', value: 'TEXT', help: 'search keys and change summaries' },
+      limit: { ...limitOption, help: 'maximum number of changes (default: 50)' },
+      cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
     examples: [
       { line: 'etcdscope changes --follow -n shop', does: 'watch who changes what in a namespace' },
-      { line: 'etcdscope changes --from 1h -r deploy,cm', does: 'the last hour of Deployments and ConfigMaps' },
-      { line: 'etcdscope changes -a /registry/leases/ -o json | jq .valueBytes', does: 'every write under a prefix' },
+      {
+        line: 'etcdscope changes --from 1h -r deploy,cm',
+        does: 'list Deployment and ConfigMap changes in the last hour',
+      },
+      {
+        line: 'etcdscope changes -a /registry/leases/ -o json | jq .valueBytes',
+        does: 'print the size of recent writes under a prefix',
+      },
     ],
   },
   async (given, { source, terminal, asJson, abort }) => {
@@ -59,7 +69,7 @@ export const changes = question(
       terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
 
     if (follow && given.to !== undefined)
-      throw new ScopeError('BAD_REQUEST', '--follow has no end: leave --to out.', { subject: '--to' })
+      throw new ScopeError('BAD_REQUEST', '--follow cannot be used with --to.', { subject: '--to' })
 
     const range = { from: typedTime(given.from, 'from'), to: typedTime(given.to, 'to') }
     if (isOfAll) {

@@ -14,12 +14,12 @@ const tones: Readonly<Record<keyof typeof signs, Tone>> = {
 export const check = command(
   {
     name: 'check',
-    summary: 'try the connection to each etcd endpoint that is set, step by step',
+    summary: 'test the connection to each configured etcd endpoint',
     about:
-      'Name, TCP, TLS, sign-in, permission and version, and how to mend the first that fails. Nothing is written, ' +
-      'and no record is needed.',
-    examples: [{ line: 'etcdscope check', does: 'try what ETCDCTL_ENDPOINTS and the configuration file name' }],
-    exitCodes: { 1: 'an endpoint cannot be recorded from, or none is set' },
+      'Checks DNS, TCP, TLS, authentication, permissions and the etcd version, and suggests a fix for the ' +
+      'first failure. The command writes nothing and does not need a database.',
+    examples: [{ line: 'etcdscope check', does: 'test the endpoints in ETCDCTL_ENDPOINTS or the configuration file' }],
+    exitCodes: { 1: 'an endpoint failed a check, or no cluster is configured' },
   },
   async (_, { terminal, env }) => {
     const { checkConnection } = await import('../../etcd')
@@ -28,7 +28,8 @@ export const check = command(
     let failures = 0
     for (const cluster of clusters) {
       const { name, endpoints } = cluster
-      if (endpoints.length === 0) await terminal.write(`${name} is recorded through its apiserver, not from etcd.\n`)
+      if (endpoints.length === 0)
+        await terminal.write(`${name} is recorded through its API server and has no etcd endpoints.\n`)
       for (const endpoint of endpoints) {
         await terminal.write(`${name}, ${endpoint}\n`)
         for (const { step, outcome, detail, remedy } of await checkConnection(endpoint, cluster)) {
@@ -40,7 +41,7 @@ export const check = command(
         }
       }
     }
-    if (clusters.length === 0) await terminal.write('No cluster is set: name its address in ETCDCTL_ENDPOINTS.\n')
+    if (clusters.length === 0) await terminal.write('No cluster is configured. Set ETCDCTL_ENDPOINTS.\n')
     return failures === 0 && clusters.length > 0 ? 0 : 1
   },
 )

@@ -6,9 +6,9 @@ import { serveOptions } from './serve'
 export const collector = command(
   {
     name: 'collector',
-    summary: 'record only; the same as serve --role=collector',
+    summary: 'record without the web UI (same as serve --role=collector)',
     options: serveOptions,
-    examples: [{ line: 'etcdscope collector', does: 'record without pages, as beside a cluster' }],
+    examples: [{ line: 'etcdscope collector', does: 'run a collector close to the cluster' }],
   },
   async ({ role, dev }) => {
     const { runService } = await import('../../runtime/service')

@@ -11,38 +11,38 @@ import { typedMoment } from '../typedMoment'
 export const compare = question(
   {
     name: 'compare',
-    summary: 'what differs between two moments, or two clusters, under a prefix',
+    summary: 'compare keys between two points in time or two clusters',
     about:
-      'Equal content is no difference, whatever happened in between. Of another cluster only what people write is ' +
-      'compared. JSON is one key a line.',
+      'Keys with equal values are omitted, even if they changed in between. Between clusters, fields set by ' +
+      'the API server and controllers are ignored. JSON output has one key per line.',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'only keys that begin so', optional: true, completes: 'key' },
+      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
       from: {
         value: 'MOMENT',
-        help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00); needed unless with another cluster',
+        help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00); required unless --with is set',
       },
-      to: { value: 'MOMENT', help: 'the same; now unless given' },
-      with: { value: 'NAME', help: 'another cluster, of which --to is a moment', completes: 'cluster' },
+      to: { value: 'MOMENT', help: 'revision or time to compare with (default: now)' },
+      with: { value: 'NAME', help: 'second cluster, which --to refers to', completes: 'cluster' },
       ...clusterOption,
     },
     examples: [
       {
         line: 'etcdscope compare /registry/configmaps/ --from yesterday',
-        does: 'which ConfigMaps are not as they were',
+        does: 'list ConfigMaps that changed since yesterday',
       },
       {
         line: 'etcdscope compare -c staging --with production /registry/deployments/',
-        does: 'which Deployments differ between two clusters',
+        does: 'list Deployments that differ between two clusters',
       },
     ],
-    exitCodes: { 0: 'no difference', 1: 'there is one, as with diff', 4: 'failure' },
+    exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
   async ({ prefix, from, to, cluster, with: other }, { source, terminal, asJson }) => {
     if (from === undefined && other === undefined) {
-      throw new ScopeError('BAD_REQUEST', 'compare needs --from, or --with another cluster.', { subject: '--from' })
+      throw new ScopeError('BAD_REQUEST', 'compare requires --from or --with.', { subject: '--from' })
     }
     const { name } = await chosenCluster(source, cluster)
     const asked = {

@@ -7,12 +7,18 @@ import { visibleText } from '../terminal/visibleText'
 export const completion = command(
   {
     name: 'completion',
-    summary: 'print what makes a shell complete commands, options, clusters and keys',
+    summary: 'print a shell completion script',
     about:
-      'bash: add "source <(etcdscope completion bash)" to ~/.bashrc; zsh: the same in ~/.zshrc, behind compinit; fish: ' +
-      'write it to ~/.config/fish/completions/etcdscope.fish.',
+      'Completes commands, options, clusters and keys. For bash, add `source <(etcdscope completion bash)` to ' +
+      '`~/.bashrc`. For zsh, add `source <(etcdscope completion zsh)` to `~/.zshrc` after compinit. For fish, ' +
+      'save the output as `~/.config/fish/completions/etcdscope.fish`.',
     arguments: { shell: { shown: 'SHELL', help: 'bash, zsh or fish', choices: ['bash', 'zsh', 'fish'] } },
-    examples: [{ line: 'etcdscope completion bash > /etc/bash_completion.d/etcdscope', does: 'for every user' }],
+    examples: [
+      {
+        line: 'etcdscope completion bash > /etc/bash_completion.d/etcdscope',
+        does: 'install bash completion for all users',
+      },
+    ],
   },
   ({ shell }, { terminal }) => terminal.write(scripts[shell]),
 )
@@ -22,7 +28,7 @@ export const completeLine = (commands: () => readonly Command[]): Command =>
   command(
     {
       name: '__complete',
-      summary: 'what may stand at the end of a line',
+      summary: 'list completions for a command line',
       arguments: { line: { shown: 'LINE', help: 'the line up to the cursor' } },
       examples: [],
       hidden: true,

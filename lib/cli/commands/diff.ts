@@ -12,21 +12,24 @@ import { typedMoment } from '../typedMoment'
 export const diff = question(
   {
     name: 'diff',
-    summary: "one key's value at two moments, compared",
-    about: 'Without --from: what the newest version changed, or the newest one up to --to.',
+    summary: 'compare the value of a key at two points in time',
+    about: 'Without --from, shows the latest change at or before --to.',
     arguments: { key: keyArgument },
     options: {
       from: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
-      to: { value: 'MOMENT', help: 'the same; now unless given' },
+      to: { value: 'MOMENT', help: 'revision or time to compare with (default: now)' },
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,
     },
     examples: [
-      { line: 'etcdscope diff deploy/web -n shop --from yesterday', does: 'what became of the Deployment since then' },
-      { line: 'etcdscope diff deploy/web -n shop --to 12345', does: 'what revision 12345 changed' },
+      {
+        line: 'etcdscope diff deploy/web -n shop --from yesterday',
+        does: 'show how a Deployment changed since yesterday',
+      },
+      { line: 'etcdscope diff deploy/web -n shop --to 12345', does: 'show what revision 12345 changed' },
     ],
-    exitCodes: { 0: 'no difference', 1: 'there is one, as with diff and kubectl diff', 4: 'failure' },
+    exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
   async ({ key, from, to, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
@@ -54,7 +57,8 @@ async function newestVersion(source: Source, of: KeyName & { cluster: string }, 
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
   const { items } = await source.ask('changes', { ...of, ...bound, limit: 2 })
   const [newest, before] = items
-  if (newest === undefined) throw new ScopeError('NOT_FOUND', 'The record holds no version of this key up to then.')
+  if (newest === undefined)
+    throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
   // A version is known at its own revision, also where the whole state then is not.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)

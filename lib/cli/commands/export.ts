@@ -6,14 +6,14 @@ import { typedMoment } from '../typedMoment'
 export const exportKeys = asking(
   {
     name: 'export',
-    summary: 'a namespace, an app or the keys under a prefix at a moment as a file: YAML that puts it back, or NDJSON',
+    summary: 'export a namespace, application or prefix as YAML or NDJSON',
     about:
-      'Writes to standard output what the downloads on the screens hold. The head of the YAML says which commands of ' +
-      'kubectl put this state back; etcdscope itself writes to no cluster.',
+      'Writes to standard output. The YAML is a rollback manifest, and its header lists the kubectl commands ' +
+      'that apply it. etcdscope never writes to a cluster.',
     arguments: {
       prefix: {
         shown: 'PREFIX',
-        help: 'only keys that begin so; all of them otherwise',
+        help: 'key prefix to export (default: all keys)',
         optional: true,
         completes: 'key',
       },
@@ -23,28 +23,28 @@ export const exportKeys = asking(
       namespace: {
         short: 'n',
         value: 'NAME',
-        help: 'instead of a prefix: a Kubernetes namespace with all that stands in it',
+        help: 'export a Kubernetes namespace and its objects instead of a prefix',
       },
       app: {
         value: 'NAME',
-        help: 'with --namespace: only what Helm, Argo CD, Flux or labels call a part of this app, and what its Pods name',
+        help: 'export one application (identified by Helm, Argo CD, Flux or labels) and the objects its Pods use; requires --namespace',
       },
-      owned: { help: 'also what its owner makes again, and Jobs and Pods that had finished' },
+      owned: { help: 'include finished Jobs and Pods, and objects that their owner would re-create' },
       format: {
         value: 'FORMAT',
         choices: ['yaml', 'ndjson'],
-        help: 'yaml (the default): for kubectl; ndjson: every key as it was recorded, one a line',
+        help: 'yaml (default) for kubectl, or ndjson for one recorded key per line',
       },
       ...clusterOption,
     },
     examples: [
       {
         line: 'etcdscope export /registry/configmaps/shop/ --at yesterday > configmaps.yaml',
-        does: 'what kubectl replace brings back',
+        does: "export yesterday's ConfigMaps for kubectl replace",
       },
       {
         line: 'etcdscope export -n shop --at 1h > shop.yaml',
-        does: 'a namespace as it was an hour ago, also when it is gone',
+        does: 'export a namespace as it was an hour ago, even if it has been deleted',
       },
     ],
   },

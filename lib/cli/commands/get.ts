@@ -10,28 +10,31 @@ import { typedMoment } from '../typedMoment'
 export const get = question(
   {
     name: 'get',
-    summary: 'the value of one key, now or at any moment of the record',
+    summary: 'print the current or a past value of a key',
     about:
-      'Kubernetes objects are printed as YAML. The value of a Secret was never stored: its size and fingerprint tell ' +
-      'whether it changed.',
+      'Kubernetes objects are printed as YAML. Secret values are never stored, so only their sizes and fingerprints are shown.',
     arguments: { key: keyArgument },
     options: {
       at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,
-      raw: { help: 'the stored bytes exactly as they are, for a file or another program' },
+      raw: { help: 'write the exact stored bytes to a file or pipe' },
     },
     examples: [
-      { line: 'etcdscope get deploy/web -n shop --at 1h', does: 'the Deployment as it was an hour ago' },
-      { line: 'etcdscope get /registry/pods/shop/web-1 --raw > web-1.bin', does: 'the bytes that etcd held' },
+      { line: 'etcdscope get deploy/web -n shop --at 1h', does: 'print a Deployment as it was an hour ago' },
+      { line: 'etcdscope get /registry/pods/shop/web-1 --raw > web-1.bin', does: 'save the bytes that etcd stored' },
     ],
   },
   async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
-      throw new ScopeError('BAD_REQUEST', '--raw is for a file or a pipe: a terminal would obey what is stored.', {
-        subject: '--raw',
-      })
+      throw new ScopeError(
+        'BAD_REQUEST',
+        '--raw output can contain terminal control characters. Redirect it to a file or a pipe.',
+        {
+          subject: '--raw',
+        },
+      )
     }
     const { name } = await chosenCluster(source, cluster)
     const answer = await source.ask('value', {
@@ -52,8 +55,8 @@ export const get = question(
 type Value = AnswerOf<'value'>
 
 function bytesOf({ base64, redacted, truncated }: Value): Uint8Array {
-  if (redacted !== null) throw new ScopeError('NOT_FOUND', 'The value was never stored: it is redacted.')
-  if (truncated) throw new ScopeError('UNSUPPORTED', 'The value is larger than 2 MiB: use export for it.')
+  if (redacted !== null) throw new ScopeError('NOT_FOUND', 'The value is redacted and was never stored.')
+  if (truncated) throw new ScopeError('UNSUPPORTED', 'The value is larger than 2 MiB. Use etcdscope export instead.')
   return Buffer.from(base64 ?? '', 'base64')
 }
 

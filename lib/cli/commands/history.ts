@@ -10,18 +10,18 @@ import { type Column, Table } from '../terminal/table'
 export const history = question(
   {
     name: 'history',
-    summary: 'the versions of one key, newest first: when, what changed, who wrote it',
-    about: 'Of Kubernetes objects, what only wrote their status is left out; JSON has every version.',
+    summary: 'list the versions of a key, newest first',
+    about: 'Status updates to Kubernetes objects are hidden by default. JSON output includes them.',
     arguments: { key: keyArgument },
     options: {
       ...clusterOption,
       ...namespaceOption,
-      all: { short: 'a', help: 'every version, those of status and heartbeats too' },
-      limit: { ...limitOption, help: 'at most so many versions (50)' },
+      all: { short: 'a', help: 'include status updates and heartbeats' },
+      limit: { ...limitOption, help: 'maximum number of versions (default: 50)' },
     },
     examples: [
-      { line: 'etcdscope history deploy/web -n shop', does: 'who changed the Deployment, and what' },
-      { line: 'etcdscope history /registry/configmaps/shop/web', does: 'the same by the key in etcd' },
+      { line: 'etcdscope history deploy/web -n shop', does: 'show who changed a Deployment and what they changed' },
+      { line: 'etcdscope history /registry/configmaps/shop/web', does: 'look up an object by its etcd key' },
     ],
   },
   async ({ key, cluster, namespace, all, limit }, { source, terminal, asJson, printJson }) => {
@@ -30,9 +30,10 @@ export const history = question(
     const { first, items, nextCursor } = await versionsOf(source, asked, Number(limit ?? 50), all || asJson)
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
-    if (first.meant !== undefined) terminal.note(`${first.meant} is meant: nothing is at ${key}.`)
-    if (nextCursor !== null) terminal.note('There are older versions: --limit shows more.')
-    else if (first.items[0]?.revision !== items[0]?.revision) terminal.note('Writes of its status: --all shows them.')
+    if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because ${key} was not found.`)
+    if (nextCursor !== null) terminal.note('There are older versions. Use --limit to show more.')
+    else if (first.items[0]?.revision !== items[0]?.revision)
+      terminal.note('Status updates are hidden. Use --all to show them.')
     for (const { fromRevision, toRevision, changes } of first.removed) {
       terminal.note(`Retention removed ${changes} versions between revisions ${fromRevision} and ${toRevision}.`)
     }

@@ -1,27 +1,25 @@
 import { command } from '../command'
 
 const importOptions = {
-  cluster: { short: 'c', value: 'NAME', help: 'the cluster that it becomes part of', needed: true },
+  cluster: { short: 'c', value: 'NAME', help: 'cluster to import into (required)', needed: true },
 } as const
 
 export const importSnapshot = command(
   {
     name: 'import-snapshot',
-    summary: 'record what an etcd snapshot holds, as an archived cluster',
+    summary: 'import an etcd snapshot as an archived cluster',
     about:
-      'Works beside a running etcdscope. Of several snapshots of one cluster the oldest goes first. An import that was ' +
-      'stopped goes on when it is run again.',
+      'Requires etcd, and etcdutl or etcdctl. You can import while etcdscope is running. Import snapshots of ' +
+      'the same cluster oldest first. To resume an interrupted import, run the command again.',
     arguments: {
       file: {
         shown: 'FILE',
-        help: 'a snapshot, packed or not, or the data folder of a member that is stopped',
+        help: 'a snapshot (optionally compressed), or the data directory of a stopped member',
         completes: 'file',
       },
     },
     options: importOptions,
-    examples: [
-      { line: 'etcdscope import-snapshot monday.db --cluster prod-archive', does: 'make a backup part of the record' },
-    ],
+    examples: [{ line: 'etcdscope import-snapshot monday.db --cluster prod-archive', does: 'import an etcd backup' }],
   },
   async (wanted) => {
     const { importSnapshotFile } = await import('../../runtime/importCommand')
@@ -32,25 +30,28 @@ export const importSnapshot = command(
 export const importMetrics = command(
   {
     name: 'import-metrics',
-    summary: 'record what a Prometheus measured of etcd members',
-    about: 'Into the past of a cluster that is recorded, or as an archived one.',
+    summary: 'import etcd metrics from Prometheus',
+    about: 'Adds earlier metrics to a recorded cluster, or creates an archived cluster.',
     arguments: {
       file: {
         shown: 'FILE',
         help:
-          "OpenMetrics or Prometheus' text, the JSON of a range query or of VictoriaMetrics' export, or a saved page of " +
-          'metrics; plain or gzipped',
+          'OpenMetrics or Prometheus text, range query JSON, a VictoriaMetrics export, or a saved /metrics ' +
+          'response (optionally gzipped)',
         completes: 'file',
       },
     },
     options: {
       ...importOptions,
-      match: { value: 'NAME=VALUE', help: 'only series with this label, where the file holds several clusters' },
-      instance: { value: 'ADDRESS', help: 'of which member a saved page is, when it does not say it' },
-      time: { value: 'TIME', help: 'when a page was saved that tells no times' },
+      match: { value: 'NAME=VALUE', help: 'import only series with this label, if the file covers several clusters' },
+      instance: { value: 'ADDRESS', help: 'member address for samples that do not identify their member' },
+      time: { value: 'TIME', help: 'time for samples without a timestamp' },
     },
     examples: [
-      { line: 'etcdscope import-metrics etcd.txt.gz --cluster prod', does: 'add the months before the first start' },
+      {
+        line: 'etcdscope import-metrics etcd.txt.gz --cluster prod',
+        does: 'add metrics from before etcdscope was installed',
+      },
     ],
   },
   async (wanted) => {
@@ -62,18 +63,18 @@ export const importMetrics = command(
 export const importAudit = command(
   {
     name: 'import-audit',
-    summary: 'record who did what, from the audit log of an apiserver',
-    about: 'Of a cluster that is recorded. What was taken in before is not stored again.',
+    summary: 'import a Kubernetes audit log',
+    about: 'The cluster must already be recorded. Duplicate events are skipped.',
     arguments: {
       file: {
         shown: 'FILE',
-        help: 'audit.log or an export of CloudWatch, Azure Monitor or Google Cloud Logging; plain or gzipped',
+        help: 'audit.log, or an export from CloudWatch, Azure Monitor or Google Cloud Logging (optionally gzipped)',
         completes: 'file',
       },
     },
     options: importOptions,
     examples: [
-      { line: 'etcdscope import-audit audit.log.gz --cluster prod', does: 'name the people behind the changes' },
+      { line: 'etcdscope import-audit audit.log.gz --cluster prod', does: 'attribute recorded changes to users' },
     ],
   },
   async (wanted) => {

@@ -9,19 +9,22 @@ import { typedMoment } from '../typedMoment'
 export const keys = question(
   {
     name: 'keys',
-    summary: 'what lies under a prefix, now or at any moment, folder by folder',
+    summary: 'list current or past keys under a prefix',
     arguments: {
-      prefix: { shown: 'PREFIX', help: 'only keys that begin so', optional: true, completes: 'key' },
+      prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
       at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
-      recursive: { short: 'R', help: 'every key, not only the next level' },
-      limit: { ...limitOption, help: 'the first so many (all)' },
+      recursive: { short: 'R', help: 'list all keys instead of only the next level' },
+      limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
       ...clusterOption,
     },
     examples: [
-      { line: 'etcdscope keys /registry/', does: 'what kinds there are, how many and how large' },
-      { line: 'etcdscope keys /registry/secrets/shop/ -R --at yesterday', does: 'the Secrets that there were' },
+      { line: 'etcdscope keys /registry/', does: 'show the number and size of keys for each resource' },
+      {
+        line: 'etcdscope keys /registry/secrets/shop/ -R --at yesterday',
+        does: 'list the Secrets that existed yesterday',
+      },
     ],
   },
   async ({ prefix, at, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
@@ -33,8 +36,8 @@ export const keys = question(
     )
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columns, terminal).lines(items))
-    if (first.meant !== undefined) terminal.note(`${first.meant} is meant: nothing is under ${prefix}.`)
-    else if (items.length === 0) terminal.note('No key begins so at that moment.')
+    if (first.meant !== undefined) terminal.note(`Showing ${first.meant} because there are no keys under ${prefix}.`)
+    else if (items.length === 0) terminal.note('No keys had this prefix at that time.')
   },
 )
 

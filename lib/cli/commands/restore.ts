@@ -8,21 +8,21 @@ import { endedBySignals } from '../endedBySignals'
 export const restore = command(
   {
     name: 'restore',
-    summary: 'bring a backup back into an empty database, and prove it',
+    summary: 'restore a backup into an empty database and verify it',
     about:
-      'Into the database that DATABASE_URL names, a file or a PostgreSQL server, before etcdscope starts with it. Key files ' +
-      'beside the backup come along.',
-    arguments: { file: { shown: 'FILE', help: 'what `etcdscope backup` wrote', completes: 'file' } },
-    examples: [{ line: 'etcdscope restore /backup/etcdscope.db', does: 'the record as it was backed up' }],
-    exitCodes: { 1: 'nothing was restored, or not all of it' },
+      'Restores into the SQLite or PostgreSQL database in DATABASE_URL. Run this before you start etcdscope on ' +
+      'that database. Key files in the backup directory are also restored.',
+    arguments: { file: { shown: 'FILE', help: 'a file created by `etcdscope backup`', completes: 'file' } },
+    examples: [{ line: 'etcdscope restore /backup/etcdscope.db', does: 'restore a backup' }],
+    exitCodes: { 1: 'the restore failed or is incomplete' },
   },
   ({ file }, { terminal, env, abort }) =>
     endedBySignals(abort, async () => {
       const from = resolve(file)
-      if (!existsSync(from)) throw new ScopeError('NOT_FOUND', `There is no file ${from}.`, { subject: 'FILE' })
+      if (!existsSync(from)) throw new ScopeError('NOT_FOUND', `The file ${from} does not exist.`, { subject: 'FILE' })
       const packed = packedWith(from)
       if (packed !== null)
-        throw new ScopeError('BAD_REQUEST', `${from} is compressed: unpack it with ${packed} first.`, {
+        throw new ScopeError('BAD_REQUEST', `${from} is compressed. Decompress it with ${packed} first.`, {
           subject: 'FILE',
         })
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
@@ -36,7 +36,7 @@ export const restore = command(
       const given = { from: `file:${from}`, to: databaseUrl }
       const moved = await migrateRecord({ ...given, env, terminal, signal: abort.signal })
       for (const { name, changes } of moved.clusters) {
-        await terminal.write(`${name}: ${exactNumber(changes)} changes, as in the backup\n`)
+        await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
       }
       return 0
     }),

@@ -6,20 +6,20 @@ export const serveOptions = {
   role: {
     value: 'PART',
     choices: ['all', 'web', 'collector'],
-    help: 'which part runs here: all, web or collector (also ETCDSCOPE_ROLE)',
+    help: 'components to run: all, web or collector (overrides ETCDSCOPE_ROLE)',
   },
-  dev: { help: 'pages from the development server' },
+  dev: { help: 'use the Next.js development server' },
 } as const
 
 export const serve = command(
   {
     name: 'serve',
-    summary: 'record the clusters and show them in the browser (the default)',
-    about: 'Runs until Ctrl C. Without settings it watches a demo cluster of its own.',
+    summary: 'record clusters and serve the web UI (default command)',
+    about: 'Runs until you press Ctrl+C. If no cluster is configured, it starts a demo cluster.',
     options: serveOptions,
     examples: [
-      { line: 'etcdscope', does: 'record what ETCDCTL_ENDPOINTS names, and print the address of the pages' },
-      { line: 'etcdscope serve --role=web', does: 'only the pages, beside a collector that runs elsewhere' },
+      { line: 'etcdscope', does: 'record the cluster in ETCDCTL_ENDPOINTS and print the web UI URL' },
+      { line: 'etcdscope serve --role=web', does: 'serve only the web UI, with the collector running elsewhere' },
     ],
   },
   async ({ role, dev }) => {

@@ -13,19 +13,20 @@ interface Verified {
 export const verify = question(
   {
     name: 'verify',
-    summary: 'check the record of every cluster, and its newest state against etcd where it is reachable',
+    summary: 'verify the integrity of the recorded history',
     about:
-      'Nothing that was recorded can be altered, added or taken away by hand without being named here. Write the head ' +
-      'down: with --head it also proves that the record was not cut short or made anew.',
+      'Uses the hash chain to detect modified, added or deleted rows. If etcd is reachable, the latest state ' +
+      'is also compared with it. Save the head hash and pass it to --head later to detect truncated or ' +
+      'rewritten history.',
     options: {
       head: {
         value: 'HEX',
-        form: { pattern: /^[0-9a-f]{64}$/i, refusal: 'takes the 64 hex digits that an earlier verify printed' },
-        help: 'a head that an earlier verify printed: is it still in the chain?',
+        form: { pattern: /^[0-9a-f]{64}$/i, refusal: 'must be the 64 hex digits printed by an earlier verify' },
+        help: 'check that the chain still contains this previously saved head hash',
       },
     },
-    examples: [{ line: 'etcdscope verify', does: 'prove the record, and print its head' }],
-    exitCodes: { 1: 'something is wrong with the record, or it could not be checked' },
+    examples: [{ line: 'etcdscope verify', does: 'verify all clusters and print their head hashes' }],
+    exitCodes: { 1: 'verification failed or could not be completed' },
   },
   async ({ head }, { source, terminal, asJson, printJson }) => {
     const knownHead = head?.toLowerCase()
@@ -48,10 +49,10 @@ export const verify = question(
     const heads = [...found.map(({ record }) => record.chain.holdsHead), log?.holdsHead]
     const isKnown = knownHead === undefined || heads.includes(true)
     if (asJson) await printJson({ clusters: found, changesByPeople: log })
-    else if (found.length === 0) await terminal.write('The record is empty: no cluster has been watched yet.\n')
+    else if (found.length === 0) await terminal.write('The database is empty. No cluster has been recorded yet.\n')
     if (!asJson && log !== null) await terminal.write(logLines(log))
     if (!isKnown && !asJson) {
-      const broken = `BROKEN: no chain holds ${knownHead}; what was recorded up to it was replaced or taken away`
+      const broken = `BROKEN: no hash chain contains ${knownHead}. The history up to that hash was rewritten or deleted.`
       await terminal.write(`${broken}\n`)
     }
     return isKnown && found.every(isSound) && (log?.firstBad ?? null) === null ? 0 : 1
@@ -71,8 +72,8 @@ async function operatorLogProof(source: Source, head: string | undefined): Promi
 }
 
 function logLines({ entries, head, firstBad }: LogProof): string {
-  if (firstBad !== null) return `changes by people: BROKEN at entry ${firstBad.seq}: ${visibleText(firstBad.reason)}\n`
-  return entries === 0 ? '' : `changes by people: ${entries} entries, sound, head ${head}\n`
+  if (firstBad !== null) return `changes by users: BROKEN at entry ${firstBad.seq}: ${visibleText(firstBad.reason)}\n`
+  return entries === 0 ? '' : `changes by users: ${entries} entries, intact, head ${head}\n`
 }
 
 function isSound({ record, etcd }: Verified): boolean {
@@ -86,7 +87,7 @@ function isSound({ record, etcd }: Verified): boolean {
 function auditLine({ audit }: Verified['record']): string[] {
   if (audit === undefined) return []
   const { pages, firstBad } = audit
-  return [firstBad === null ? `  audit log: ${pages} pages, sound` : `  audit log: BROKEN at page ${firstBad}`]
+  return [firstBad === null ? `  audit log: ${pages} pages, intact` : `  audit log: BROKEN at page ${firstBad}`]
 }
 
 function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefined): string[] {
@@ -101,11 +102,11 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
     ),
     ...(firstBad === null
       ? [
-          `  sound: ${chain.links} links, head ${chain.head}`,
-          '  write the head down: it proves the record up to here (verify --head=...)',
+          `  intact: ${chain.links} links, head ${chain.head}`,
+          '  save the head hash to verify this history later (verify --head=...)',
         ]
       : [brokenLine(firstBad)]),
-    ...(chain.holdsHead === true ? [`  holds ${knownHead}: nothing up to it was taken away`] : []),
+    ...(chain.holdsHead === true ? [`  contains ${knownHead}: the history up to that hash was not truncated`] : []),
     ...(etcd === null ? [] : [etcdLine(etcd)]),
   ]
 }
@@ -119,7 +120,7 @@ function brokenLine(bad: NonNullable<AnswerOf<'verify'>['firstBad']>): string {
 function etcdLine(etcd: EtcdComparison): string {
   if ('failure' in etcd) return `  not compared with etcd: ${etcd.failure}`
   const { revision, keys, difference } = etcd
-  if (difference === null) return `  equals etcd's own state at revision ${revision}: ${keys} keys`
+  if (difference === null) return `  matches etcd at revision ${revision}: ${keys} keys`
   return `  DIFFERS from etcd at revision ${revision}${namedKey(difference)}: ${difference.reason}`
 }
 

@@ -12,22 +12,28 @@ import { typedMoment } from '../typedMoment'
 export const workloads = question(
   {
     name: 'workloads',
-    summary: 'workloads, desired against actual, those first that need somebody; now or at any moment',
+    summary: 'list desired and actual workload state, problems first',
     options: {
       at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
-      namespace: { short: 'n', value: 'NAMES', help: 'one or several with commas' },
-      kind: { short: 'k', value: 'KINDS', help: 'Deployment, StatefulSet; several with commas' },
+      namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
+      kind: { short: 'k', value: 'KINDS', help: 'comma-separated kinds, such as Deployment or StatefulSet' },
       status: {
         value: 'STATUS',
-        help: 'Failed, InProgress, Terminating, Unknown, Current; notCurrent: all but Current',
+        help: 'Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
       },
-      search: { short: 's', value: 'TEXT', help: 'with this text in name, reason or insight' },
-      limit: { ...limitOption, help: 'the first so many (all)' },
+      search: { short: 's', value: 'TEXT', help: 'search names, reasons and insights' },
+      limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
       ...clusterOption,
     },
     examples: [
-      { line: 'etcdscope workloads --status notCurrent', does: 'what is not as it should be, and why' },
-      { line: 'etcdscope workloads -n shop --at 14:00', does: 'how the namespace was then' },
+      {
+        line: 'etcdscope workloads --status notCurrent',
+        does: 'list workloads that have not reached their desired state',
+      },
+      {
+        line: 'etcdscope workloads -n shop --at 14:00',
+        does: 'show the workloads in a namespace as they were at 14:00',
+      },
     ],
   },
   async ({ at, namespace, kind, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {

@@ -27,7 +27,7 @@ export function complete(line: string, commands: readonly Command[]): Completion
   const option = inlineName === undefined ? optionNamed(last, options) : options[inlineName]
   if (option?.value !== undefined) return valuesOf(option, { typed: value, lead, given: before })
   if (typed.startsWith('-')) {
-    const rows = Object.entries({ ...options, help: { help: 'explains the command' } })
+    const rows = Object.entries({ ...options, help: { help: 'show help for the command' } })
     return wordsFrom(
       typed,
       rows.map(([name, { help }]) => ({ value: `--${name}`, means: help })),

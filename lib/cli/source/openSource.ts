@@ -27,7 +27,7 @@ export async function openSource({ server, token }: Asked, { env, abort }: Surro
 function baseUrlOf(typed: string): string {
   const url = /^https?:\/\//i.test(typed) ? typed : `http://${typed}`
   if (URL.canParse(url) && new URL(url).search === '') return url.replace(/\/+$/, '')
-  throw new ScopeError('BAD_REQUEST', '--server must be an address such as http://localhost:4380.', {
+  throw new ScopeError('BAD_REQUEST', '--server must be a URL such as http://localhost:4380.', {
     subject: '--server',
   })
 }

@@ -19,5 +19,5 @@ export function checkedInput<N extends Checkable>(name: N, parameters: Parameter
   if (parsed.success) return parsed.data as InputOf<N>
   const issue = parsed.error.issues[0]
   const option = String(issue?.path[0] ?? '')
-  throw new ScopeError('BAD_REQUEST', `${option} is wrong: ${issue?.message ?? 'not valid'}.`, { subject: option })
+  throw new ScopeError('BAD_REQUEST', `Invalid ${option}: ${issue?.message ?? 'not valid'}.`, { subject: option })
 }

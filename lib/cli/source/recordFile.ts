@@ -9,7 +9,7 @@ export function recordFile(databaseUrl: string): string {
   if (existsSync(path)) return path
   throw new ScopeError(
     'BAD_SETTING',
-    `DATABASE_URL names no database yet: nothing has been recorded at ${path}; --server URL asks a running etcdscope instead.`,
+    `No database exists at ${path}. Set DATABASE_URL, or use --server URL to query a running etcdscope.`,
     { subject: 'DATABASE_URL' },
   )
 }

@@ -26,7 +26,7 @@ export function openServerSource(server: Server): Source {
       if (answer.success) return answer.data as AnswerOf<N>
       throw new ScopeError(
         'UNSUPPORTED',
-        `${server.url} answers in a form that this version does not know; use the etcdscope command of the server's version.`,
+        `${server.url} returned an unexpected response. Use the same etcdscope version as the server.`,
       )
     },
     async *export(parameters) {
@@ -61,7 +61,7 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   for (let times = 1; ; times++) {
     response = await fetch(`${url}${path}`, { headers, signal }).catch((error: unknown) => {
       if (signal.aborted) throw error
-      throw new ScopeError('UNREACHABLE', `${url} does not answer${reasonOf(error)}.`, { cause: error })
+      throw new ScopeError('UNREACHABLE', `Cannot connect to ${url}${reasonOf(error)}.`, { cause: error })
     })
     if (response.ok) return response
     const seconds = Number(response.headers.get('retry-after') ?? Number.NaN)
@@ -71,11 +71,14 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   }
   const told = problem.safeParse(await response.json().catch(() => null))
   if (!told.success) {
-    throw new ScopeError('UNREACHABLE', `${url} answers ${response.status}, and not as etcdscope does.`)
+    throw new ScopeError(
+      'UNREACHABLE',
+      `${url} returned HTTP ${response.status}, and the response is not from etcdscope.`,
+    )
   }
   const { code, detail, parameter, nearest } = told.data
   if (response.status === 401 && token === null) {
-    throw new ScopeError('UNAUTHENTICATED', `${url} wants to know who asks: set ETCDSCOPE_TOKEN to an API token.`)
+    throw new ScopeError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
   }
   throw new ScopeError(codeOf(code, response.status), detail, {
     ...(parameter !== undefined && { subject: parameter }),
@@ -92,8 +95,8 @@ function codeOf(code: string, status: number): ErrorCode {
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
   const code = cause !== null && 'code' in cause ? String(cause.code) : ''
-  if (code === 'ECONNREFUSED') return ': nothing listens there'
-  if (code === 'ENOTFOUND') return ': there is no such host'
+  if (code === 'ECONNREFUSED') return ': connection refused'
+  if (code === 'ENOTFOUND') return ': host not found'
   return cause === null ? '' : `: ${cause.message}`
 }
 

@@ -97,7 +97,7 @@ describe('changes of several clusters', () => {
       ['other', '2'],
       ['other', '3'],
     ])
-    expect(err).toContain('There are older ones')
+    expect(err).toContain('There are older changes')
     const lines = (await askAll('changes --limit 2 -o json')).out.trimEnd().split('\n')
     expect(lines.map((line) => JSON.parse(line).cluster)).toEqual(['other', 'other'])
   })
@@ -149,7 +149,9 @@ it('keys are listed by level, or all, at any moment', async () => {
   expect(top.out).toMatch(/^ +\d+ +[\d.]+ [KM]iB +\/registry\/configmaps\/$/m)
   const all = await ask('keys registry/configmaps/iot-edge/ -R')
   expect(all.out).toMatch(/^ +1 .* 10717 +\/registry\/configmaps\/iot-edge\/looks-like$/m)
-  expect(all.err).toBe('/registry/configmaps/iot-edge/ is meant: nothing is under registry/configmaps/iot-edge/.\n')
+  expect(all.err).toBe(
+    'Showing /registry/configmaps/iot-edge/ because there are no keys under registry/configmaps/iot-edge/.\n',
+  )
 })
 
 it('a prefix is compared at two moments, with exit codes as of diff', async () => {
@@ -178,13 +180,13 @@ it('verify proves the record and looks for a head that was written down', async 
   expect(code).toBe(0)
   expect(out.split('\n').slice(0, 4)).toEqual([
     'prod: 13149 changes and 10440 values checked, stored up to revision 10928 of epoch 1, 0 gaps',
-    `  sound: 18 links, head ${head}`,
-    '  write the head down: it proves the record up to here (verify --head=...)',
-    `  holds ${head}: nothing up to it was taken away`,
+    `  intact: 18 links, head ${head}`,
+    '  save the head hash to verify this history later (verify --head=...)',
+    `  contains ${head}: the history up to that hash was not truncated`,
   ])
   const replaced = await ask(`verify --head=${'0'.repeat(64)}`)
   expect(replaced.code).toBe(1)
-  expect(replaced.out).toContain('BROKEN: no chain holds 000')
+  expect(replaced.out).toContain('BROKEN: no hash chain contains 000')
 })
 
 it('export writes the file of the download', async () => {
@@ -207,9 +209,9 @@ it('status fits on one screen, and --check tells scripts that something needs at
 })
 
 it.each([
-  ['status --cluster prdo', 3, 'There is no cluster "prdo"; did you mean "prod"?'],
+  ['status --cluster prdo', 3, 'Cluster "prdo" was not found. Did you mean "prod"?'],
   ['changes --from 2026-02-31', 2, '--from is not a valid calendar date.'],
-  ['changes --limit many', 2, '--limit must be a whole number above 0.'],
+  ['changes --limit many', 2, '--limit must be a positive integer.'],
   ['changes --op remove', 2, ''],
 ])('%s ends with code %i', async (line, code, sentence) => {
   const said = await ask(line)

@@ -43,26 +43,26 @@ describe('a command line is understood', () => {
 
 describe('a wrong call ends with code 2 and one sentence that helps', () => {
   it.each([
-    [['histroy', 'a'], '"histroy" is not a command or option; did you mean "history"?'],
-    [['frobnicate'], '"frobnicate" is not a command or option; etcdscope --help lists them.'],
-    [['--port'], '"--port" is not a command or option; etcdscope --help lists them.'],
-    [['--head=12'], '"--head" is not a command or option; etcdscope --help lists them.'],
-    [['changes', '--folow'], '"--folow" is not a command or option; did you mean "--follow"?'],
-    [['changes', '--follow=yes'], '--follow is a switch and takes no value.'],
+    [['histroy', 'a'], 'Unknown command "histroy". Did you mean "history"?'],
+    [['frobnicate'], 'Unknown command "frobnicate". See etcdscope --help.'],
+    [['--port'], 'Unknown option "--port". See etcdscope --help.'],
+    [['--head=12'], 'Unknown option "--head". See etcdscope --help.'],
+    [['changes', '--folow'], 'Unknown option "--folow". Did you mean "--follow"?'],
+    [['changes', '--follow=yes'], '--follow does not take a value.'],
     [['changes', '--from', '--follow'], '--from needs a value: --from TIME.'],
     [['--role=boss'], '--role must be all, web or collector, not "boss".'],
-    [['status', '-o', 'jsno'], '-o must be text or json, not "jsno"; did you mean "json"?'],
-    [['history'], 'history needs KEY: etcdscope history KEY [options].'],
-    [['history', 'a', 'b'], '"b" is one argument too many: etcdscope history KEY [options].'],
+    [['status', '-o', 'jsno'], '-o must be text or json, not "jsno". Did you mean "json"?'],
+    [['history'], 'history requires KEY. Usage: etcdscope history KEY [options]'],
+    [['history', 'a', 'b'], 'Unexpected argument "b". Usage: etcdscope history KEY [options]'],
     [
       ['import-snapshot', 'a.db'],
-      'import-snapshot needs --cluster NAME: etcdscope import-snapshot FILE --cluster NAME.',
+      'import-snapshot requires --cluster NAME. Usage: etcdscope import-snapshot FILE --cluster NAME',
     ],
     [
       ['import-metrics', '--cluster', 'a'],
-      'import-metrics needs FILE: etcdscope import-metrics FILE --cluster NAME [options].',
+      'import-metrics requires FILE. Usage: etcdscope import-metrics FILE --cluster NAME [options]',
     ],
-    [['verify', '--head=12'], '--head takes the 64 hex digits that an earlier verify printed.'],
+    [['verify', '--head=12'], '--head must be the 64 hex digits printed by an earlier verify.'],
   ])('%j', async (args, sentence) => {
     expect(await runHere(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${sentence}\n` })
   })

@@ -22,12 +22,12 @@ it('a server is asked with the token, and waited for when it says when', async (
 })
 
 it.each([
-  [refusal(401, 'UNAUTHENTICATED', 'Sign in.'), 1, 'set ETCDSCOPE_TOKEN to an API token.'],
+  [refusal(401, 'UNAUTHENTICATED', 'Sign in.'), 1, 'Set ETCDSCOPE_TOKEN to an API token.'],
   [refusal(404, 'NOT_FOUND', 'There is no such cluster.'), 3, 'There is no such cluster.'],
   [refusal(409, 'NOT_COVERED', 'Nothing was watched then.'), 3, 'Nothing was watched then.'],
   [refusal(414, 'URL_TOO_LONG', 'The address is too long.'), 1, 'The address is too long.'],
-  [{ status: 502, body: '<html>' }, 1, 'answers 502, and not as etcdscope does.'],
-  [{ body: '{"items":1}' }, 1, 'answers in a form that this version does not know'],
+  [{ status: 502, body: '<html>' }, 1, 'returned HTTP 502, and the response is not from etcdscope.'],
+  [{ body: '{"items":1}' }, 1, 'returned an unexpected response'],
 ])('%j ends with code %i', async (answer, code, sentence) => {
   const server = await startHttpReceiver()
   server.answers.push(answer)
@@ -40,5 +40,5 @@ it('a server that is away is named', async () => {
   const [port] = await freePorts(1)
   const { code, err } = await runHere(['alerts', '--server', `127.0.0.1:${port}`])
   expect(code).toBe(1)
-  expect(err).toBe(`etcdscope: http://127.0.0.1:${port} does not answer: nothing listens there.\n`)
+  expect(err).toBe(`etcdscope: Cannot connect to http://127.0.0.1:${port}: connection refused.\n`)
 })

@@ -163,12 +163,12 @@ describe('files that settings name', () => {
   it('are refused by name when they are swapped, locked or the text itself', () => {
     write('locked.key', key().export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' }))
     expect(() => withTls('one.crt', 'one.key', 'one.crt')).toThrow(
-      /ETCDCTL_CERT names one.key, which holds a private key/,
+      /ETCDCTL_CERT points to one.key, which contains a private key/,
     )
     expect(() => withTls('one.crt', 'one.crt', 'two.crt')).toThrow(
-      /ETCDCTL_KEY names two.crt, which holds a certificate/,
+      /ETCDCTL_KEY points to two.crt, which contains a certificate/,
     )
-    expect(() => withTls('one.crt', 'one.crt', 'locked.key')).toThrow(/a key with a passphrase/)
+    expect(() => withTls('one.crt', 'one.crt', 'locked.key')).toThrow(/protected by a passphrase/)
     const pasted = readFileSync(join(cwd, 'one.key'), 'utf8')
     expect(refusal(() => withTls('one.crt', 'one.crt', pasted)).message).toBe(
       'ETCDCTL_KEY must be a file path, not the file contents. Save the contents to a file and use its path.',
@@ -229,13 +229,13 @@ describe('a wrong variable is rejected with a message that names it', () => {
     ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: 'http://a:1', ETCDCTL_CACERT: 'one.crt' }, /uses http/],
     ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: 'nowhere.crt' }, /nowhere\.crt.*no such file/],
     ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: '.' }, /it is a directory/],
-    ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: 'password' }, /no PEM certificate/],
+    ['ETCDCTL_CACERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CACERT: 'password' }, /does not contain a PEM certificate/],
     ['ETCDCTL_CERT', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CERT: 'one.crt' }, /without its key/],
     ['ETCDCTL_KEY', { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_KEY: 'one.key' }, /without its certificate/],
     [
       'ETCDCTL_KEY',
       { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CERT: 'one.crt', ETCDCTL_KEY: 'two.key' },
-      /not the key of the certificate/,
+      /does not match the client certificate/,
     ],
     ['ETCDCTL_USER', { ETCDCTL_USER: 'root' }, /without a password/],
     ['ETCDCTL_USER', { ETCDCTL_USER: `:${secret}` }, /no user/],
@@ -615,12 +615,16 @@ role: collector
       'clusters: [{ name: 1.10, endpoints: [a] }]\n',
       /name must be a string\. Put it in quotes/,
     ],
-    ['a domain beside endpoints', cluster('    discoverySrv: example.org\n'), /discoverySrv and endpoints exclude/],
+    [
+      'a domain beside endpoints',
+      cluster('    discoverySrv: example.org\n'),
+      /discoverySrv and endpoints are mutually exclusive/,
+    ],
     ['a bad metrics URL', cluster('    metricsUrls: [ "ftp://a" ]\n'), /metricsUrls\[0\] needs an http or https URL/],
     [
       'tls with http',
       'clusters:\n  - name: a\n    endpoints: [ "http://a:1" ]\n    tls: {}\n',
-      /tls is given although the endpoints say http/,
+      /tls is set although the endpoints use http/,
     ],
     [
       'a path that is none',
@@ -700,7 +704,7 @@ role: collector
     [
       'an authority of receivers that is none',
       `${cluster('')}alerts: { caFile: password }\n`,
-      /alerts\.caFile names password, which holds no PEM certificate/,
+      /alerts\.caFile points to password, which does not contain a PEM certificate/,
     ],
     [
       'two channels of one name',
@@ -849,7 +853,7 @@ describe('an apiserver', () => {
   it('a cluster with neither is refused', () => {
     const error = refusal(() => loadYaml('clusters:\n  - name: a\n'))
     expectOneLine(error)
-    expect(error.message).toMatch(/endpoints is missing; give it, or kubernetes, or both/)
+    expect(error.message).toMatch(/endpoints is missing\. Set endpoints, discoverySrv or kubernetes/)
   })
 })
 

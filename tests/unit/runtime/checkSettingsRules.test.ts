@@ -21,7 +21,7 @@ describe('rules of the settings file', () => {
 
   it.each([
     ['of an unknown metric', { measure: { kind: 'metric', metric: 'nothing', agg: 'last' } }, 'measure.metric'],
-    ['for an unknown cluster', { clusters: ['nowhere'] }, 'clusters names "nowhere"'],
+    ['for an unknown cluster', { clusters: ['nowhere'] }, 'clusters refers to "nowhere"'],
     ['with an unknown place in a text', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
   ])('%s stop the start with one sentence that names file, line and field', (_what, given, field) => {
     const check = () => checkSettingsRules({ ...around, ...settings(given) })

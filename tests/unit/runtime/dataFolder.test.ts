@@ -33,7 +33,7 @@ describe('the data folder', () => {
     writeFileSync(join(folder, 'file'), '')
     const path = join(folder, 'file/data')
     expect(refusal(() => prepareDataFolder(path))).toBe(
-      `The data folder ${path} cannot be written (ENOTDIR); make it writable or set DATABASE_URL to another place.`,
+      `The data directory ${path} is not writable (ENOTDIR). Make it writable or set DATABASE_URL to another location.`,
     )
   })
 })
@@ -51,7 +51,7 @@ describe('the fingerprint key', () => {
   it('of a wrong length is refused, not replaced', () => {
     writeFileSync(join(folder, 'fingerprint.key'), 'short')
     expect(refusal(() => loadFingerprintKey({ dataDir: folder, fingerprintKey: null }))).toContain(
-      'holds 5 bytes where a key of 32 must be',
+      'contains 5 bytes, but a key must have 32',
     )
     expect(readFileSync(join(folder, 'fingerprint.key'), 'utf8')).toBe('short')
   })

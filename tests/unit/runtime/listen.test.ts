@@ -27,7 +27,7 @@ describe('opening the port', () => {
   it('one that was asked for and is taken is named in one sentence', async () => {
     const port = await listen(server(), { host, port: 0, portGiven: true })
     await expect(listen(server(), { host, port, portGiven: true })).rejects.toThrow(
-      `PORT ${port} on 127.0.0.1 is taken by another program; choose another one.`,
+      `PORT ${port} on 127.0.0.1 is already in use. Choose another port.`,
     )
   })
 

@@ -45,7 +45,7 @@ it('secrets move to the first key at each start, and what no key opens waits for
   rmSync(join(dataDir, 'channels.key'))
 
   const lost = await start(young)
-  expect(lost.told).toContain('The secrets of "office" were encrypted with another key')
+  expect(lost.told).toContain('The secrets of "office" were encrypted with a different key')
   expect([lost.opens(old), lost.entries]).toEqual([true, 2])
   expect(existsSync(join(dataDir, 'channels.key'))).toBe(false)
 
