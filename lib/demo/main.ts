@@ -29,7 +29,7 @@ async function main(): Promise<void> {
   const seed = Number.isInteger(wished) && wished > 0 ? wished : Math.floor(Math.random() * 1_000_000) + 1
   const demo = await startDemo({ folder, seed, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
-  log(`  demo      ${etcd} with three members and a sample shop workload (seed ${seed})`)
+  log(`  demo      ${etcd} of three members with a sample shop workload (seed ${seed})`)
   report({ type: 'ready', endpoints: demo.endpoints })
   await new Promise<void>((resolve) => {
     if (abort.signal.aborted) resolve()

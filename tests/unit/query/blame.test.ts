@@ -227,7 +227,7 @@ describe('blame is bounded', () => {
   it('to 500 versions, and says how far back it looked', async () => {
     const answer = await ask(versionsOf(Array.from({ length: 700 }, (_, i) => ({ fixed: 1, count: i }))))
     expect(answer).toMatchObject({ truncated: true, versions: 500 })
-    expect(answer.note).toContain('back to revision 2010 of ')
+    expect(answer.note).toContain('back to revision 2010 at ')
     expect(answer.items).toMatchObject([
       { path: 'fixed', revision: null, at: null },
       { path: 'count', revision: '7000' },

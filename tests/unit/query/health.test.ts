@@ -7,7 +7,7 @@ import { clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
 import { temporaryFolder } from '../store/recordFixture'
 
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
-const sentence = 'The disk of /data/etcdscope.db is full.'
+const sentence = 'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume.'
 
 describe('a database that cannot be written', () => {
   it('is the reason that health and a silent cluster give, since no collector can report it', async () => {

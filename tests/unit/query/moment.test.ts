@@ -94,7 +94,7 @@ describe('a moment of the record', () => {
   it('names the gap and its reason', async () => {
     const { scope, row } = scenario()
     await expect(coveredMoment(scope, row, '25', { epoch: 1 })).rejects.toThrow(
-      '20 to 29: compacted while disconnected',
+      '(revisions 20 to 29): compacted while disconnected',
     )
   })
 
