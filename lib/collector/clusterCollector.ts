@@ -253,6 +253,7 @@ export function snapshotOf(
     eventsPerSecond: collector.eventsPerSecond,
     healthy: view?.healthy ?? null,
     members: [...(view?.members ?? [])],
+    foreign: [...(view?.foreign ?? [])],
     alarms: [...(view?.alarms ?? [])],
     alarmsKnown: view?.alarmsKnown ?? false,
     endpoint: collector.endpoint,

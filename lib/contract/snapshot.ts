@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { alarm, backfill, clusterLabels, collectorState, restriction } from './cluster'
+import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, restriction } from './cluster'
 import { int64, time } from './common'
 import { member } from './member'
 
@@ -33,6 +33,7 @@ export const clusterSnapshot = z.object({
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('a linearizable read was answered; null while unknown'),
   members: z.array(member),
+  foreign: z.array(foreignEndpoint).optional(),
   alarms: z.array(alarm),
   alarmsKnown: z.boolean().default(true),
   endpoint: z.string().nullable().describe('the endpoint that the watch reads from'),

@@ -104,7 +104,7 @@ async function recorded({ before, live }: Load, size: number): Promise<{ seconds
       await stored()
     }
     const found = { seconds: (Date.now() - fromMs) / 1000, peakMiB: memory().collector ?? Number.NaN }
-    for (const line of product.output) if (/stood still|throttling|failed|not /.test(line)) console.log(`      ${line}`)
+    for (const line of product.output) if (/stalled|throttling|failed|not /.test(line)) console.log(`      ${line}`)
     const tables = openTables(databaseUrl)
     const [changes, written] = [tables.cell('SELECT count(*) FROM change'), 1 + size * (before && live ? 2 : 1)]
     tables.close()

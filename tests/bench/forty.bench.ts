@@ -86,7 +86,7 @@ try {
   ]
   console.log(`      etcdscope took ${share} % of a core and ${memory} MiB`)
   for (const line of [...first.output, ...second.output])
-    if (/stood still|Warning| not /.test(line)) console.log(`      ${line}`)
+    if (/stalled|Warning| not /.test(line)) console.log(`      ${line}`)
   if (results.includes(false)) process.exitCode = 1
 } finally {
   for (const end of ends.reverse()) await end()

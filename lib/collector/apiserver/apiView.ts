@@ -23,6 +23,7 @@ const unknown: MembersView = {
   compactRevision: null,
   healthy: null,
   members: [],
+  foreign: [],
   alarms: [],
   alarmsKnown: false,
   restrictions: [],

@@ -7,7 +7,7 @@ import { sortedLabels } from './scrape'
 
 /**
  * What is known of the cluster beside each member's own numbers, as samples, so that rules can ask for it at any moment
- * of the past: alarms, whether the members hold the same, how many failures the quorum still takes.
+ * of the past: alarms, and whether the members have the same data.
  */
 
 const alarmTypes = ['NOSPACE', 'CORRUPT'] as const
@@ -30,9 +30,7 @@ export function clusterSamples(
       ? [gauge('etcdscope_alarm', { ...labels, member_id: memberId, type }, raised ? 1 : 0)]
       : []
   }
-  const answering = members.some(({ status }) => status !== null)
-  const samples = answering ? [gauge('etcdscope_failures_tolerated', {}, failuresTolerated(members))] : []
-  samples.push(...alarm({}, wholeCluster, 'CORRUPT'))
+  const samples = alarm({}, wholeCluster, 'CORRUPT')
   for (const { id, name, status } of members) {
     if (name === '') continue
     samples.push(...alarmTypes.flatMap((type) => alarm({ member: name }, id, type)))
@@ -43,11 +41,4 @@ export function clusterSamples(
     if (!told.has(`${memberId} ${type}`)) samples.push(...alarm(name === null ? {} : { member: name }, memberId, type))
   }
   return samples
-}
-
-/** Members that were added and have not started count as voters: etcd waits for them too. */
-function failuresTolerated(members: readonly KnownMember[]): number {
-  const voters = members.filter(({ isLearner }) => !isLearner)
-  const healthy = voters.filter((member) => member.healthy).length
-  return Math.max(0, healthy - (Math.floor(voters.length / 2) + 1))
 }

@@ -1,3 +1,4 @@
+import type { ForeignEndpoint } from '../../contract'
 import { normalUrl, revisionOfMost } from '../../etcd'
 import type { ListedMember, StatusAnswer } from './memberTransport'
 import type { RouteAnswer } from './statusRound'
@@ -13,8 +14,15 @@ export interface KnownMember extends ListedMember {
   /** When the question went out that it answered at this look; null without an answer. */
   readonly askedMs: number | null
   readonly error: string | null
-  /** It leads or follows somebody, as far as it or the others say. */
-  readonly healthy: boolean
+  /** Whether it has a leader, according to itself or its peers. Null without evidence. */
+  readonly healthy: boolean | null
+  /** Another cluster responds at its address. */
+  readonly isForeign?: boolean
+}
+
+/** The member's health in the fields of the API, from which `healthOf` and `quorumOf` derive everything else. */
+export function healthFields({ healthy, sight, isLearner, latencyMs }: KnownMember) {
+  return { healthy: healthy === true, observed: healthy !== null && sight !== 'unobserved', isLearner, latencyMs }
 }
 
 /** The newest revision that most members have reached; null while none has told. Learners have no say where voters have. */
@@ -38,6 +46,7 @@ export type Sight =
 export interface Census {
   readonly clusterId: string | null
   readonly members: readonly KnownMember[]
+  readonly foreign: readonly ForeignEndpoint[]
   /** One sentence about endpoints that fit no member; null when there are none. */
   readonly error: string | null
 }
@@ -64,8 +73,7 @@ export function countMembers(
   recordedId: string | null = null,
 ): Count {
   const clusterId = recordedId ?? mostNamed(answers.flatMap((a) => (a.status === null ? [] : [a.status.clusterId])))
-  const foreign = answers.filter((a) => a.status !== null && a.status.clusterId !== clusterId)
-  const own = answers.filter((a) => !foreign.includes(a))
+  const own = answers.map((answer) => rejectForeign(answer, clusterId))
   const known = new Set(listed.map((m) => m.id))
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
@@ -75,7 +83,11 @@ export function countMembers(
   const silent = all.filter((m) => !answering.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const stranger = strangers.length >= silent.length ? (strangers[0] ?? null) : null
   const members = all.map((member) => withAnswer(member, own, stranger))
-  return { clusterId, members, error: foreignSentence(foreign, clusterId) ?? strangerSentence(own, members) }
+  return {
+    clusterId,
+    members,
+    error: own.find((a) => a.silence === 'foreign')?.error ?? strangerSentence(own, members),
+  }
 }
 
 function withAnswer(
@@ -98,14 +110,16 @@ function ownRoute(member: ListedMember, answers: readonly RouteAnswer[]): RouteA
   const urls = new Set(member.clientUrls.map(normalUrl))
   const silent = answers.filter((a) => a.status === null && !a.shared)
   return (
-    silent.find((a) => a.memberId === member.id) ?? silent.find((a) => a.configured && urls.has(a.endpoint)) ?? null
+    silent.find((a) => a.memberId === member.id) ??
+    silent.find((a) => (a.configured || a.silence === 'foreign') && urls.has(a.endpoint)) ??
+    null
   )
 }
 
 function silence(member: ListedMember, silent: RouteAnswer | null): string {
-  if (hasNotStarted(member)) return 'It was added to the cluster but has not started yet'
+  if (hasNotStarted(member)) return 'Added to the cluster but not started yet'
   const urls = member.clientUrls.map(normalUrl)
-  return silent?.error ?? `No endpoint answers for it; it advertises ${urls.join(', ') || 'none'}`
+  return silent?.error ?? `Not reachable at ${urls.join(', ') || 'any client URL'}`
 }
 
 export const hasNotStarted = (member: ListedMember) => member.clientUrls.length === 0 && member.name === ''
@@ -115,10 +129,11 @@ function placeholder(answer: RouteAnswer): ListedMember {
   return { id, name: id, clientUrls: [answer.endpoint], peerUrls: [], isLearner: answer.status?.isLearner ?? false }
 }
 
-function foreignSentence(foreign: readonly RouteAnswer[], clusterId: string | null): string | null {
-  const first = foreign[0]
-  if (first?.status == null) return null
-  return `${first.endpoint} belongs to cluster ${first.status.clusterId}, the other endpoints to ${clusterId}`
+/** A response from another cluster counts as a failure of the member that should be at that address. */
+function rejectForeign(answer: RouteAnswer, clusterId: string | null): RouteAnswer {
+  if (answer.status === null || answer.status.clusterId === clusterId) return answer
+  const error = `${answer.endpoint} belongs to cluster ${answer.status.clusterId}, expected ${clusterId}`
+  return { ...answer, status: null, latencyMs: null, silence: 'foreign', error }
 }
 
 /** Configured endpoints that fail and are no member's: nobody else would mention them. */

@@ -25,6 +25,8 @@ export interface Route {
   readonly source: MemberSource
   /** Member that answered last on this endpoint; null before the first answer. */
   memberId: string | null
+  /** The last response came from another cluster. A wiped member can keep its member ID, so the ID does not show this. */
+  isForeign: boolean
   /** Everybody who answered here, with the time of the last answer: several behind a load balancer or a proxy. */
   readonly answeredMs: Map<string, number>
   /** Why it failed last, in one sentence; null while it answers. */
@@ -86,13 +88,13 @@ export class MemberRoutes {
 
   /** The connection that last answered for the member, a configured one first. */
   of(memberId: string): Route | null {
-    return this.#all().find((r) => r.memberId === memberId) ?? null
+    return this.#all().find((r) => r.memberId === memberId && !r.isForeign) ?? null
   }
 
   /** Who is behind an endpoint; null when that is not one member alone. */
   behind(endpoint: string): string | null {
     const route = this.#all().find((r) => r.endpoint === normalUrl(endpoint))
-    return route?.answeredMs.size === 1 ? route.memberId : null
+    return route?.answeredMs.size === 1 && !route.isForeign ? route.memberId : null
   }
 
   close(): void {
@@ -110,6 +112,7 @@ export class MemberRoutes {
       configured,
       source: this.#transport.connect(endpoint),
       memberId: null,
+      isForeign: false,
       answeredMs: new Map(),
       explanation: null,
       ask: null,

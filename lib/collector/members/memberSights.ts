@@ -58,6 +58,12 @@ export class MemberSights {
     this.#heardMs.set(memberId, this.#timing.nowMs())
   }
 
+  /** Only members that still respond are witnesses: the last scrape of a dead member lists its peers as connected. */
+  seenByPeers(memberId: string): boolean | null {
+    const witnesses = [...this.#answers.keys()].filter((id) => this.#remembered(id, 'awaited') !== null)
+    return this.#vitals.seenByPeers(memberId, witnesses)
+  }
+
   forget(): void {
     this.#answers.clear()
     this.#silences.clear()
@@ -65,17 +71,19 @@ export class MemberSights {
   }
 
   /** `readOk`: a linearizable read goes through, so that a majority is there, whoever it is. */
-  judge(count: Count, startedMs: number, readOk: boolean): JudgedMembers {
+  judge(count: Count, startedMs: number, readOk: boolean | null): JudgedMembers {
     // What was missed while we stood still was not missed by them.
     const standstills = this.#timing.standstills()
-    if (standstills !== this.#standstills) this.#silences.clear()
+    if (standstills !== this.#standstills) {
+      for (const [id, { isDown }] of this.#silences) if (!isDown) this.#silences.delete(id)
+    }
     this.#standstills = standstills
     if (count.members.some(({ answer }) => answer !== null)) this.#answeredAwakeMs = this.#timing.awakeMs()
-    const isThere = readOk && this.#isAnswered()
+    const hasQuorum = this.#isAnswered() ? readOk : null
     const fallen: JudgedMembers['fallen'][number][] = []
     const members = count.members.map((counted) => {
       const wasDown = this.#silences.get(counted.listed.id)?.isDown ?? false
-      const member = this.#see(counted, startedMs, isThere)
+      const member = this.#see(counted, startedMs, hasQuorum)
       const silence = this.#silences.get(member.id)
       if (!wasDown && silence?.isDown) fallen.push({ member, sinceMs: silence.sinceMs })
       return member
@@ -87,7 +95,7 @@ export class MemberSights {
     return { members, fallen }
   }
 
-  #see(counted: CountedMember, startedMs: number, isThere: boolean): KnownMember {
+  #see(counted: CountedMember, startedMs: number, hasQuorum: boolean | null): KnownMember {
     const { listed, answer, error } = counted
     const { id } = listed
     if (answer?.status != null && answer.latencyMs !== null) {
@@ -95,11 +103,13 @@ export class MemberSights {
       this.#silences.delete(id)
       this.#answers.set(id, { status, latencyMs, endpoint, answeredAwakeMs: this.#timing.awakeMs() })
       const isLearner = status.isLearner ?? listed.isLearner
-      const healthy = status.hasLeader ?? isThere
+      const healthy = status.hasLeader ?? hasQuorum
       return { ...listed, isLearner, sight: 'answered', status, latencyMs, endpoint, askedMs, error, healthy }
     }
     const sight = this.#sightOf(counted, startedMs)
+    if (sight === 'silent') this.#answers.delete(id)
     const last = this.#remembered(id, sight)
+    const isRunning = last !== null || sight === 'busy' || this.seenByPeers(id) === true
     const vitals = sight === 'busy' ? this.#vitals.of(id) : null
     const status = last === null || vitals === null ? (last?.status ?? null) : withRole(last.status, vitals)
     return {
@@ -110,7 +120,8 @@ export class MemberSights {
       endpoint: last?.endpoint ?? null,
       askedMs: vitals?.atMs ?? null,
       error: this.#explain(counted, sight),
-      healthy: sight !== 'silent' && (status?.hasLeader ?? this.#vitals.seenByPeers(id) ?? isThere),
+      healthy: sight !== 'silent' && (status?.hasLeader ?? vitals?.hasLeader ?? (isRunning && hasQuorum ? true : null)),
+      isForeign: counted.silent?.silence === 'foreign',
     }
   }
 
@@ -118,12 +129,17 @@ export class MemberSights {
     const { id } = listed
     if (hasNotStarted(listed)) return 'silent'
     // Nobody here asks it alone, but the others know whether it is there.
-    if (silent === null && this.#vitals.seenByPeers(id) !== false) {
+    if (silent === null && this.seenByPeers(id) !== false) {
       this.#silences.delete(id)
       return this.#remembered(id, 'awaited') === null ? 'unobserved' : 'awaited'
     }
     const silence = this.#silences.get(id) ?? { sinceMs: startedMs, looks: 0, isDown: false }
     this.#silences.set(id, silence)
+    if (silent?.silence === 'foreign') {
+      // Metrics from this address come from the other cluster and are not a sign of life.
+      Object.assign(silence, { sinceMs: startedMs, isDown: true })
+      return 'silent'
+    }
     const heardMs = this.#lastSign(id)
     if (silent !== null && heardMs > silence.sinceMs) {
       Object.assign(silence, { sinceMs: heardMs, looks: 0, isDown: false })
@@ -144,7 +160,6 @@ export class MemberSights {
   }
 
   #remembered(memberId: string, sight: Sight): Memory | null {
-    if (sight === 'silent') return null
     const memory = this.#answers.get(memberId) ?? null
     const nowMs = this.#timing.awakeMs()
     const isFresh = memory !== null && this.#isAnswered() && nowMs - memory.answeredAwakeMs <= rememberedMs
@@ -153,11 +168,12 @@ export class MemberSights {
 
   #explain({ listed, silent, error }: CountedMember, sight: Sight): string | null {
     if (sight === 'awaited') return null
-    if (sight === 'unobserved') return 'It cannot be asked alone from here'
+    if (sight === 'unobserved') return 'Cannot be polled directly'
+    if (silent === null && !hasNotStarted(listed)) return `${error}, and its peers are not connected to it`
     if (sight === 'silent' || silent?.silence === 'failed') return error
     return this.#vitals.of(listed.id)?.isDefragmenting
-      ? 'It is busy with a defragmentation, and answers when that is over'
-      : 'It is busy: Status is not answered, but other signs of it arrive'
+      ? 'Busy with defragmentation'
+      : 'Running, but not responding to Status requests'
   }
 }
 

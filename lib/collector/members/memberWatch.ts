@@ -21,6 +21,7 @@ import type { MemberTransport } from './memberTransport'
 import { MetricsScraper } from './metricsScraper'
 import { OwnTime, type Standstill } from './ownTime'
 import { createPromptness } from './promptSamples'
+import { quorumSamples } from './quorumSamples'
 import type { RevisionTarget } from './revisionCheck'
 import { RevisionChecker } from './revisionChecker'
 import { type PollResult, StatusPoller } from './statusPoller'
@@ -48,7 +49,7 @@ const pausedAfterMinMs = 5_000
 /** A read that takes longer is slow enough. */
 const timedReadMs = 2_000
 /** The part that fails when a look does. */
-const notLooked = 'the members are not looked at'
+const notLooked = 'failed to poll the members'
 
 export interface MemberWatchOptions {
   readonly settings: ClusterSettings
@@ -160,7 +161,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       const newest = await writer.newestLeader(cluster)
       return newest === null ? null : resumeLeader(newest)
     } catch (error) {
-      troubles.failed('the last recorded leader is not read', error)
+      troubles.failed('failed to read the last recorded leader', error)
       return null
     }
   }
@@ -174,6 +175,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       alarmMemory.forget()
     }
     lastClusterId = clusterId ?? lastClusterId
+    for (const { endpoint, clusterId: found } of result.census.foreign) {
+      if (latest?.census.foreign.some((known) => known.endpoint === endpoint)) continue
+      log(`cluster ID mismatch: ${endpoint} belongs to cluster ${found}, expected ${clusterId}`, 'warn')
+    }
     latest = result
     if (result.read?.ok) quickestReadMs = Math.min(quickestReadMs, result.read.latencyMs)
     for (const member of result.census.members) if (member.sight === 'answered') seenMs.set(member.id, result.atMs)
@@ -207,7 +212,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     for (const { what, remedy } of restrictions) {
       if (saidRestrictions.has(what)) continue
       saidRestrictions.add(what)
-      log(remedy === null ? what : `${what}. To see it: ${remedy}`)
+      log(remedy === null ? what : `${what}. Run: ${remedy}`)
     }
     return restrictions
   }
@@ -218,11 +223,16 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   /** What each look tells, beside what scrapes do. */
-  function samplesOf({ census: { members }, read }: PollResult): SampleInput[] {
+  function samplesOf({ census, read }: PollResult): SampleInput[] {
+    const { members, foreign } = census
     // Nobody was seen, and nobody is known to be away: this look measured nothing.
-    if (members.every(({ sight }) => sight === 'awaited' || sight === 'unobserved')) return []
+    if (foreign.length === 0 && members.every(({ sight }) => sight === 'awaited' || sight === 'unobserved')) return []
     const alarms = clusterAlarms(members, scraper.alarms)
-    return [...statusSamples(members, read), ...clusterSamples(members, compared(), alarms, alarmMemory.raised)]
+    return [
+      ...statusSamples(members, read),
+      ...quorumSamples(census, read?.ok ?? null),
+      ...clusterSamples(members, compared(), alarms, alarmMemory.raised),
+    ]
   }
 
   /** Kept as a sample, so that the hole in the lanes has its reason. */
@@ -230,7 +240,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     // Shorter ones leave no hole, and come often on a machine with much to do.
     if (toMs - fromMs >= pausedAfterMinMs) {
       const seconds = Math.round((toMs - fromMs) / 1_000)
-      log(`etcdscope stood still for ${seconds} s (paused, suspended or without processor time): not observed`, 'warn')
+      log(`etcdscope stalled for ${seconds} s (paused, suspended or short of CPU) and did not poll the members`, 'warn')
     }
     await store([standstillSample(toMs - fromMs)], toMs)
   }
@@ -238,7 +248,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   async function store(samples: readonly SampleInput[], atMs = clock.nowMs()): Promise<void> {
     if (samples.length === 0) return
     options.onWrite?.()
-    await troubles.during('samples are not stored', () => writer.writeSamples(cluster, atMs, samples))
+    await troubles.during('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
   }
 
   async function scrapeLoop(): Promise<void> {
@@ -251,8 +261,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   async function scrapeOnce(result: PollResult): Promise<void> {
-    await troubles.during('metrics are not scraped', async () => {
-      const members = result.census.members.filter((m) => m.name !== '')
+    await troubles.during('failed to scrape metrics', async () => {
+      const members = result.census.members.filter((m) => m.name !== '' && !m.isForeign)
       const scraped = await scraper.round(members, signal)
       await store([...samplesOf(latest ?? result), ...scraped])
     })
@@ -335,7 +345,7 @@ function newer(a: bigint | null, b: bigint | null): bigint | null {
 /** Addresses of one cluster are most often set up alike: the first sentence says what to do about all. */
 function metricsRestriction([first, ...more]: readonly string[]): Restriction[] {
   if (first === undefined) return []
-  const others = more.length === 0 ? '' : `. The same holds for ${more.length} more`
+  const others = more.length === 0 ? '' : `. The same applies to ${more.length} more`
   return [{ what: `Metrics are not recorded: ${first.replace(/\.$/, '')}${others}`, remedy: null }]
 }
 
@@ -355,13 +365,13 @@ function restrictionsOf({ refusing, census }: PollResult, vitals: VitalSigns): R
   const found: Restriction[] = []
   if (refusing.some(({ id }) => vitals.of(id) === null)) {
     const what =
-      'Who leads, raft indexes and sizes are not visible: only root may ask Status here, and /metrics is not served where members are asked. Name its addresses in metricsUrls'
+      'The leader, Raft indexes and database sizes are unknown. Status requires the root role, and the client URLs do not serve /metrics. Set metricsUrls'
     found.push({ what, remedy: null })
   }
   const hidden = census.members.filter(({ sight }) => sight === 'unobserved')
   if (hidden.length > 0) {
     const names = hidden.map(({ id, name }) => name || id).join(', ')
-    const what = `Not observed separately: ${names}. No address reaches them alone from here; give each member's own as an endpoint`
+    const what = `Cannot poll these members directly: ${names}. Add an endpoint for each of them`
     found.push({ what, remedy: null })
   }
   return found

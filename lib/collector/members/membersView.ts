@@ -1,9 +1,9 @@
-import type { Member, Restriction } from '../../contract'
+import type { ForeignEndpoint, Member, Restriction } from '../../contract'
 import { maxBigInt } from '../../core/int64'
 import { compareVersions, knownBugs } from '../../etcd'
 import { type Agreement, agreementOf, type Compared } from './agreement'
 import type { ClusterAlarms } from './alarms'
-import { type Census, headOf, type KnownMember } from './knownMembers'
+import { type Census, headOf, healthFields, type KnownMember } from './knownMembers'
 import { type LeaderState, leadingNow } from './leaderDerivation'
 
 /** What is known of a cluster's members now. Unknown is null, never a guess. */
@@ -21,6 +21,7 @@ export interface MembersView extends ClusterAlarms {
   /** A linearizable read goes through; null before the first was tried. */
   readonly healthy: boolean | null
   readonly members: readonly Member[]
+  readonly foreign: readonly ForeignEndpoint[]
   /** What this cluster does not let us see, each named once. */
   readonly restrictions: readonly Restriction[]
   readonly error: string | null
@@ -67,6 +68,7 @@ export function membersView(input: ViewInput): MembersView {
       ...memberOf(member, leading, input.extras),
       ...agreementOf(member.id, census.members, input.extras.compared),
     })),
+    foreign: census.foreign,
     ...input.alarms,
     restrictions: input.restrictions,
     error: clusterError(input, statuses.length),
@@ -87,12 +89,10 @@ function memberOf(
     clientUrls: [...member.clientUrls],
     peerUrls: [...member.peerUrls],
     isLeader: leading?.leader.memberId === member.id,
-    isLearner: member.isLearner,
     version: status?.version ?? null,
-    healthy: member.healthy,
-    observed: member.sight !== 'unobserved',
+    ...healthFields(member),
     latencyMs: member.latencyMs === null ? null : Math.round(member.latencyMs * 100) / 100,
-    error: member.error ?? (member.healthy ? null : 'It answers, but knows no leader'),
+    error: member.error ?? (member.healthy === false ? 'Responding, but has no leader' : null),
     raftTerm: status?.raftTerm.toString() ?? null,
     raftIndex: status?.raftIndex?.toString() ?? null,
     raftAppliedIndex: status?.raftAppliedIndex?.toString() ?? null,
@@ -111,10 +111,10 @@ function memberOf(
 function clusterError({ census, healthy, leader, readError }: ViewInput, answering: number): string | null {
   if (answering === 0) {
     const cause = census.error ?? census.members.find((m) => m.error !== null)?.error
-    return cause == null ? 'No member answers' : `No member answers: ${cause}`
+    return cause == null ? 'No member responds' : `No member responds: ${cause}`
   }
   if (leader !== null && !leader.holds) return 'The cluster has no leader'
-  if (healthy === false) return `The cluster does not answer reads: ${readError ?? 'no quorum'}`
+  if (healthy === false) return `Linearizable reads fail: ${readError ?? 'no quorum'}`
   return census.error
 }
 

@@ -6,6 +6,10 @@ const prompt: ReadonlySet<string> = new Set([
   'etcdscope_alarm',
   'etcdscope_hash_agrees',
   'etcdscope_failures_tolerated',
+  'etcdscope_has_quorum',
+  'etcdscope_members_unhealthy',
+  'etcdscope_member_voting',
+  'etcdscope_foreign_endpoint',
 ])
 
 /**

@@ -2,6 +2,7 @@ import { ScopeError } from '../../core/errors'
 import { normalUrl } from '../../etcd'
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
 import type { Membership } from '../etcd/membership'
+import { ForeignEndpoints } from './foreignEndpoints'
 import { type Census, countMembers, headOf, type KnownMember } from './knownMembers'
 import { deriveLeader, type LeaderState } from './leaderDerivation'
 import type { MemberLook } from './leaderView'
@@ -16,7 +17,7 @@ import type { VitalSigns } from './vitals'
 
 /** A leader that stalls answers reads late before it is voted out; healthy ones take milliseconds. */
 const promptReadMs = 500
-const listIntervalMs = 10_000
+const listIntervalMs = 2_000
 /** Members that are late are asked for another sign of life this often. */
 const signIntervalMs = 900
 const silentSignIntervalMs = 10_000
@@ -49,6 +50,9 @@ export class StatusPoller {
   readonly #options: PollerOptions
   readonly #sights: MemberSights
   readonly #unprivileged: UnprivilegedStatus
+  readonly #foreign = new ForeignEndpoints()
+  /** A removed member can keep responding, but it no longer counts. */
+  readonly #removed = new Set<string>()
   #clusterId: string | null = null
   #listed: readonly ListedMember[] = []
   /** Where no list is to be had: everybody who answered. */
@@ -84,15 +88,23 @@ export class StatusPoller {
     const asked = routes.asked(this.#listed, this.#answeredAlone)
     const reader = withRead ? this.#reader(asked) : null
     const [{ startedMs, atMs, answers: given }, read] = await Promise.all([
-      askStatus(asked, answerMs, timing),
+      askStatus(asked, answerMs, timing, membership?.clusterId ?? this.#clusterId),
       reader === null ? null : readThrough(reader, readLimitMs(reader), timing),
     ])
-    this.#takeRead(read)
+    if (!reader?.isForeign) this.#takeRead(read)
+    // With no member left to read from, an earlier success is no longer evidence.
+    if (withRead && reader === null && this.#read?.ok) this.#takeRead({ ...this.#read, ok: false })
     const recordedId = membership?.clusterId ?? null
     // Whatever happens at the address of a former member says nothing about this cluster.
     const outdated = membership?.outdated.map(normalUrl) ?? []
-    const relevant = given.filter((a) => !outdated.includes(a.endpoint) || a.status?.clusterId === recordedId)
-    const answers = await this.#unprivileged.complete(relevant, this.#leader)
+    const relevant = given
+      .filter((a) => !outdated.includes(a.endpoint) || a.status?.clusterId === recordedId)
+      .filter((a) => !this.#isUnrelated(a))
+    const foreign = relevant.filter(
+      (a) => recordedId !== null && a.status !== null && a.status.clusterId !== recordedId,
+    )
+    const rest = relevant.filter((a) => !foreign.includes(a))
+    const answers = [...(await this.#unprivileged.complete(rest, this.#leader)), ...foreign]
     let count = countMembers(answers, this.#roll(), recordedId)
     if (count.clusterId !== null && count.clusterId !== this.#clusterId) {
       if (this.#clusterId !== null) this.#startOver()
@@ -116,7 +128,7 @@ export class StatusPoller {
       own.flatMap((a) => (a.configured && !a.shared && a.status !== null ? [a.status.memberId] : [])),
     )
 
-    const { members, fallen } = this.#sights.judge(count, startedMs, this.#read?.ok ?? true)
+    const { members, fallen } = this.#sights.judge(count, startedMs, this.#read?.ok ?? null)
     this.#askForSigns(members)
     const stoodStillMs = timing.stoodStillMs()
     const shown = members.filter((m) => m.status !== null || m.name !== '')
@@ -133,7 +145,12 @@ export class StatusPoller {
     this.#leader = state
     const refusing = new Set(answers.flatMap((a) => (a.refused && a.status !== null ? [a.status.memberId] : [])))
     return {
-      census: { clusterId: count.clusterId ?? this.#clusterId, members, error: count.error },
+      census: {
+        clusterId: count.clusterId ?? this.#clusterId,
+        members,
+        foreign: this.#foreign.update(answers, this.#clusterId, timing.awakeMs()),
+        error: count.error,
+      },
       leader: state,
       read: this.#read,
       lanes: [
@@ -151,8 +168,20 @@ export class StatusPoller {
     this.#leader = null
     this.#listed = []
     this.#met.clear()
+    this.#removed.clear()
+    this.#read = null
     this.#listedMs = Number.NEGATIVE_INFINITY
     this.#sights.forget()
+  }
+
+  /** A response from a removed member, or from another etcd at a URL that is only valid inside the cluster's network. */
+  #isUnrelated({ status, configured, memberId, endpoint }: RouteAnswer): boolean {
+    if (status === null) return false
+    // A restore can bring a removed member back, and then it has a leader.
+    if (status.clusterId === this.#clusterId) return this.#removed.has(status.memberId) && status.hasLeader === false
+    if (configured || memberId !== null) return false
+    const advertiser = this.#listed.find(({ clientUrls }) => clientUrls.map(normalUrl).includes(endpoint))
+    return advertiser === undefined || this.#sights.seenByPeers(advertiser.id) === true
   }
 
   #roll(): readonly ListedMember[] {
@@ -166,7 +195,9 @@ export class StatusPoller {
     if (leader !== null && !this.#missedRead) return leader
     // A learner answers no such read.
     const learners = new Set(this.#listed.flatMap((m) => (m.isLearner ? [m.id] : [])))
-    const known = asked.filter((r) => r.memberId !== null && r.explanation === null && !learners.has(r.memberId))
+    const known = asked.filter(
+      (r) => r.memberId !== null && r.explanation === null && !r.isForeign && !learners.has(r.memberId),
+    )
     return known[this.#rotation++ % Math.max(1, known.length)] ?? null
   }
 
@@ -180,7 +211,7 @@ export class StatusPoller {
   /** A member that is late may be busy: its metrics tell, at the next look. */
   #askForSigns(members: readonly KnownMember[]): void {
     const { timing, vitals } = this.#options
-    const late = members.filter(({ sight }) => sight === 'awaited' || sight === 'busy' || sight === 'silent')
+    const late = members.filter(({ sight, isForeign }) => sight !== 'answered' && sight !== 'unobserved' && !isForeign)
     const everyMs = late.every(({ sight }) => sight === 'silent') ? silentSignIntervalMs : signIntervalMs
     if (late.length === 0 || Math.abs(timing.nowMs() - this.#askedSignsMs) < everyMs) return
     this.#askedSignsMs = timing.nowMs()
@@ -204,14 +235,17 @@ export class StatusPoller {
     )
     const inOrder = answering.sort((a, b) => Number(b.hasLeader ?? false) - Number(a.hasLeader ?? false))
     let tries = 2
-    for (const { endpoint, clusterId } of inOrder) {
+    for (const { endpoint, clusterId, memberId } of inOrder) {
       if (tries-- === 0) return
       try {
         const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList()
         if (clusterId !== this.#clusterId) return
         // A gRPC proxy lists itself, without an id.
         const members = (listed ?? []).filter(({ id }) => id !== '0')
-        if (members.length === 0) continue
+        // A load balancer may have sent this request to another cluster.
+        if (!members.some(({ id }) => id === memberId)) continue
+        for (const { id } of this.#listed) this.#removed.add(id)
+        for (const { id } of members) this.#removed.delete(id)
         this.#listed = members.sort((a, b) => (a.name || '~').localeCompare(b.name || '~', 'en', { numeric: true }))
         return
       } catch (error) {

@@ -26,9 +26,9 @@ export interface RouteAnswer {
   readonly refused: boolean
   /**
    * Without an answer: `failed` when the question came to an end, `overdue` when it has waited for longer than any
-   * answer should take, `awaited` when it is too early to say.
+   * answer should take, `awaited` when it is too early to say, `foreign` when another cluster responded.
    */
-  readonly silence: 'failed' | 'overdue' | 'awaited' | null
+  readonly silence: 'failed' | 'overdue' | 'awaited' | 'foreign' | null
 }
 
 export interface ReadOutcome {
@@ -65,13 +65,14 @@ export async function askStatus(
   routes: readonly Route[],
   answerMs: number | null,
   timing: Timing,
+  clusterId: string | null,
 ): Promise<{ startedMs: number; atMs: number; answers: RouteAnswer[] }> {
   const startedMs = timing.nowMs()
   let atMs = startedMs
   const due = routes.filter((route) => timing.awakeMs() >= route.restsUntilMs)
   await Promise.all(
     due.map(async (route) => {
-      const ask = await askRoute(route, limitOf(route, answerMs), timing)
+      const ask = await askRoute(route, limitOf(route, answerMs), timing, clusterId)
       // Members that are silent do not delay the moment at which the others' answers were known.
       if (ask.outcome !== null && 'status' in ask.outcome) atMs = Math.max(atMs, timing.nowMs())
     }),
@@ -87,7 +88,7 @@ function limitOf({ latenciesMs }: Route, answerMs: number | null): number {
   return Math.min(answerBoundsMs.max, Math.max(answerBoundsMs.min, 4 * Math.max(0, ...latenciesMs)))
 }
 
-async function askRoute(route: Route, limitMs: number, timing: Timing): Promise<Ask> {
+async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Promise<Ask> {
   const open = route.ask
   // One that is overdue delays no look; it is seen at the end of this one, or at the next.
   if (open !== null && open.outcome === null) return open
@@ -95,7 +96,7 @@ async function askRoute(route: Route, limitMs: number, timing: Timing): Promise<
   if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
   const waitMs = Math.min(limitMs, Math.max(lookMs, 2 * Math.max(0, ...route.latenciesMs)))
   for (let tries = 1; ; tries++) {
-    const ask = begin(route, limitMs, timing)
+    const ask = begin(route, limitMs, timing, clusterId)
     let standstills: number
     do {
       standstills = timing.standstills()
@@ -106,7 +107,7 @@ async function askRoute(route: Route, limitMs: number, timing: Timing): Promise<
   }
 }
 
-function begin(route: Route, limitMs: number, timing: Timing): Ask {
+function begin(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Ask {
   const done = new AbortController()
   const fromMs = timing.elapsedMs()
   // Twice the limit: the answer after it is late, and better than none.
@@ -118,8 +119,11 @@ function begin(route: Route, limitMs: number, timing: Timing): Ask {
         route.latenciesMs.push(latencyMs)
         if (route.latenciesMs.length > latenciesKept) route.latenciesMs.shift()
       }
-      route.memberId = status.memberId
-      route.answeredMs.set(status.memberId, timing.nowMs())
+      route.isForeign = clusterId !== null && status.clusterId !== clusterId
+      if (!route.isForeign) {
+        route.memberId = status.memberId
+        route.answeredMs.set(status.memberId, timing.nowMs())
+      }
       route.explanation = null
       route.failures = 0
       ask.outcome = { status, latencyMs }
@@ -189,7 +193,7 @@ function answerOf(route: Route, limitMs: number, timing: Timing): RouteAnswer {
     return { ...common, status: outcome.status, latencyMs: outcome.latencyMs, error: null, silence: null }
   }
   const waitedMs = ask === null ? 0 : timing.awakeMs() - ask.awakeMs
-  const sentence = `${endpoint} did not answer within ${Math.max(waitedMs, lookMs) / 1000} s`
+  const sentence = `${endpoint} did not respond within ${Math.max(waitedMs, lookMs) / 1000} s`
   const sleptThrough = ask !== null && timing.standstills() !== ask.standstills
   return {
     ...common,
@@ -210,7 +214,7 @@ export async function readThrough(route: Route, deadlineMs: number, timing: Timi
   const read = route.source.linearizableRead(deadlineMs).finally(() => done.abort())
   const late = timing.sleep(deadlineMs, done.signal).then(async () => {
     if (!done.signal.aborted)
-      throw new ScopeError('UNREACHABLE', `No quorum answered a read within ${deadlineMs / 1000} s`)
+      throw new ScopeError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
   })
   try {
     await Promise.race([read, late.then(() => read)])

@@ -32,6 +32,8 @@ export const vitalFamilies: readonly string[] = [versionMetric, defragmentingMet
 
 /** A member whose metrics do not come within this time is no better known by them. */
 const scrapeLimitMs = 700
+/** Older scrapes are not evidence of a peer connection. */
+const peerReportMs = 120_000
 const versionAgainMs = 300_000
 
 export class VitalSigns {
@@ -100,10 +102,13 @@ export class VitalSigns {
     done.abort()
   }
 
-  /** Whether the other members are connected with it; null where none of them says. */
-  seenByPeers(memberId: string): boolean | null {
-    const words = [...this.#known.values()].flatMap(({ peers }) => peers.get(memberId) ?? [])
-    return words.length === 0 ? null : words.includes(true)
+  /** Whether any of the `witnesses` has a peer connection to the member. Null if none has recently reported its peers. */
+  seenByPeers(memberId: string, witnesses: readonly string[]): boolean | null {
+    const reports = witnesses
+      .flatMap((id) => (id === memberId ? [] : (this.#known.get(id) ?? [])))
+      .filter(({ atMs, peers }) => peers.size > 0 && this.#clock.nowMs() - atMs <= peerReportMs)
+    // etcd has no series for a peer that it has not reached since it started, so a missing one means disconnected.
+    return reports.length === 0 ? null : reports.some(({ peers }) => peers.get(memberId) === true)
   }
 
   forgetAllBut(present: ReadonlySet<string>): void {

@@ -64,7 +64,7 @@ async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
     alarms: known?.alarms ?? [],
     restrictions: known?.restrictions ?? [],
     alarmsKnown: known?.alarmsKnown ?? true,
-    foreign: [],
+    foreign: silence === null ? (known?.foreign ?? []) : [],
     backup: null,
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }

@@ -248,9 +248,9 @@ describe('what is stored of alarms and agreement', () => {
   const corrupt = [{ memberId: '0', type: 'CORRUPT' as const }]
   const none: Compared = { hashes: new Map(), differences: [], revisions: new Set() }
   const samples = (status: StatusAnswer | null, scraped: typeof corrupt, compared = none) =>
-    clusterSamples([member(status)], compared, clusterAlarms([member(status)], scraped), [])
-      .filter(({ metric }) => metric !== 'etcdscope_failures_tolerated')
-      .map(({ labels, value }) => `${labels.type ?? 'agrees'} ${labels.member ?? 'cluster'} ${value}`)
+    clusterSamples([member(status)], compared, clusterAlarms([member(status)], scraped), []).map(
+      ({ labels, value }) => `${labels.type ?? 'agrees'} ${labels.member ?? 'cluster'} ${value}`,
+    )
   const status = (errors: readonly string[] | null) => statusOf('a', 'a', { errors })
 
   it.each([

@@ -75,7 +75,7 @@ describe('the census of one round', () => {
     )
     expect(count.clusterId).toBe('c1')
     expect(count.members.map((m) => m.listed.id)).toEqual(['a', 'b'])
-    expect(count.error).toBe('http://h:3 belongs to cluster c2, the other endpoints to c1')
+    expect(count.error).toBe('http://h:3 belongs to cluster c2, expected c1')
   })
 
   it('a member that the list does not know yet is there under its id', () => {
@@ -87,7 +87,7 @@ describe('the census of one round', () => {
     expect(count.clusterId).toBeNull()
     expect(count.members.map((m) => m.error)).toEqual([
       'http://h:1 refused the connection',
-      'No endpoint answers for it; it advertises http://h:2',
+      'Not reachable at http://h:2',
     ])
   })
 })

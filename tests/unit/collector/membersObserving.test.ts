@@ -70,7 +70,7 @@ describe('a look at members that are there', () => {
     expect(own.view()).toMatchObject({ healthy: true, error: null, leader: { memberId: 'a' } })
     const seconds = own.samples('etcdscope_standstill_seconds').map((sample) => Math.round(sample.value))
     expect(seconds).toEqual([2, 4, 90, 3_600])
-    expect(own.logs.filter((line) => line.includes('stood still'))).toHaveLength(2)
+    expect(own.logs.filter((line) => line.includes('stalled'))).toHaveLength(2)
     await own.stop()
   })
 
@@ -146,7 +146,7 @@ it('metrics that are served elsewhere are named with the setting, until they are
   }
   const own = watchOf(world)
   await world.clock.advance(10_000)
-  const what = `Metrics are not recorded: ${hint('a').replace(/\.$/, '')}. The same holds for 2 more`
+  const what = `Metrics are not recorded: ${hint('a').replace(/\.$/, '')}. The same applies to 2 more`
   expect(own.view()?.restrictions).toEqual([{ what, remedy: null }])
   for (const id of downs) world.metrics.set(urlOf(id), metricsOf(id, {}))
   await world.clock.advance(10_000)
@@ -206,7 +206,7 @@ describe('one address for several members', () => {
     world.answers.delete(balancer)
     world.read = new ScopeError('UNREACHABLE', 'refused')
     await world.clock.advance(20_000)
-    expect(own.view()).toMatchObject({ leader: null, error: expect.stringMatching(/^No member answers: .*balancer/) })
+    expect(own.view()).toMatchObject({ leader: null, error: expect.stringMatching(/^No member responds: .*balancer/) })
     expect(own.view()?.members.some((m) => m.healthy)).toBe(false)
     expect(downs.flatMap(own.lane)).toEqual(['leader', 'follower', 'follower'])
     await own.stop()
@@ -221,9 +221,9 @@ describe('one address for several members', () => {
     await world.clock.advance(60_000)
     expect(own.lane('b')).toEqual([])
     expect(own.ups('b')).toEqual([])
-    expect(own.member('b')).toMatchObject({ observed: false, healthy: true })
+    expect(own.member('b')).toMatchObject({ observed: false, healthy: false })
     expect(own.view()?.restrictions).toEqual([{ what: expect.stringContaining('m-b, m-c'), remedy: null }])
-    expect(own.logs.filter((line) => line.includes('Not observed separately'))).toHaveLength(1)
+    expect(own.logs.filter((line) => line.includes('Cannot poll these members'))).toHaveLength(1)
     await own.stop()
   })
 

@@ -49,7 +49,7 @@ describe('one poll after the other', () => {
     const again = clock.nowMs()
     const later = await poller.poll()
     expect(clock.nowMs() - again).toBeLessThanOrEqual(50)
-    const error = 'http://c:2379 did not answer within 2.1 s'
+    const error = 'http://c:2379 did not respond within 2.1 s'
     expect(later.census.members[2]).toMatchObject({ sight: 'silent', healthy: false, status: null, error })
     expect(later.lanes[0]).toMatchObject({ atMs: before, states: [{ memberId: 'c', state: 'down' }] })
   })
@@ -69,7 +69,7 @@ describe('one poll after the other', () => {
     expect(leader).toMatchObject({ name: 'm-x', holds: true })
   })
 
-  it('the member list is asked for every ten seconds, and at once when somebody new answers', async () => {
+  it('the member list is asked for every two seconds, and at once when somebody new answers', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     for (let i = 0; i < 9; i++) {
@@ -77,11 +77,11 @@ describe('one poll after the other', () => {
       await world.clock.advance(1_000)
     }
     const listsAsked = () => world.calls.filter((call) => call.startsWith('MemberList')).length
-    expect(listsAsked()).toBe(1)
+    expect(listsAsked()).toBe(5)
     world.list = ['a', 'b', 'd'].map((id) => listedAs(id))
     world.answers.set(urlOf('c'), statusOf('d', 'a'))
     const { census } = await poller.poll()
-    expect(listsAsked()).toBe(2)
+    expect(listsAsked()).toBe(6)
     expect(census.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
   })
 
