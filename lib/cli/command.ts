@@ -14,7 +14,6 @@ export interface CommandSpec {
   readonly arguments?: Readonly<Record<string, ArgumentSpec>>
   /** By their long names, without the dashes. */
   readonly options?: Readonly<Record<string, OptionSpec>>
-  /** The first one is shown in docs/reference/cli.md. */
   readonly examples: readonly Example[]
   /** What an exit code means here, where it is not what it means everywhere (exitCodes.ts). */
   readonly exitCodes?: Readonly<Record<number, string>>

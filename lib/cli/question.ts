@@ -3,7 +3,7 @@ import { endedBySignals } from './endedBySignals'
 import type { Source } from './source/source'
 import { visibleJson } from './terminal/visibleText'
 
-const sourceOptions = {
+export const sourceOptions = {
   server: {
     value: 'URL',
     help: 'query a running etcdscope instead of the database (overrides ETCDSCOPE_URL)',
@@ -14,7 +14,7 @@ const sourceOptions = {
   },
 } as const satisfies CommandSpec['options']
 
-const formatOptions = {
+export const formatOptions = {
   output: { short: 'o', value: 'FORMAT', choices: ['text', 'json'], help: 'output format: text (default) or json' },
   json: { help: 'same as -o json' },
 } as const satisfies CommandSpec['options']

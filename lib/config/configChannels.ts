@@ -11,7 +11,7 @@ interface Surroundings {
 }
 
 /** Each of them may be given as itself, or as `…File` or `…Env` that names where it is. */
-const secretNames = new Set([
+export const secretNames = new Set([
   'url',
   ...channelKindNames.flatMap(fieldsOf).flatMap(({ name, secret }) => (secret === undefined ? [] : [name])),
 ])

@@ -109,7 +109,10 @@ const labels = z.record(
 )
 
 export const configCluster = z.strictObject({
-  name: z.string().regex(clusterNamePattern, `a name of ${clusterNameRule}`).describe(clusterNameRule),
+  name: z
+    .string()
+    .regex(clusterNamePattern, `a name of ${clusterNameRule}`)
+    .describe(`Unique cluster name (${clusterNameRule} characters).`),
   endpoints: may(list, 'Client URLs of the members. One of `endpoints`, `discoverySrv` and `kubernetes` is required.'),
   discoverySrv: may(text, 'Domain whose DNS SRV records list the members.'),
   discoverySrvName: may(text, 'SRV service name suffix, for domains with several clusters.'),
@@ -222,7 +225,7 @@ export const configFile = z.strictObject({
   databaseUrl: may(
     text,
     'Database location: `file:PATH` for SQLite, or a `postgresql://` URL.',
-    'file:./data/etcdscope.db',
+    'depends on the [installation](../getting-started/installation.md)',
   ),
   role: may(z.enum(['all', 'web', 'collector']), 'Which components this instance runs.', 'all'),
   retention: may(retention, 'Retention policy for recorded changes. If set, it is read-only in the UI.'),

@@ -20,9 +20,9 @@ const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label nam
 /** As in Prometheus: `=~` and `!~` match the whole value. */
 export const labelMatcher = z
   .object({
-    name: labelName,
-    op: z.enum(['=', '!=', '=~', '!~']).default('='),
-    value: z.string().max(1_000),
+    name: labelName.describe('Label name.'),
+    op: z.enum(['=', '!=', '=~', '!~']).default('=').describe('Match operator, as in Prometheus.'),
+    value: z.string().max(1_000).describe('Label value, or a regular expression that must match the entire value.'),
   })
   .check(({ value: { op, value }, issues }) => {
     const fault = op === '=~' || op === '!~' ? regexFault(value) : null
@@ -36,7 +36,7 @@ export const labelMatcher = z
   })
 export type LabelMatcher = z.infer<typeof labelMatcher>
 
-const where = z.array(labelMatcher).max(20).default([])
+const where = z.array(labelMatcher).max(20).default([]).describe('Label matchers. A series must match all of them.')
 
 export const windowFunction = z.enum([
   'rate',
@@ -55,10 +55,14 @@ export type WindowFunction = z.infer<typeof windowFunction>
 
 /** Which changes of the record count; a list means any of these, and a missing one means all. */
 export const changeSelector = z.object({
-  resources: z.array(z.string().min(1).max(200)).max(50).optional(),
-  namespaces: z.array(z.string().min(1).max(200)).max(50).optional(),
-  name: z.string().min(1).max(300).optional(),
-  managers: z.array(z.string().min(1).max(200)).max(50).optional(),
+  resources: z
+    .array(z.string().min(1).max(200))
+    .max(50)
+    .optional()
+    .describe('Resources to include, such as deployments.'),
+  namespaces: z.array(z.string().min(1).max(200)).max(50).optional().describe('Namespaces to include.'),
+  name: z.string().min(1).max(300).optional().describe('Object name.'),
+  managers: z.array(z.string().min(1).max(200)).max(50).optional().describe('Field managers to include.'),
   notManagers: z
     .array(z.string().min(1).max(200))
     .max(50)
@@ -68,11 +72,13 @@ export const changeSelector = z.object({
   ops: z
     .array(z.enum(['create', 'update', 'delete']))
     .max(3)
-    .optional(),
+    .optional()
+    .describe('Operations to include.'),
   significances: z
     .array(z.enum(['spec', 'status', 'metadata', 'heartbeat', 'none']))
     .max(5)
-    .optional(),
+    .optional()
+    .describe('Types of change to include.'),
   text: z.string().min(1).max(200).optional().describe('Substring of the key or the change summary.'),
   path: z
     .string()
@@ -85,7 +91,11 @@ export type ChangeSelector = z.infer<typeof changeSelector>
 
 /** One value for each of these; without any, one for all changes together. */
 export const changeGroup = z.enum(changeGroupNames)
-const changeGroups = z.array(changeGroup).max(5).default([])
+const changeGroups = z
+  .array(changeGroup)
+  .max(5)
+  .default([])
+  .describe('Fields to group the count by. Empty means one total.')
 
 export const alertState = z.enum(alertStates)
 export type AlertStateName = z.infer<typeof alertState>
@@ -191,9 +201,11 @@ const expressionNode = z.discriminatedUnion('op', [
 export const alertMeasure = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('metric'),
-    metric: metricName,
+    metric: metricName.describe('Name of a collected metric.'),
     where,
-    agg: z.enum(['last', 'avg', 'min', 'max', 'rate', 'increase', 'delta', 'p50', 'p90', 'p99']),
+    agg: z
+      .enum(['last', 'avg', 'min', 'max', 'rate', 'increase', 'delta', 'p50', 'p90', 'p99'])
+      .describe('Function applied to the samples in the window.'),
     windowMs: duration.default(300_000),
     across: z
       .enum(['each', 'sum', 'min', 'max', 'avg'])
@@ -203,11 +215,18 @@ export const alertMeasure = z.discriminatedUnion('kind', [
   }),
   z.object({
     kind: z.literal('changes'),
-    where: changeSelector,
+    where: changeSelector.describe('Selects the changes to count. Omitted filters match all changes.'),
     by: changeGroups,
     windowMs: duration.default(60_000),
   }),
-  z.object({ kind: z.literal('state'), state: alertState, windowMs: duration.optional() }),
-  z.object({ kind: z.literal('expression'), expression: alertExpression }),
+  z.object({
+    kind: z.literal('state'),
+    state: alertState.describe('The state to measure.'),
+    windowMs: duration.optional(),
+  }),
+  z.object({
+    kind: z.literal('expression'),
+    expression: alertExpression.describe('An expression tree that combines metrics, changes and states.'),
+  }),
 ])
 export type AlertMeasure = z.infer<typeof alertMeasure>

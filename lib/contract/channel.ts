@@ -27,10 +27,10 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
 const secret = z.string().min(1).max(4_000)
 
 /** A secret may be left out: a PUT without it keeps the stored one. */
-function schemaOf({ type, hint, optional, secret: isSecret }: ChannelField): z.ZodType {
+function schemaOf({ type, hint, description = hint, optional, secret: isSecret }: ChannelField): z.ZodType {
   const schema = isSecret !== undefined && type === 'text' ? secret : fieldSchemas[type]
   const whole = (optional === true && type !== 'port' && type !== 'encryption') || isSecret ? schema.optional() : schema
-  return hint === undefined ? whole : whole.describe(hint)
+  return description === undefined ? whole : whole.describe(description)
 }
 
 const kindSchemas = channelKindNames.map((kind) =>
@@ -54,10 +54,15 @@ export const quietHours = z.object({
     .max(7)
     .default([])
     .describe('Days of the week, where 0 is Sunday. Empty means every day.'),
-  from: clockTime,
-  to: clockTime,
-  timeZone: z.string().max(60).default('UTC').refine(isTimeZone, 'a time zone such as Europe/Berlin'),
-  exceptCritical: z.boolean().default(true),
+  from: clockTime.describe('Start time as HH:MM.'),
+  to: clockTime.describe('End time as HH:MM. If it is not after `from`, the period ends on the next day.'),
+  timeZone: z
+    .string()
+    .max(60)
+    .default('UTC')
+    .refine(isTimeZone, 'a time zone such as Europe/Berlin')
+    .describe('IANA time zone, such as Europe/Berlin.'),
+  exceptCritical: z.boolean().default(true).describe('Sends critical alerts even during quiet hours.'),
 })
 
 function isTimeZone(name: string): boolean {
@@ -69,15 +74,15 @@ function isTimeZone(name: string): boolean {
 }
 
 export const channelInput = z.strictObject({
-  name: z.string().trim().min(1, 'a name is required').max(120),
-  enabled: z.boolean().default(true),
-  target: channelTarget,
+  name: z.string().trim().min(1, 'a name is required').max(120).describe('Unique channel name.'),
+  enabled: z.boolean().default(true).describe('Whether the channel sends notifications.'),
+  target: channelTarget.describe('Where notifications are sent.'),
   matchers: z
     .array(labelMatcher)
     .max(20)
     .default([])
     .describe('Label matchers that select the alerts to send. Empty means all alerts.'),
-  minSeverity: severity.default('warning'),
+  minSeverity: severity.default('warning').describe('The lowest severity to send.'),
   groupBy: z
     .array(z.string().max(100))
     .max(10)
@@ -111,7 +116,10 @@ export const channelInput = z.strictObject({
     .default([])
     .describe('Periods without notifications. Delayed notifications are sent when the period ends.'),
   template: z
-    .object({ title: z.string().max(1_000).optional(), body: z.string().max(8_000).optional() })
+    .object({
+      title: z.string().max(1_000).optional().describe('Template for the notification title.'),
+      body: z.string().max(8_000).optional().describe('Template for the notification body.'),
+    })
     .default({})
     .describe('Notification templates, with the same placeholders as rule annotations.'),
 })

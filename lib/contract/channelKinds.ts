@@ -7,6 +7,8 @@ export interface ChannelField {
   readonly label: string
   readonly type: keyof FieldTypes
   readonly hint?: string
+  /** Text for OpenAPI and the configuration reference, if the form hint is missing or needs its label. */
+  readonly description?: string
   readonly optional?: true
   /**
    * Goes in and never comes out. `sent` ones go to the receiver as they are: a channel that is led to another receiver
@@ -39,7 +41,13 @@ export const channelKinds = {
     label: 'Webhook',
     place: 'url',
     fields: [
-      { name: 'url', label: 'URL', type: 'url', hint: 'Receives a POST request in the Alertmanager webhook format.' },
+      {
+        name: 'url',
+        label: 'URL',
+        type: 'url',
+        hint: 'Receives a POST request in the Alertmanager webhook format.',
+        description: 'URL that receives a POST request in the Alertmanager webhook format.',
+      },
       {
         name: 'secret',
         label: 'Signing secret',
@@ -59,10 +67,25 @@ export const channelKinds = {
         label: 'URL of Alertmanager',
         type: 'url',
         hint: 'Alertmanager applies its own routing and grouping.',
+        description: 'Base URL of Alertmanager, which applies its own routing and grouping.',
       },
-      { name: 'bearerToken', label: 'Bearer token', type: 'text', secret: 'sent', optional: true },
+      {
+        name: 'bearerToken',
+        label: 'Bearer token',
+        type: 'text',
+        secret: 'sent',
+        optional: true,
+        description: 'Token for bearer authentication.',
+      },
       { name: 'user', label: 'User', type: 'text', hint: 'A user listed in basic_auth_users.', optional: true },
-      { name: 'password', label: 'Password', type: 'text', secret: 'sent', optional: true },
+      {
+        name: 'password',
+        label: 'Password',
+        type: 'text',
+        secret: 'sent',
+        optional: true,
+        description: 'Password for basic authentication.',
+      },
     ],
   },
   slack: {
@@ -108,9 +131,16 @@ export const channelKinds = {
     label: 'ntfy',
     place: 'topic',
     fields: [
-      { name: 'topic', label: 'Topic', type: 'text' },
+      { name: 'topic', label: 'Topic', type: 'text', description: 'Topic to publish to.' },
       { name: 'url', label: 'Server', type: 'url', hint: 'Defaults to ntfy.sh.', optional: true },
-      { name: 'token', label: 'Access token', type: 'text', secret: 'sent', optional: true },
+      {
+        name: 'token',
+        label: 'Access token',
+        type: 'text',
+        secret: 'sent',
+        optional: true,
+        description: 'Access token for a protected topic.',
+      },
     ],
   },
   pagerduty: {
@@ -151,13 +181,32 @@ export const channelKinds = {
     label: 'E-mail',
     place: 'to',
     fields: [
-      { name: 'host', label: 'Mail server', type: 'host' },
-      { name: 'port', label: 'Port', type: 'port', optional: true },
-      { name: 'tls', label: 'Encryption', type: 'encryption', optional: true },
-      { name: 'from', label: 'From', type: 'address' },
-      { name: 'to', label: 'To', type: 'addresses', hint: 'Comma-separated recipient addresses.' },
-      { name: 'user', label: 'User', type: 'text', optional: true },
-      { name: 'password', label: 'Password', type: 'text', secret: 'sent', optional: true },
+      { name: 'host', label: 'Mail server', type: 'host', description: 'SMTP server host name.' },
+      { name: 'port', label: 'Port', type: 'port', optional: true, description: 'SMTP server port.' },
+      {
+        name: 'tls',
+        label: 'Encryption',
+        type: 'encryption',
+        optional: true,
+        description: 'How the SMTP connection is encrypted.',
+      },
+      { name: 'from', label: 'From', type: 'address', description: 'Sender address.' },
+      {
+        name: 'to',
+        label: 'To',
+        type: 'addresses',
+        hint: 'Comma-separated recipient addresses.',
+        description: 'List of recipient addresses.',
+      },
+      { name: 'user', label: 'User', type: 'text', optional: true, description: 'SMTP user name.' },
+      {
+        name: 'password',
+        label: 'Password',
+        type: 'text',
+        secret: 'sent',
+        optional: true,
+        description: 'SMTP password.',
+      },
     ],
   },
 } as const satisfies Record<string, Kind>

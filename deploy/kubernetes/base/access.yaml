@@ -8,12 +8,12 @@ kind: ClusterRole
 metadata:
   name: etcdscope
 rules:
-  # Everything, also custom resources that come later, and Secrets: only who lists them sees that they change. Their
-  # values are never stored. `get` on everything would allow more than reading, such as commands through `nodes/proxy`.
+  # The wildcard covers future custom resources. It includes Secrets so that their changes are recorded, but Secret
+  # values are never stored. Do not add `get`: it would allow running commands through `nodes/proxy`.
   - apiGroups: ["*"]
     resources: ["*"]
     verbs: [list, watch]
-  # Its uid tells one cluster from another.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: [""]
     resources: [namespaces]
     resourceNames: [kube-system]

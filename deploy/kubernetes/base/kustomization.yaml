@@ -11,7 +11,7 @@ resources:
   - statefulset.yaml
   - service.yaml
   - networkpolicy.yaml
-# The environment variables of docs/reference/environment.md. An overlay adds its own with `behavior: merge`.
+# See docs/reference/environment.md for the variables. Overlays can add more with `behavior: merge`.
 configMapGenerator:
   - name: etcdscope
     literals:

@@ -6,8 +6,8 @@ spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
   ingress:
-    # `kubectl port-forward` and the probes need no rule. An ingress controller or Prometheus is let in by a label on
-    # its namespace: kubectl label namespace ingress-nginx etcdscope/client=true
+    # `kubectl port-forward` and probes need no rule. To allow an ingress controller or Prometheus, label its
+    # namespace: kubectl label namespace ingress-nginx etcdscope/client=true
     - from:
         - podSelector: {}
         - namespaceSelector:
@@ -20,7 +20,7 @@ spec:
         - port: 53
           protocol: UDP
         - port: 53
-        # The apiserver, by its Service and by itself, and receivers of notifications.
+        # The API server (through its Service or directly) and notification receivers.
         - port: 443
         - port: 6443
         # etcd and its metrics.

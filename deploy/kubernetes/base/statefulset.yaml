@@ -3,7 +3,7 @@ kind: StatefulSet
 metadata:
   name: etcdscope
 spec:
-  # The record has one writer, so more replicas would only stand by.
+  # Run one replica with SQLite. Each additional replica would get its own volume and database.
   replicas: 1
   serviceName: etcdscope
   template:
@@ -11,7 +11,7 @@ spec:
       serviceAccountName: etcdscope
       securityContext:
         runAsNonRoot: true
-        # The group of the image's user, so that it may write to the volume.
+        # Makes the volume writable for the user that the image runs as.
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
@@ -29,7 +29,7 @@ spec:
             httpGet:
               path: /livez
               port: http
-            # The first start after an update may bring a large record to its new form.
+            # The first start after an upgrade can take a while to migrate a large database.
             periodSeconds: 5
             failureThreshold: 120
           livenessProbe:

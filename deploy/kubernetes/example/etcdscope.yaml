@@ -1,4 +1,4 @@
-# Every key: docs/reference/configuration.md
+# See docs/reference/configuration.md for all keys.
 externalUrl: https://etcdscope.example
 clusters:
   - name: prod-eu-1

@@ -1,5 +1,5 @@
-# A cluster that is recorded from its etcd and watched by Prometheus. Copy the folder, and put in your registry, your
-# members and the address under which people open the pages.
+# Example overlay that records directly from etcd and is scraped by Prometheus. Copy this directory, then set your
+# image registry, etcd endpoints and external URL.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcdscope

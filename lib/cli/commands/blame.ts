@@ -14,7 +14,7 @@ export const blame = question(
     about: '"<=12345" means that the line changed in that revision or in an earlier one that was not recorded.',
     arguments: { key: keyArgument },
     options: {
-      at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,

@@ -20,10 +20,10 @@ export const compare = question(
     },
     options: {
       from: {
-        value: 'MOMENT',
+        value: 'REV|TIME',
         help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00); required unless --with is set',
       },
-      to: { value: 'MOMENT', help: 'revision or time to compare with (default: now)' },
+      to: { value: 'REV|TIME', help: 'revision or time to compare with (default: now)' },
       with: { value: 'NAME', help: 'second cluster, which --to refers to', completes: 'cluster' },
       ...clusterOption,
     },

@@ -16,8 +16,8 @@ export const diff = question(
     about: 'Without --from, shows the latest change at or before --to.',
     arguments: { key: keyArgument },
     options: {
-      from: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
-      to: { value: 'MOMENT', help: 'revision or time to compare with (default: now)' },
+      from: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      to: { value: 'REV|TIME', help: 'revision or time to compare with (default: now)' },
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,

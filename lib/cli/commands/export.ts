@@ -19,7 +19,7 @@ export const exportKeys = asking(
       },
     },
     options: {
-      at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       namespace: {
         short: 'n',
         value: 'NAME',

@@ -15,7 +15,7 @@ export const get = question(
       'Kubernetes objects are printed as YAML. Secret values are never stored, so only their sizes and fingerprints are shown.',
     arguments: { key: keyArgument },
     options: {
-      at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,

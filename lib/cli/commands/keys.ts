@@ -14,7 +14,7 @@ export const keys = question(
       prefix: { shown: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' },
     },
     options: {
-      at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       recursive: { short: 'R', help: 'list all keys instead of only the next level' },
       limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
       ...clusterOption,

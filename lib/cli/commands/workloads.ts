@@ -14,7 +14,7 @@ export const workloads = question(
     name: 'workloads',
     summary: 'list desired and actual workload state, problems first',
     options: {
-      at: { value: 'MOMENT', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
       kind: { short: 'k', value: 'KINDS', help: 'comma-separated kinds, such as Deployment or StatefulSet' },
       status: {

@@ -12,13 +12,13 @@ export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
   const names = new Map(channels.map(({ id, name }) => [id, name]))
   const labelsOf = (channelId: string) => ({ channel: names.get(channelId) ?? settingsChannelName(channelId) })
   return [
-    family('etcdscope_channel_up', 'gauge', '1 when the last message went out.', [
+    family('etcdscope_channel_up', 'gauge', 'Whether the last notification was delivered (1 or 0).', [
       ...health.map(({ channelId, failures }) => ({ labels: labelsOf(channelId), value: failures === 0 ? 1 : 0 })),
     ]),
-    family('etcdscope_notifications_waiting', 'gauge', 'Messages in the outbox.', [
+    family('etcdscope_notifications_waiting', 'gauge', 'Notifications waiting in the outbox.', [
       ...counts.map(({ channelId, waiting }) => ({ labels: labelsOf(channelId), value: waiting })),
     ]),
-    family('etcdscope_notifications_given_up', 'gauge', 'Messages of the last week that could not be sent.', [
+    family('etcdscope_notifications_given_up', 'gauge', 'Notifications that permanently failed in the last week.', [
       ...counts.map(({ channelId, failed }) => ({ labels: labelsOf(channelId), value: failed })),
     ]),
   ]

@@ -17,14 +17,16 @@ export async function exposedFamilies(scope: Scope, serving: Serving): Promise<r
   const moves = await leaderMoves(scope)
   return [
     ...clusterFamilies(clusters),
-    family('etcdscope_leader_changes_total', 'counter', 'Leader changes recorded, planned or not.', moves),
+    family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', moves),
     ...(await alertFamilies(scope)),
     ...(await channelFamilies(scope)),
     ...processFamilies(scope, serving),
-    family('etcdscope_store_size_bytes', 'gauge', 'Size of the record on disk.', [
+    family('etcdscope_store_size_bytes', 'gauge', 'Size of the etcdscope database.', [
       { labels: { engine: state.store.engine }, value: state.store.sizeBytes },
     ]),
-    family('etcdscope_build_info', 'gauge', 'Version, as a label.', [{ labels: { version: scope.version }, value: 1 }]),
+    family('etcdscope_build_info', 'gauge', 'etcdscope version (the value is always 1).', [
+      { labels: { version: scope.version }, value: 1 },
+    ]),
   ]
 }
 
@@ -38,15 +40,18 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
     reader.alertEngine(),
   ])
   return [
-    family('ALERTS', 'gauge', 'Alerts that are pending or fire.', [
+    family('ALERTS', 'gauge', 'Pending and firing alerts.', [
       ...open.map(({ labels, rule, phase, severity, cluster }) => ({
         labels: { ...labels, alertname: rule, alertstate: phase, severity, cluster: cluster.name },
         value: 1,
       })),
     ]),
-    family('etcdscope_alerts_evaluated_timestamp_seconds', 'gauge', 'When all rules were last evaluated.', [
-      ...(engine.evaluatedMs === null ? [] : [{ labels: {}, value: engine.evaluatedMs / 1000 }]),
-    ]),
+    family(
+      'etcdscope_alerts_evaluated_timestamp_seconds',
+      'gauge',
+      'Unix time of the last evaluation of all alert rules.',
+      [...(engine.evaluatedMs === null ? [] : [{ labels: {}, value: engine.evaluatedMs / 1000 }])],
+    ),
   ]
 }
 
@@ -108,7 +113,7 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
     family(
       'etcdscope_has_leader',
       'gauge',
-      '1 while a leader is known.',
+      'Whether the cluster has a known leader (1 or 0).',
       fresh((c) => hasLeader(c) === true),
     ),
     family(
@@ -126,49 +131,49 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
     family(
       'etcdscope_stored_revision',
       'gauge',
-      'Newest revision in the record.',
+      'Newest recorded revision.',
       each((c) => c.storedRevision),
     ),
     family(
       'etcdscope_lag_seconds',
       'gauge',
-      'Age of the oldest revision not yet in the record.',
+      'Age of the oldest revision that is not recorded yet.',
       each((c) => (c.lagMs === null ? null : c.lagMs / 1000)),
     ),
     family(
       'etcdscope_record_gaps',
       'gauge',
-      'Gaps in the record.',
+      'Gaps in the recorded history.',
       each((c) => gapsWithin(c).length),
     ),
     family(
       'etcdscope_db_size_bytes',
       'gauge',
-      'Database size of the fullest member.',
+      'etcd database size of the fullest member.',
       each((c) => c.dbSizeBytes),
     ),
     family(
       'etcdscope_db_size_in_use_bytes',
       'gauge',
-      'Part of it in use.',
+      'etcd database size in use on the fullest member.',
       each((c) => c.dbSizeInUseBytes),
     ),
     family(
       'etcdscope_quota_bytes',
       'gauge',
-      'Backend quota.',
+      'etcd backend quota.',
       each((c) => c.quotaBytes),
     ),
     family(
       'etcdscope_alarms',
       'gauge',
-      'Alarms that are raised.',
+      'Active etcd alarms.',
       each((c) => (c.alarmsKnown || c.alarms.length > 0 ? c.alarms.length : null)),
     ),
     family(
       'etcdscope_collector_state',
       'gauge',
-      '1 for the state that the collector is in.',
+      'Collector state (1 for the current state, otherwise 0).',
       clusters.flatMap((cluster) =>
         collectorStates.map((state) => ({
           labels: { cluster: cluster.name, state },
@@ -188,17 +193,17 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
     family('process_resident_memory_bytes', 'gauge', 'Resident memory of the web process.', [
       { labels: {}, value: process.memoryUsage.rss() },
     ]),
-    family('process_cpu_seconds_total', 'counter', 'Processor time of the web process.', [
+    family('process_cpu_seconds_total', 'counter', 'CPU time of the web process.', [
       { labels: {}, value: (cpu.user + cpu.system) / 1e6 },
     ]),
-    family('process_start_time_seconds', 'gauge', 'Start of the web process, seconds since 1970.', [
+    family('process_start_time_seconds', 'gauge', 'Unix start time of the web process.', [
       { labels: {}, value: serving.startedAtMs / 1000 },
     ]),
-    family('etcdscope_event_loop_delay_seconds', 'gauge', 'Delay of the event loop since the start.', [
+    family('etcdscope_event_loop_delay_seconds', 'gauge', 'Event loop delay of the web process since startup.', [
       { labels: { quantile: '0.5' }, value: delay(50) },
       { labels: { quantile: '0.99' }, value: delay(99) },
     ]),
-    family('etcdscope_http_requests_total', 'counter', 'Requests answered, by endpoint and status.', [
+    family('etcdscope_http_requests_total', 'counter', 'API requests by endpoint and HTTP status.', [
       ...serving.requests.list().map(({ endpoint, status, count }) => ({
         labels: { endpoint, status: String(status) },
         value: count,
@@ -207,7 +212,7 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
     family('etcdscope_stream_subscribers', 'gauge', 'Open event streams.', [
       { labels: {}, value: serving.live.subscribers },
     ]),
-    family('etcdscope_uptime_seconds', 'gauge', 'Time since the start.', [
+    family('etcdscope_uptime_seconds', 'gauge', 'Uptime of the web process.', [
       { labels: {}, value: (scope.nowMs - serving.startedAtMs) / 1000 },
     ]),
   ]

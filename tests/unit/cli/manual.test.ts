@@ -1,63 +1,89 @@
 import { expect, it } from 'vitest'
-import type { CommandSpec } from '@/lib/cli/command'
+import type { CommandSpec, OptionSpec } from '@/lib/cli/command'
 import { commands } from '@/lib/cli/commands'
 import { exitCodeWords } from '@/lib/cli/exitCodes'
+import { optionWords } from '@/lib/cli/help'
+import { formatOptions, sourceOptions } from '@/lib/cli/question'
+import { usageOf } from '@/lib/cli/readCall'
+import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 
-/**
- * `docs/reference/cli.md` is made of what the commands say of themselves:
- * `npx vitest run --project unit tests/unit/cli/manual.test.ts --update` writes it anew.
- */
+const specs = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)
+const commonOptions: Record<string, OptionSpec> = { ...sourceOptions, ...formatOptions }
 
-const escaped = (text: string) => text.replaceAll('|', '\\|')
-const shown = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)
+const optionRow = ([name, option]: [string, OptionSpec]) => [code(optionWords(name, option).trim()), option.help]
+const isCommon = ([name, option]: [string, OptionSpec]) => commonOptions[name] === option
 
-const commandRows = shown.map(({ name, summary, examples }) => {
-  const [first] = examples
-  return `| \`${name}\` | ${escaped(summary)} | ${first === undefined ? '' : `\`${escaped(first.line)}\``} |`
-})
+function sectionOf(spec: CommandSpec): string {
+  const { name, summary, about = '', examples } = spec
+  const options = Object.entries(spec.options ?? {})
+  const rows = [
+    ...Object.values(spec.arguments ?? {}).map(({ shown, help }) => [code(shown), help]),
+    ...options.filter((option) => !isCommon(option)).map(optionRow),
+  ]
+  const common = options.filter(isCommon).map(([option]) => code(`--${option}`))
+  return [
+    `### ${name}`,
+    code(usageOf(spec)),
+    `${summary.charAt(0).toUpperCase()}${summary.slice(1)}. ${about}`.trim(),
+    rows.length > 0 && markdownTable(['Argument or option', 'Description'], rows),
+    common.length > 0 && `[Common options](#common-options): ${common.join(', ')}.`,
+    ['```sh', ...examples.flatMap(({ line, does }) => [`# ${does}`, line]), '```'].join('\n'),
+  ]
+    .filter(Boolean)
+    .join('\n\n')
+}
 
-const codeRows = (codes: NonNullable<CommandSpec['exitCodes']>) =>
-  Object.entries(codes).map(([code, words]) => `| ${code} | ${words} |`)
+const exitCodeRows = (command: string, codes: CommandSpec['exitCodes'] = {}) =>
+  Object.entries(codes).map((row) => [command, ...row])
 
-it('docs/reference/cli.md says what the commands say', async () => {
-  const page = `# The command line
+it('docs/reference/cli.md matches the command definitions', async () => {
+  const index = specs.map(({ name, summary }) => [`[${code(name)}](#${name})`, summary])
+  const exitCodes = [
+    ...exitCodeRows('Default', exitCodeWords),
+    ...specs.flatMap((spec) => exitCodeRows(code(spec.name), spec.exitCodes)),
+  ]
+  const page = `# Command line
 
-\`etcdscope COMMAND --help\` lists a command's options with more examples.
+${generatedNotice('cli/manual')}
 
-| command | does | such as |
-|---|---|---|
-${commandRows.join('\n')}
+Run \`etcdscope COMMAND --help\` to see the options and examples for a command in the terminal.
 
-## Whom it asks
+${markdownTable(['Command', 'Description'], index)}
 
-Commands read the record that \`DATABASE_URL\` names, while etcdscope runs and when it does not. They need neither etcd nor
-a server. \`--server URL\` or \`ETCDSCOPE_URL\` asks a running etcdscope instead, with the API token in \`ETCDSCOPE_TOKEN\`
-where it wants one; everything else stays the same.
+## Common options
+
+Query commands read the database in \`DATABASE_URL\` directly. They work even if etcdscope and etcd are not running. To
+query a running etcdscope instead, set its URL and, if it requires authentication, an API token:
 
     export ETCDSCOPE_URL=https://etcdscope.example ETCDSCOPE_TOKEN=…
     etcdscope status
 
-## Keys and moments
+${markdownTable(['Option', 'Description'], Object.entries(commonOptions).map(optionRow))}
 
-\`KEY\` is a key as etcd has it (\`/registry/deployments/shop/web\`, \`app/config\`) or a Kubernetes object as kubectl names it:
-\`deploy/web -n shop\`, \`deploy/shop/web\`, \`widgets.example.io/shop/one\`. Deleted objects are found too.
+## Keys and times
 
-A \`MOMENT\` is a revision (\`12345\`) or a time: \`1h\`, \`yesterday\`, \`14:00\`, \`2026-01-31 14:00\`, RFC 3339. Times
-without a zone are those of your machine, and so are all that are printed.
+\`KEY\` is an etcd key (\`/registry/deployments/shop/web\`, \`app/config\`) or a Kubernetes object (\`deploy/web -n shop\`,
+\`deploy/shop/web\`, \`widgets.example.io/shop/one\`). Deleted objects are also found.
 
-## For scripts
+\`TIME\` is a time such as \`1h\` (one hour ago), \`yesterday\`, \`14:00\`, \`2026-01-31 14:00\` or an RFC 3339 timestamp.
+\`REV|TIME\` also accepts a revision, such as \`12345\`. Times without a zone, and times in text output, use the local time zone.
 
-\`-o json\` prints the answers of the HTTP interface (\`/api/v1/openapi.json\`), \`changes\` and \`compare\` one item a line. In a
-pipe or a file nothing is cut to the width of the screen, and there are no colours unless \`FORCE_COLOR=1\`; \`NO_COLOR=1\`
-takes them away everywhere. What people stored is text: its control characters are printed as \`\\x1b\`. As it is it comes
-out of \`get --raw\` and \`export\` alone, and only into a file or a pipe.
+## Output
 
-| exit code | means |
-|---|---|
-${codeRows(exitCodeWords).join('\n')}
-${shown
-  .filter(({ exitCodes }) => exitCodes !== undefined)
-  .map(({ name, exitCodes = {} }) => `\n| of \`${name}\` | means |\n|---|---|\n${codeRows(exitCodes).join('\n')}\n`)
-  .join('')}`
+- \`-o json\` prints [API](api.md) responses. \`changes\` and \`compare\` print one item per line.
+- Output to a pipe or file is not truncated and has no colour. \`FORCE_COLOR=1\` enables colour and \`NO_COLOR=1\` disables it.
+- Control characters in stored data are escaped, for example as \`\\x1b\`. Only \`get --raw\` and \`export\` write them
+  unescaped, and only to a pipe or file.
+
+## Exit codes
+
+A row for a specific command overrides the default meaning of that code.
+
+${markdownTable(['Command', 'Code', 'Meaning'], exitCodes)}
+
+## Commands
+
+${specs.map(sectionOf).join('\n\n')}
+`
   await expect(page).toMatchFileSnapshot('../../../docs/reference/cli.md')
 })

@@ -1,5 +1,6 @@
-# Records etcd itself, as the file of a ConfigMap `etcdscope-file` names it. The Secret `etcdscope-etcd` holds ca.crt,
-# client.crt and client.key. The apiserver is then asked for the names of its kinds alone, which every account may.
+# Records directly from etcd, using the configuration file in the ConfigMap `etcdscope-file`. The Secret
+# `etcdscope-etcd` must contain ca.crt, client.crt and client.key. The API server is used only for discovery,
+# which needs no extra permissions.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 configMapGenerator:

@@ -1,5 +1,5 @@
-# For the Prometheus operator: etcdscope's own metrics, and what fires as ALERTS. The Secret `etcdscope-metrics` holds an
-# API token in `token`.
+# Lets the Prometheus Operator scrape /metrics, including the ALERTS series. The Secret `etcdscope-metrics` must
+# contain an API token under the key `token`.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

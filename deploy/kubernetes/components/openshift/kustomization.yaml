@@ -1,4 +1,4 @@
-# OpenShift gives each namespace its own users and groups, and refuses pods that name others.
+# OpenShift assigns UID and GID ranges to each namespace and rejects Pods that request other IDs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

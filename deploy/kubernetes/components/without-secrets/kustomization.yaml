@@ -1,5 +1,5 @@
-# For records through the apiserver: the account cannot read Secrets, and their changes are missing in the record. RBAC
-# only allows, so everything else is named here; add the groups of your own custom resources.
+# Removes access to Secrets when recording through the API server, so Secret changes are not recorded. RBAC has no
+# deny rules, so all other resources are listed explicitly. Add the API groups of your custom resources.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
