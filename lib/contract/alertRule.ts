@@ -81,6 +81,10 @@ export const alertRule = z.object({
   source: z.enum(['builtin', 'database', 'settings']),
   readOnly: z.boolean().describe('True if the rule is defined in the configuration file.'),
   modified: z.boolean().describe('True if this built-in rule was edited. DELETE restores the original.'),
+  topic: z
+    .enum(['leadership', 'members', 'database', 'recording', 'certificates', 'keys'])
+    .describe('What the measure is about. It selects the context shown with an alert.'),
+  windowMs: z.number().describe('The longest period that the measure reads.'),
   runbook: runbook.nullable().describe('The runbook of a built-in rule.'),
   unit: z.string().describe('Unit of the value and thresholds, as in the metric catalogue.'),
   expression: z.string().describe('The measure in PromQL, or a description if it has no PromQL equivalent.'),

@@ -9,6 +9,8 @@ import { checkRule } from '../rules/checkRule'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 import { printMeasure } from '../rules/promql'
+import { windowMsOf } from '../rules/ruleWindow'
+import { topicOf } from '../rules/topicOf'
 import { unitOf } from '../rules/unitOf'
 
 /** Rules as screens and scripts see and change them. */
@@ -33,7 +35,7 @@ export async function alertRule(scope: Scope, input: InputOf<'alertRule'>): Prom
 
 export async function createAlertRule(scope: WriteScope, input: InputOf<'createAlertRule'>): Promise<AlertRule> {
   const rules = await rulesInForce(scope)
-  if (rules.length >= rulesLimit) throw badRule(`There are ${rules.length} rules, which is the limit.`, 'body')
+  if (rules.length >= rulesLimit) throw badRule(`The limit of ${rulesLimit} rules has been reached.`, 'body')
   refuseUnfit(input.body, rules, null)
   await checkFor(scope, input.body)
   const id = `rule-${randomUUID()}`
@@ -46,7 +48,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   refuseSettings(rule)
   refuseUnfit(input.body, await rulesInForce(scope), rule)
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
-    throw badRule('name is wrong: a built-in rule keeps its name; create a rule of your own instead.', 'name')
+    throw badRule('A built-in rule cannot be renamed. Create a new rule instead.', 'name')
   }
   await checkFor(scope, input.body)
   const { id } = rule
@@ -81,20 +83,24 @@ export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<st
 export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Promise<EffectiveRule> {
   const rules = await rulesInForce(scope)
   const found = rules.find(({ id }) => id === idOrName) ?? rules.find(({ rule }) => rule.name === idOrName)
-  if (found === undefined) throw new ScopeError('NOT_FOUND', 'There is no such rule.', { subject })
+  if (found === undefined) throw new ScopeError('NOT_FOUND', 'Rule not found.', { subject })
   return found
 }
 
 function refuseSettings({ source }: EffectiveRule): void {
   if (source !== 'settings') return
-  throw new ScopeError('PERMISSION_DENIED', 'This rule stands in the settings file: change it there and restart.', {
-    subject: 'id',
-  })
+  throw new ScopeError(
+    'PERMISSION_DENIED',
+    'This rule is defined in the configuration file. Edit the file and restart etcdscope.',
+    {
+      subject: 'id',
+    },
+  )
 }
 
 function refuseUnfit(rule: AlertRuleInput, rules: readonly EffectiveRule[], itself: EffectiveRule | null): void {
   if (rules.some((other) => other.id !== itself?.id && other.rule.name === rule.name)) {
-    throw badRule(`name is wrong: there is a rule called ${JSON.stringify(rule.name)} already.`, 'name')
+    throw badRule(`A rule named ${JSON.stringify(rule.name)} already exists.`, 'name')
   }
 }
 
@@ -102,7 +108,7 @@ function refuseUnfit(rule: AlertRuleInput, rules: readonly EffectiveRule[], itse
 async function checkFor(scope: Scope, rule: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
-  if (unknown >= 0) throw badRule('clusters is wrong: it names one that is not watched.', `clusters.${unknown}`)
+  if (unknown >= 0) throw badRule('clusters contains an unknown cluster.', `clusters.${unknown}`)
   checkRule(rule, await recordedMetrics(scope))
 }
 
@@ -112,7 +118,7 @@ function badRule(sentence: string, field: string): ScopeError {
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
   const [item] = await itemsOf(scope, [rule], null)
-  if (item === undefined) throw new ScopeError('INTERNAL', 'A rule has no answer.')
+  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the rule.')
   return item
 }
 
@@ -133,6 +139,8 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       source: effective.source,
       readOnly: effective.source === 'settings',
       modified: effective.modified,
+      topic: topicOf(rule.measure),
+      windowMs: windowMsOf(rule.measure),
       runbook: runbookOf(rule.name),
       unit: unitOf(expressionOf(rule.measure)),
       expression: printed.text,

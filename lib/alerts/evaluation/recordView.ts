@@ -96,7 +96,7 @@ export function openClusterView(
 }
 
 function notCovered(what: string): ScopeError {
-  return new ScopeError('INTERNAL', `A rule reads ${what}, which the view was not told to cover.`)
+  return new ScopeError('INTERNAL', `A rule reads ${what}, which was not loaded for this evaluation.`)
 }
 
 const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number) =>

@@ -5,7 +5,7 @@ import { expressionOf } from './expressionOf'
 import { windowedStates } from './words'
 
 /** The longest period that the measure reads. */
-function windowMsOf(measure: AlertMeasure): number {
+export function windowMsOf(measure: AlertMeasure): number {
   const { metrics, changes, states } = needsOf([expressionOf(measure)])
   const counted = [...changes, ...states.filter(({ state }) => windowedStates.has(state))]
   const windowsMs = [...metrics.values(), ...counted.map(({ windowMs }) => windowMs)]

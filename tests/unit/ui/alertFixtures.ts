@@ -48,6 +48,8 @@ export function ruleOf(overrides: Partial<AlertRule> = {}): AlertRule {
     readOnly: false,
     modified: false,
     runbook: null,
+    topic: 'members',
+    windowMs: 300_000,
     unit: 'seconds',
     expression: 'histogram_quantile(0.99, …)',
     promql: true,
