@@ -1,20 +1,19 @@
 'use client'
 
 import { type ReactNode, useMemo } from 'react'
-import type { MemberState } from '@/lib/contract'
 import { MarkTag } from '../_ui/MarkTag'
 import { useChartScope } from './ChartScope'
 import type { ChartTable } from './chartTable'
 import { Swatch } from './Legend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
-import { type Lane, laneWords, prepareLanes } from './prepareLanes'
+import { type Lane, type LaneState, laneWords, prepareLanes } from './prepareLanes'
 import { type ChartMark, placeMarks } from './prepareMarks'
 import { useWidth } from './useWidth'
 
 export interface LanesProps {
   readonly label: string
-  readonly states: readonly MemberState[]
+  readonly states: readonly LaneState[]
   /** Member ids in the order of the member list: fixes the colours. */
   readonly order: readonly string[]
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
@@ -80,7 +79,7 @@ export function Lanes({ label, states, order, onOpenMark, selectedMarkId, markTi
   )
 }
 
-const statesTable = (states: readonly MemberState[]): ChartTable => ({
+const statesTable = (states: readonly LaneState[]): ChartTable => ({
   heads: ['member', 'state', 'term', 'from', 'to'],
   rows: states.map(({ name, state, term, from, to }) => [name, laneWords(state), term, from, to]),
 })

@@ -5,10 +5,15 @@ import type { XScale } from './xScale'
 
 /** Member stretches as lanes: one lane a member, its colour and line style the same on every screen. Pure. */
 
+/** An observed member state, or the interval within which the cluster lost and regained its leader. */
+export interface LaneState extends Omit<MemberState, 'state'> {
+  readonly state: MemberState['state'] | 'leaderless-bound'
+}
+
 export interface LaneSegment {
   readonly from: number
   readonly width: number
-  readonly state: MemberState['state']
+  readonly state: LaneState['state']
   /** Hover text: what, from when, how long. */
   readonly label: string
   /** Words inside the bar; empty unless it is a leader's. */
@@ -21,25 +26,26 @@ export interface Lane {
   readonly look: { readonly color: string; readonly style: 'solid' | 'dashed' | 'dotted' }
   readonly segments: readonly LaneSegment[]
   /** The newest state, or null when nothing was observed. */
-  readonly now: MemberState['state'] | null
+  readonly now: LaneState['state'] | null
 }
 
-const words: Readonly<Record<MemberState['state'], string>> = {
+const words: Readonly<Record<LaneState['state'], string>> = {
   leader: 'leader',
   follower: 'follower',
   learner: 'learner',
   'no-leader': 'no leader',
+  'leaderless-bound': 'no leader (upper bound)',
   down: 'not answering',
 }
 
-export const laneWords = (state: MemberState['state'] | null) => (state === null ? 'unknown' : words[state])
+export const laneWords = (state: LaneState['state'] | null) => (state === null ? 'unknown' : words[state])
 
 /** `order` fixes the lanes (and so the colours): member ids as the member list has them. */
-export function prepareLanes(states: readonly MemberState[], order: readonly string[], scale: XScale): readonly Lane[] {
+export function prepareLanes(states: readonly LaneState[], order: readonly string[], scale: XScale): readonly Lane[] {
   const ids = [...order, ...new Set(states.map((s) => s.memberId).filter((id) => !order.includes(id)))]
   return ids.map((id, index) => {
     const own = states.filter((state) => state.memberId === id).sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
-    const newest = own[own.length - 1]
+    const newest = own.findLast(({ state }) => state !== 'leaderless-bound')
     return {
       id,
       name: newest?.name ?? id,
@@ -51,8 +57,8 @@ export function prepareLanes(states: readonly MemberState[], order: readonly str
 }
 
 /** A new term alone does not end a bar: the same role goes on. Only a pause between stretches does. */
-function joined(states: readonly MemberState[]): readonly MemberState[] {
-  const result: MemberState[] = []
+function joined(states: readonly LaneState[]): readonly LaneState[] {
+  const result: LaneState[] = []
   for (const state of states) {
     const last = result[result.length - 1]
     const touches = last !== undefined && Date.parse(state.from) - Date.parse(last.to) <= 0
@@ -64,7 +70,7 @@ function joined(states: readonly MemberState[]): readonly MemberState[] {
   return result
 }
 
-function segmentOf(state: MemberState, scale: XScale): readonly LaneSegment[] {
+function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
   const fromMs = Date.parse(state.from)
   const toMs = Date.parse(state.to)
   const from = Math.max(0, scale.place(fromMs))

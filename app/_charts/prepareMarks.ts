@@ -1,10 +1,20 @@
 import type { LeaderChange } from '@/lib/contract'
-import { formatClock, formatDuration } from '../_client/format'
+import { formatClock } from '../_client/format'
+import { leaderChangeLabels, leaderlessText } from './leaderChangeLabels'
 import type { XScale } from './xScale'
 
 /** Letters on a time axis: what happened, each a button that may open its side panel. Pure. */
 
-export type MarkKind = 'leader' | 'planned' | 'rollout' | 'alert' | 'alertWarn' | 'defrag' | 'restart' | 'compaction'
+export type MarkKind =
+  | 'leader'
+  | 'planned'
+  | 'unknown'
+  | 'rollout'
+  | 'alert'
+  | 'alertWarn'
+  | 'defrag'
+  | 'restart'
+  | 'compaction'
 
 export interface ChartMark {
   readonly id: string
@@ -24,6 +34,7 @@ export interface PlacedMark {
 export const markLetter: Readonly<Record<MarkKind, string>> = {
   leader: 'L',
   planned: 'L',
+  unknown: '?',
   rollout: 'R',
   alert: 'A',
   alertWarn: 'A',
@@ -38,6 +49,7 @@ const rank: Readonly<Record<MarkKind, number>> = {
   leader: 1,
   alertWarn: 2,
   restart: 3,
+  unknown: 3,
   planned: 4,
   defrag: 5,
   compaction: 6,
@@ -71,12 +83,12 @@ export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMar
   return changes.map((change) => {
     const ms = Date.parse(change.at)
     const from = change.fromName ?? 'unknown'
-    const words = change.planned ? 'Leader moved as planned' : 'Leader lost'
+    const { title, mark } = leaderChangeLabels[change.classification]
     return {
       id: `leader-${change.term}`,
       ms,
-      kind: change.planned ? 'planned' : 'leader',
-      label: `${words}, ${formatClock(ms)}: ${from} to ${change.toName}, term ${change.term}, leaderless at most ${formatDuration(change.leaderlessMs)}`,
+      kind: mark,
+      label: `${title}, ${formatClock(ms)}: ${from} to ${change.toName}, term ${change.term}, ${leaderlessText(change)}`,
     }
   })
 }

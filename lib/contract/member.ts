@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { hexId, int64, time } from './common'
+import { leaderClassifications } from './leaderTransition'
 
 export const member = z.object({
   id: hexId,
@@ -76,10 +77,13 @@ export const leaderChange = z.object({
   toName: z.string(),
   leaderlessMs: z
     .number()
-    .describe('Upper bound: the time between the last poll with the old leader and the first poll with the new one.'),
-  planned: z
-    .boolean()
-    .describe('True for a requested leadership transfer: the old leader stayed up and no election timeout elapsed.'),
+    .describe(
+      'Upper bound on the time without a leader, excluding time when the collector was stalled. 0 for a planned handover.',
+    ),
+  planned: z.boolean().describe('The old leader handed over, on request or while shutting down.'),
+  classification: z
+    .enum(leaderClassifications)
+    .describe('`unknown` if the evidence cannot distinguish a handover from a failure. `planned` is then false.'),
   elections: z
     .number()
     .int()

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { change } from './change'
 import { int64, keyFields, time } from './common'
+import { leaderClassifications } from './leaderTransition'
 
 /** Whoever searches knows a name, a key, a revision or a term, and wants to be there. */
 export const searchQuery = z.object({
@@ -29,7 +30,14 @@ export const searchAnswer = z.object({
   changes: z.array(change).describe('If q is a revision, the changes in that revision.'),
   incidents: z
     .array(
-      z.object({ term: int64, at: time, fromName: z.string().nullable(), toName: z.string(), planned: z.boolean() }),
+      z.object({
+        term: int64,
+        at: time,
+        fromName: z.string().nullable(),
+        toName: z.string(),
+        planned: z.boolean(),
+        classification: z.enum(leaderClassifications),
+      }),
     )
     .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
 })

@@ -1,4 +1,5 @@
 import type { CollectorState, StreamTopic } from '../contract'
+import type { LeaderTransition } from '../contract/leaderTransition'
 import type { AlertReader } from './alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './apiResources'
 import type { AuditReader } from './audit'
@@ -86,6 +87,8 @@ export interface LeaderChangeInput {
   readonly toName: string
   readonly leaderlessMs: number
   readonly planned: boolean
+  /** Absent in changes stored by earlier versions. */
+  readonly transition?: LeaderTransition
   readonly elections: number
   readonly revision: bigint | null
 }

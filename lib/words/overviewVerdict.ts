@@ -32,7 +32,7 @@ const RECENT_MS = 3_600_000
 export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
   const reasons: Reason[] = clusterProblems(cluster, nowMs).map(({ tone, predicate }) => ({ tone, text: predicate }))
   const lost = (facts.leaderChanges ?? []).filter(
-    (change) => !change.planned && nowMs - Date.parse(change.at) < RECENT_MS,
+    (change) => change.classification === 'unplanned' && nowMs - Date.parse(change.at) < RECENT_MS,
   )
   const [last] = [...lost].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)

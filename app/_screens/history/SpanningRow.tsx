@@ -1,5 +1,5 @@
+import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { gapLabel } from '@/app/_charts/Overlays'
-import { formatDuration } from '@/app/_client/format'
 import { Time } from '@/app/_ui/Figures'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import type { LogRow } from './prepareRows'
@@ -10,13 +10,13 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
     const { leader } = row
     return (
       <span className="log-between">
-        <MarkTag kind={leader.planned ? 'planned' : 'leader'} />
+        <MarkTag kind={leaderChangeLabels[leader.classification].mark} />
         <b>
-          {leader.planned ? 'Leader moved' : 'Leader lost'}, <Time value={leader.at} as="moment" />
+          {leaderChangeLabels[leader.classification].title}, <Time value={leader.at} as="moment" />
         </b>
         <span className="mid">
           <span className="mono">{leader.fromName ?? 'unknown'}</span> to <span className="mono">{leader.toName}</span>,
-          term {leader.term}, leaderless at most {formatDuration(leader.leaderlessMs)}
+          term {leader.term}, {leaderlessText(leader)}
         </span>
         <a className="link" href={membersHref(leader.term)}>
           {leader.planned ? 'Open' : 'Open incident'}

@@ -1,5 +1,6 @@
 'use client'
 
+import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatClock } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { LinkButton } from '@/app/_ui/Button'
@@ -31,7 +32,7 @@ export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
       <SidePanel label="Leader change" title={`Term ${selected.term ?? ''}`} onClose={onClose}>
         {selected.missing ? (
           <UnknownState title={`No leader change to term ${selected.term ?? ''}`}>
-            The record of this cluster does not hold it.
+            No such change was recorded for this cluster.
           </UnknownState>
         ) : selected.error !== null ? (
           <FailedState title="Leader changes could not be read" error={selected.error} />
@@ -47,17 +48,17 @@ export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
 function Incident({ cluster, change, onClose }: { cluster: string; change: LeaderChange; onClose: () => void }) {
   const { nowMs } = useRange()
   const { around } = windowsOf(change)
-  const words = change.planned ? 'Leader moved' : 'Leader lost'
+  const { title, mark } = leaderChangeLabels[change.classification]
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   return (
     <SidePanel
       key={change.term}
-      label={`${words}, term ${change.term}`}
+      label={`${title}, term ${change.term}`}
       title={
         <span className="incident-title">
-          <MarkTag kind={change.planned ? 'planned' : 'leader'} />
+          <MarkTag kind={mark} />
           <span>
-            {words}, <Time value={change.at} as="moment" nowMs={nowMs} />
+            {title}, <Time value={change.at} as="moment" nowMs={nowMs} />
           </span>
         </span>
       }
@@ -74,7 +75,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
       <div ref={showWhereBelow}>
         <IncidentFacts change={change} />
       </div>
-      <h3>Likely causes, in order</h3>
+      <h3>Likely causes</h3>
       <Causes causes={change.causes} />
       <ComparisonSection cluster={cluster} change={change} />
       <BusiestSections cluster={cluster} around={around} />

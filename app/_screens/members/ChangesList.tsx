@@ -2,6 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
+import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -11,6 +12,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
+import { causeWords } from './Causes'
 
 export interface ChangesListProps {
   readonly query: UseQueryResult<LeaderChange[]>
@@ -28,7 +30,7 @@ export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps)
     isEmpty: rows.length === 0,
     empty: {
       title: `No leader change seen in ${formatDuration(span.toMs - span.fromMs)}`,
-      children: 'A longer range may hold some.',
+      children: 'A longer range may include some.',
     },
   })
   return (
@@ -64,11 +66,11 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       id: 'kind',
       head: 'Kind',
       width: 'minmax(108px, 0.8fr)',
-      sort: (change) => (change.planned ? 'planned' : 'unplanned'),
+      sort: (change) => change.classification,
       cell: (change) => (
         <span className="change-kind">
-          <MarkTag kind={change.planned ? 'planned' : 'leader'} />
-          {change.planned ? 'planned' : 'unplanned'}
+          <MarkTag kind={leaderChangeLabels[change.classification].mark} />
+          {change.classification}
         </span>
       ),
     },
@@ -81,6 +83,13 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       cell: (change) => <Move change={change} />,
     },
     {
+      id: 'cause',
+      head: 'Cause',
+      width: 'minmax(150px, 1.2fr)',
+      sort: firstCause,
+      cell: firstCause,
+    },
+    {
       id: 'term',
       head: 'Term',
       align: 'end',
@@ -90,11 +99,11 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
     },
     {
       id: 'leaderless',
-      head: 'Leaderless, at most',
+      head: 'Without leader',
       align: 'end',
       width: 'minmax(128px, 0.9fr)',
       sort: (change) => change.leaderlessMs,
-      cell: (change) => <Duration ms={change.leaderlessMs} />,
+      cell: (change) => <Leaderless change={change} />,
     },
     {
       id: 'elections',
@@ -114,6 +123,18 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       cell: (change) => <Revision value={change.revision} />,
     },
   ]
+}
+
+const firstCause = ({ causes }: LeaderChange) => causeWords(causes[0]?.kind ?? 'unknown')
+
+export function Leaderless({ change }: { change: LeaderChange }) {
+  if (change.classification !== 'unplanned') return change.planned ? 'None seen' : 'Unknown'
+  return (
+    <span title="Upper bound: from the last evidence of the old leader to the first poll that saw the new one">
+      <span className="dim">≤ </span>
+      <Duration ms={change.leaderlessMs} />
+    </span>
+  )
 }
 
 export function Move({ change }: { change: LeaderChange }) {

@@ -1,8 +1,8 @@
-import { Duration } from '@/app/_ui/Figures'
 import type { LeaderChange } from '@/lib/contract'
-import { Move } from './ChangesList'
+import { Leaderless, Move } from './ChangesList'
 
-/** Who led before and after, for how long nobody did, and whether it was meant. */
+const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
+
 export function IncidentFacts({ change }: { change: LeaderChange }) {
   return (
     <>
@@ -12,24 +12,23 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
       </div>
       <dl className="incident-facts">
         <div>
-          <dt>Leaderless</dt>
-          <dd
-            className={change.planned ? undefined : 'tone-critical'}
-            title="Between the last look with the old leader and the first with the new: an upper bound"
-          >
-            <span className="dim">≤ </span>
-            <Duration ms={change.leaderlessMs} />
+          <dt>Without leader</dt>
+          <dd className={change.classification === 'unplanned' ? 'tone-critical' : undefined}>
+            <Leaderless change={change} />
           </dd>
         </div>
         <div>
           <dt>Planned</dt>
-          <dd>{change.planned ? 'Yes' : 'No'}</dd>
+          <dd>{plannedText[change.classification]}</dd>
         </div>
         <div>
           <dt>Elections</dt>
           <dd>{change.elections}</dd>
         </div>
       </dl>
+      {change.classification === 'unknown' && (
+        <p className="incident-none">There is not enough evidence to distinguish a planned handover from a failure.</p>
+      )}
     </>
   )
 }

@@ -53,7 +53,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
     const term = termOf(mark)
     if (term !== null) onSelect(term)
   }
-  const blocked = queryState(states, { failed: 'The states of the members could not be read' })
+  const blocked = queryState(states, { failed: 'Member states could not be loaded' })
   return (
     <Panel
       title="Leader"
@@ -80,7 +80,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
               markTitle="Term"
               markWords={(mark) => `term ${termOf(mark) ?? ''}`}
               onOpenMark={open}
-              laneEnd={({ id, now }) => (!order.includes(id) ? 'gone' : now === 'down' ? 'down' : laneWords(now))}
+              laneEnd={({ id, now }) => (!order.includes(id) ? 'removed' : now === 'down' ? 'down' : laneWords(now))}
               selectedMarkId={selected === null ? null : `${MARK}${selected.term}`}
             />
           )}
@@ -97,7 +97,7 @@ function LaneKey() {
     <span className="legend lane-key">
       <span>
         <i data-state="leader" />
-        leader, in the member's colour
+        leader
       </span>
       <span>
         <i data-state="follower" />
@@ -110,6 +110,10 @@ function LaneKey() {
       <span>
         <i data-state="no-leader" />
         no leader
+      </span>
+      <span>
+        <i data-state="leaderless-bound" />
+        no leader (upper bound)
       </span>
     </span>
   )
@@ -125,6 +129,10 @@ function MarkKey() {
       <span>
         <MarkTag kind="planned" />
         planned
+      </span>
+      <span>
+        <MarkTag kind="unknown" />
+        unknown
       </span>
     </span>
   )

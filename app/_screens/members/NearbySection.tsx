@@ -47,7 +47,7 @@ export function NearbySection({ cluster, change }: { cluster: string; change: Le
       {loading ? (
         <LoadingState />
       ) : found.length === 0 ? (
-        <p className="incident-none">No configuration changed, no member went away, no defragmentation</p>
+        <p className="incident-none">No configuration changes, member outages or defragmentations were recorded</p>
       ) : (
         <ul className="moment-list">
           {found.map((one) => (

@@ -35,28 +35,31 @@ export function prepareNearby({ changes, states, defrag }: NearbyInput): readonl
   return found.sort((a, b) => a.atMs - b.atMs)
 }
 
-/** Members are asked each second: shorter than that is a single failed look. */
-const ONE_LOOK_MS = 1000
+/** States further apart than this have a gap in observation between them. */
+const ADJACENT_MS = 5_000
 
-/** Stretches in which a member did not answer; several in a row are one. */
+/** An outage ends when the member is seen responding. A gap in observation does not end it. */
 function outages(states: readonly MemberState[]): readonly Nearby[] {
-  const down: { memberId: string; name: string; fromMs: number; toMs: number }[] = []
-  for (const state of [...states].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))) {
-    if (state.state !== 'down') continue
-    const fromMs = Date.parse(state.from)
-    const toMs = Date.parse(state.to)
-    const before = down.find((one) => one.memberId === state.memberId && fromMs <= one.toMs)
-    if (before === undefined) down.push({ memberId: state.memberId, name: state.name, fromMs, toMs })
-    else before.toMs = Math.max(before.toMs, toMs)
+  const sorted = [...states].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
+  const found: { first: MemberState; lastMs: number; backMs: number | null }[] = []
+  for (const state of sorted) {
+    const open = found.findLast(({ first, backMs }) => first.memberId === state.memberId && backMs === null)
+    if (open === undefined) {
+      if (state.state === 'down') found.push({ first: state, lastMs: Date.parse(state.to), backMs: null })
+    } else if (state.state === 'down') open.lastMs = Date.parse(state.to)
+    else open.backMs = Date.parse(state.from)
   }
-  return down.map(({ memberId, name, fromMs, toMs }) => {
-    const back = states.some((s) => s.memberId === memberId && s.state !== 'down' && Date.parse(s.to) > toMs)
-    const length = formatDuration(toMs - fromMs)
-    const returned = `stopped answering, back at ${formatClock(toMs)} (${length})`
-    const away = back ? returned : `stopped answering, for ${length}`
-    const words = back && toMs - fromMs < ONE_LOOK_MS ? 'did not answer once' : away
-    return { kind: 'member', id: `down-${memberId}-${fromMs}`, atMs: fromMs, name: name || memberId, words }
+  return found.map(({ first: { memberId, name, from }, lastMs, backMs }) => {
+    const atMs = Date.parse(from)
+    const words = `stopped responding, ${recoveryText(atMs, lastMs, backMs)}`
+    return { kind: 'member', id: `down-${memberId}-${atMs}`, atMs, name: name || memberId, words }
   })
+}
+
+function recoveryText(fromMs: number, lastMs: number, backMs: number | null): string {
+  if (backMs === null) return `still down at ${formatClock(lastMs)}`
+  if (backMs - lastMs <= ADJACENT_MS) return `back at ${formatClock(backMs)} (${formatDuration(backMs - fromMs)})`
+  return `recovered between ${formatClock(lastMs)} and ${formatClock(backMs)} (not observed)`
 }
 
 function defragmentations(answer: SeriesAnswer | undefined): readonly Nearby[] {

@@ -1,3 +1,4 @@
+import type { LaneState } from '@/app/_charts/prepareLanes'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { LeaderChange, MemberState, SeriesAnswer } from '@/lib/contract'
@@ -60,17 +61,16 @@ export function standstillsOf(answer: SeriesAnswer | undefined): readonly Stands
 }
 
 /**
- * Between the last look with the old leader and the first with the new one there is no stretch, because nothing was
- * seen there: after a loss that is the leaderless time (at most), on every lane whose member answered. When it is longer
- * than the pause between two looks, nobody watched, and nothing is known of it.
+ * Adds the upper bound of each unplanned change to the lanes of members whose own state says nothing about it.
+ * A longer outage is drawn from observed states only.
  */
-export function withLeaderless(
-  states: readonly MemberState[],
-  changes: readonly LeaderChange[],
-): readonly MemberState[] {
+export function withLeaderless(states: readonly MemberState[], changes: readonly LeaderChange[]): readonly LaneState[] {
   const members = new Map(states.map((state) => [state.memberId, state.name]))
   const added = changes
-    .filter(({ planned, leaderlessMs }) => !planned && leaderlessMs > 0 && leaderlessMs <= QUIET_MS)
+    .filter(
+      ({ classification, leaderlessMs }) =>
+        classification === 'unplanned' && leaderlessMs > 0 && leaderlessMs <= QUIET_MS,
+    )
     .flatMap((change) => {
       const toMs = Date.parse(change.at)
       const fromMs = toMs - change.leaderlessMs
@@ -81,7 +81,14 @@ export function withLeaderless(
           return own.some((s) => isNear(s, fromMs, toMs)) && !own.some((s) => tellsMore(s, fromMs, toMs))
         })
         .map(
-          ([memberId, name]): MemberState => ({ memberId, name, state: 'no-leader', term: null, from, to: change.at }),
+          ([memberId, name]): LaneState => ({
+            memberId,
+            name,
+            state: 'leaderless-bound',
+            term: null,
+            from,
+            to: change.at,
+          }),
         )
     })
   return added.length === 0 ? states : [...states, ...added]

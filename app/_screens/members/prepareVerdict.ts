@@ -1,4 +1,5 @@
-import { formatClock, formatMoment, formatSpan, plural } from '@/app/_client/format'
+import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
+import { formatClock, formatMoment, formatSpan } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, type LeaderChange, type Member, wholeCluster } from '@/lib/contract/plain'
@@ -107,12 +108,9 @@ function notesOf({ members, changes, rangeWords, nowMs }: VerdictInput): readonl
 }
 
 export function changeWords(changes: readonly LeaderChange[], rangeWords: string): string {
-  const planned = changes.filter((change) => change.planned).length
-  const unplanned = changes.length - planned
   if (changes.length === 0) return `No leader change seen in ${rangeWords}`
-  if (planned === 0) return `${plural(unplanned, 'unplanned change')} in ${rangeWords}`
-  if (unplanned === 0) return `${plural(planned, 'planned change')} in ${rangeWords}`
-  return `${unplanned} unplanned and ${plural(planned, 'planned change')} in ${rangeWords}`
+  const counts = new Intl.ListFormat('en-GB').format(classificationCounts(changes))
+  return `${counts} ${changes.length === 1 ? 'change' : 'changes'} in ${rangeWords}`
 }
 
 /** One sentence for a member that is not healthy: which, what, since when. */

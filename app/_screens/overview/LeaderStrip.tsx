@@ -1,3 +1,4 @@
+import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { MomentStrip } from '@/app/_charts/MomentStrip'
 import { formatClock, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
@@ -17,21 +18,16 @@ interface LeaderStripProps {
   readonly nowMs: number
 }
 
-/** How many, and how many of them nobody asked for. */
 export function leaderChangeWords(changes: readonly Move[] | undefined): string {
   if (changes === undefined) return ''
-  const planned = changes.filter((change) => change.planned).length
-  const not = changes.length - planned
-  if (changes.length === 0) return 'none'
-  if (not === 0) return `${planned} planned`
-  return planned === 0 ? `${not} not planned` : `${planned} planned, ${not} not`
+  return classificationCounts(changes).join(', ') || 'none'
 }
 
 export const leaderChangeMarks = (changes: readonly Move[]) =>
   changes.map((change) => ({
     ms: Date.parse(change.at),
     isPlanned: change.planned,
-    title: `${formatClock(Date.parse(change.at))}, ${change.fromName ?? 'unknown'} to ${change.toName}, ${change.planned ? 'planned' : 'not planned'}`,
+    title: `${formatClock(Date.parse(change.at))}, ${change.fromName ?? 'unknown'} to ${change.toName}, ${change.classification}`,
   }))
 
 /** A day of leader changes, one line a cluster: solid where nobody asked for it, dashed where somebody did. */

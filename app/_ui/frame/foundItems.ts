@@ -1,3 +1,4 @@
+import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { formatMoment, formatSpan } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectWords } from '@/app/_screens/history/objectWords'
@@ -83,10 +84,10 @@ export function foundGroups(
         })),
       ),
       group('Leader changes', ({ cluster, search }) =>
-        (search?.incidents ?? []).map(({ term, at, fromName, toName, planned }) => ({
+        (search?.incidents ?? []).map(({ term, at, fromName, toName, classification }) => ({
           id: `incident ${cluster} ${term}`,
           icon: 'members',
-          label: `${planned ? 'Leader moved' : 'Leader lost'}, ${fromName ?? 'unknown'} to ${toName}`,
+          label: `${leaderChangeLabels[classification].title}, ${fromName ?? 'unknown'} to ${toName}`,
           note: note(cluster, [`term ${term}`, `${formatSpan(nowMs - Date.parse(at))} ago`]),
           href: incidentHref(cluster, term),
         })),

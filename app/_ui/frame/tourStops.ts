@@ -56,7 +56,7 @@ export function tourWords(stop: TourStop['id'], { cluster, changes, workloads }:
     return cluster.storedRevision === null ? '' : `Just now it is at ${formatCount(Number(cluster.storedRevision))}.`
   }
   if (stop === 'leader') {
-    const lost = changes?.find(({ planned }) => !planned)
+    const lost = changes?.find(({ classification }) => classification === 'unplanned')
     const now = cluster.leader === null ? 'Nobody leads at the moment.' : `${cluster.leader.name} leads now.`
     if (lost === undefined) return now
     const gap = formatDuration(lost.leaderlessMs)

@@ -1,20 +1,15 @@
+import { classificationOf } from '../../contract/leaderTransition'
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
+import { type Disconnect, noSymptoms, type Symptoms, transitionOf } from './leaderTransition'
 import { holdOf, type MemberLook, type NamedLeader, names, newestNamed } from './leaderView'
 
 /**
- * Leader changes out of looks at all members' (term, leader): a pure reducer, times come with the looks. Not out of
- * `leader_changes_seen_total`, which starts again with every process and so reads restarts as elections.
+ * A pure reducer that derives leader changes from each member's (term, leader). `leader_changes_seen_total` is not
+ * used, because it resets when a member restarts.
  *
- * A change is the step from one elected (term, leader) to the next that is seen, so elections missed between two
- * looks still show as terms. It is judged when both have settled: two looks in a row agree on the successor, and the
- * old leader has said what became of it. Its time is that of the first look that saw the successor. The leaderless time
- * is an upper bound: from the last look at which the old leader led to that one, without the time that nobody watched.
- *
- * `planned` (a leader move asked for) is inferred, and claimed only when nothing speaks against it:
- * exactly one term passed; the looks around it are at most {@link plannedWindowMs} apart; the old leader answered
- * every look, did not let go of its term while its successor still followed it (one that restarted or had to step down
- * does), and follows the new one; linearizable reads went through while it led (a stalled leader fails them before it
- * is voted out); and no look was leaderless for longer than {@link plannedLeaderlessMs}. Everything else is unplanned.
+ * A change is reported once two consecutive polls agree on the successor and the old leader's state is known. Its time
+ * is that of the first poll that saw the successor. Elections between two polls show as skipped terms. The leaderless
+ * time is an upper bound, from the last proof that the old leader led, and excludes time when the collector was stalled.
  */
 
 /** A look: the members asked at the same time. */
@@ -24,11 +19,13 @@ export interface Look {
   /** When the answers were in. */
   readonly atMs: number
   readonly members: readonly MemberLook[]
-  /** A linearizable read went through promptly; null when it was not tried. */
+  /** A linearizable read succeeded promptly (true) or stalled (false). Null if it was not tried or was rejected at once. */
   readonly readPrompt: boolean | null
   readonly revision: bigint | null
   /** For how long we stood still ourselves since the last look. */
   readonly unobservedMs: number
+  /** How the connection to the last known leader ended, if it has. */
+  readonly disconnect: Disconnect | null
 }
 
 export interface LeaderState {
@@ -40,14 +37,13 @@ export interface LeaderState {
   readonly heldMs: number
   /** Last look of any kind. */
   readonly lookedMs: number
-  /** First look without a leader since `heldMs`; null while there is none. */
-  readonly leaderlessSinceMs: number | null
+  /** Start of the last poll, if its linearizable read succeeded. */
+  readonly readMs: number | null
   /** For how long we stood still since `heldMs`. */
   readonly unobservedMs: number
-  /** Something since `heldMs` that a move asked for does not do. */
-  readonly disturbed: boolean
-  /** Members that still followed it when it had already let go of its term, since `heldMs`. */
-  readonly deserted: readonly string[]
+  /** Loaded from the database and not yet seen to lead by this process. */
+  readonly isResumed: boolean
+  readonly symptoms: Symptoms
   /** It, or its successor, leads at the last look. */
   readonly holds: boolean
   /** Seen to lead after it, until that has settled. */
@@ -61,6 +57,8 @@ interface Successor {
   readonly revision: bigint | null
   /** Nobody had looked for so long before that nothing is known of the time between. */
   readonly afterPause: boolean
+  /** The read of that poll stalled. */
+  readonly stalled: boolean
 }
 
 export interface Derivation {
@@ -69,10 +67,6 @@ export interface Derivation {
   readonly memberStates: readonly MemberStateInput[]
 }
 
-/** A transfer takes one vote: milliseconds, on a slow disk some more. Election time-outs (1 s and more) are longer. */
-export const plannedLeaderlessMs = 500
-/** Between looks further apart than this, an election time-out may have passed unseen. */
-export const plannedWindowMs = 2_500
 /** Followers go on naming a dead leader until their election time-out; etcd advises at most 10 s for it. */
 export const namedLagMs = 10_000
 /** Leaderless time claimed at most over a pause of the observation; the pause itself is drawn as unobserved. */
@@ -89,10 +83,10 @@ export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenM
     sinceMs: null,
     heldMs: newest.lastSeenMs,
     lookedMs: newest.lastSeenMs,
-    leaderlessSinceMs: null,
+    readMs: null,
     unobservedMs: 0,
-    disturbed: true,
-    deserted: [],
+    isResumed: true,
+    symptoms: noSymptoms,
     holds: false,
     successor: null,
   }
@@ -130,8 +124,7 @@ export function deriveLeader(known: LeaderState | null, look: Look, pausedAfterM
   const successor = successorOf(previous, named, look, pausedAfterMs)
   if (successor === null) return done(observe({ ...previous, unobservedMs, successor }, look))
   if (!hasSettled(previous, successor, look)) {
-    const disturbed = previous.disturbed || wentAway(previous.leader, look.members)
-    return done({ ...previous, unobservedMs, disturbed, lookedMs: look.atMs, holds: true, successor })
+    return done({ ...previous, unobservedMs, lookedMs: look.atMs, holds: true, successor })
   }
   const change = changeOf({ ...previous, unobservedMs }, successor, look)
   return done(observe(enter(successor.leader, look, successor.atMs), look), [change])
@@ -155,7 +148,7 @@ function successorOf(
   }
   if (successor?.leader.memberId === named.memberId) return { ...successor, leader: named }
   const afterPause = successor?.afterPause ?? look.startedMs - lookedMs > pausedAfterMs
-  return { leader: named, atMs: look.atMs, revision: look.revision, afterPause }
+  return { leader: named, atMs: look.atMs, revision: look.revision, afterPause, stalled: look.readPrompt === false }
 }
 
 function hasSettled(
@@ -187,45 +180,45 @@ function enter(leader: NamedLeader, look: Look, sinceMs: number | null): LeaderS
     sinceMs,
     heldMs: look.startedMs,
     lookedMs: look.atMs,
-    leaderlessSinceMs: null,
+    readMs: null,
     unobservedMs: 0,
-    disturbed: false,
-    deserted: [],
+    isResumed: false,
+    symptoms: noSymptoms,
     holds: true,
     successor: null,
   }
 }
 
-/** Takes one more look into the state of the leader that stays the newest one. */
+/** Applies a poll that shows no successor. */
 function observe(state: LeaderState, look: Look): LeaderState {
   const { leader } = state
   const hold = holdOf(leader, look.members)
+  const holds = hold === 'confirmed' || hold === 'named'
   const itself = look.members.find((m) => m.memberId === leader.memberId)
-  const name = itself?.name || state.name
-  // Reads that fail while nobody leads say nothing more than that.
-  const stalled = look.readPrompt === false && (hold === 'confirmed' || hold === 'named')
-  const disturbed = stalled || wentAway(leader, look.members)
-  const seen = { ...state, name, lookedMs: look.atMs, disturbed: state.disturbed || disturbed }
-  if (hold === 'confirmed') {
-    const heldMs = Math.max(state.heldMs, itself?.askedMs ?? look.startedMs)
-    return { ...seen, heldMs, leaderlessSinceMs: null, unobservedMs: 0, disturbed, deserted: [], holds: true }
-  }
-  if (hold === 'named') {
-    const heldMs = Math.max(state.heldMs, look.startedMs - namedLagMs)
-    return { ...seen, heldMs, leaderlessSinceMs: null, holds: true }
-  }
+  // A leader that refuses clients still leads while its followers serve linearizable reads. A read counts one poll
+  // later, when it is certain that no successor served it.
+  const provenMs = hold === 'confirmed' ? (itself?.askedMs ?? look.startedMs) : holds ? state.readMs : null
+  const before = provenMs === null ? state : { ...state, symptoms: noSymptoms, unobservedMs: 0, isResumed: false }
+  const stalled = holds && look.readPrompt === false
+  // A leader whose response is merely late, or a cluster that cannot be reached, is no evidence of an election.
+  const isLeaderless = !holds && (look.disconnect !== null || look.members.some((m) => m.reachable && !m.hasLeader))
   const deserted = itself !== undefined && letGo(itself, leader) ? look.members.filter((m) => names(m, leader)) : []
   return {
-    ...seen,
-    deserted: [...state.deserted, ...deserted.map((m) => m.memberId)],
-    leaderlessSinceMs: state.leaderlessSinceMs ?? look.startedMs,
-    holds: false,
+    ...before,
+    name: itself?.name || state.name,
+    lookedMs: look.atMs,
+    heldMs: Math.max(state.heldMs, provenMs ?? (holds ? look.startedMs - namedLagMs : state.heldMs)),
+    readMs: look.readPrompt === true ? look.startedMs : null,
+    holds,
+    symptoms: {
+      sinceMs: before.symptoms.sinceMs ?? (stalled || isLeaderless ? look.startedMs : null),
+      untilMs: look.startedMs,
+      stalled: before.symptoms.stalled || stalled,
+      missed: before.symptoms.missed || itself?.reachable !== true,
+      deserted: [...new Set([...before.symptoms.deserted, ...deserted.map((m) => m.memberId)])],
+    },
   }
 }
-
-const wentAway = (leader: NamedLeader, members: readonly MemberLook[]) =>
-  (members.find((m) => m.memberId === leader.memberId)?.reachable ?? null) === false ||
-  members.every((m) => m.memberId !== leader.memberId)
 
 /** At its own term it leads no more: it was restarted, had to step down, or hands over. */
 const letGo = (itself: MemberLook, { term }: NamedLeader) =>
@@ -236,6 +229,19 @@ function changeOf(previous: LeaderState, next: Successor, look: Look): LeaderCha
   const elections = Number(leader.term - previous.leader.term)
   const boundMs = Math.max(0, atMs - previous.heldMs)
   const observedMs = Math.max(0, boundMs - previous.unobservedMs)
+  const old = look.members.find((m) => m.memberId === previous.leader.memberId)
+  // A transfer can stall one read too, so this read counts only against a leader that has fallen silent.
+  const hung = next.stalled && old?.reachable !== true && look.disconnect === null
+  const transition = transitionOf({
+    from: previous.leader,
+    to: leader,
+    heldMs: previous.heldMs,
+    atMs,
+    observed: !afterPause && !previous.isResumed && previous.unobservedMs === 0,
+    symptoms: { ...previous.symptoms, stalled: previous.symptoms.stalled || hung },
+    disconnect: look.disconnect,
+    old,
+  })
   return {
     atMs,
     term: leader.term,
@@ -244,23 +250,11 @@ function changeOf(previous: LeaderState, next: Successor, look: Look): LeaderCha
     toMemberId: leader.memberId,
     toName: nameOf(leader.memberId, look.members),
     leaderlessMs: afterPause ? Math.min(observedMs, unobservedLeaderlessMs) : observedMs,
-    planned: elections === 1 && boundMs <= plannedWindowMs && plannedMove(previous, next, look),
+    planned: classificationOf({ transition }) === 'planned',
+    transition,
     elections,
     revision,
   }
-}
-
-function plannedMove(previous: LeaderState, { leader: next, atMs }: Successor, look: Look): boolean {
-  if (previous.disturbed || previous.leader.memberId === next.memberId) return false
-  // In a move the next leader stands for election before the old one lets go.
-  if (previous.deserted.includes(next.memberId)) return false
-  const leaderlessSince = previous.leaderlessSinceMs
-  if (leaderlessSince !== null && atMs - leaderlessSince > plannedLeaderlessMs) return false
-  const old = look.members.find((m) => m.memberId === previous.leader.memberId)
-  if (old === undefined || old.reachable !== true || old.term === null) return false
-  // It follows already, or was asked in the milliseconds before the new leader's first message reached it. One that
-  // still claims its old term is cut off from the others.
-  return names(old, next) || (old.term === next.term && old.leader === null)
 }
 
 /** Null while nothing, or nothing settled, is known of the member. */

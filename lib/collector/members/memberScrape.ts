@@ -31,7 +31,7 @@ export function writtenBy(families: readonly ScrapedFamily[]): string | null {
 }
 
 /** When the process that wrote the text started, seconds since 1970; null where the platform does not tell. */
-export function processStartOf(families: readonly ScrapedFamily[]): number | null {
+function processStartOf(families: readonly ScrapedFamily[]): number | null {
   return singleValue(families, processStartMetric)
 }
 

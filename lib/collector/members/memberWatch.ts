@@ -4,7 +4,7 @@ import type { Restriction } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
-import type { ClusterRef, LeaderChangeInput, RecordWriter, SampleInput } from '../../store'
+import type { ClusterRef, RecordWriter, SampleInput } from '../../store'
 import type { Membership } from '../etcd/membership'
 import type { ReadLatency } from '../holdBack'
 import { type Compared, comparisonRestrictions } from './agreement'
@@ -13,6 +13,7 @@ import { clusterSamples } from './clusterSamples'
 import { etcdTransport } from './etcdTransport'
 import type { HashTarget } from './hashCheck'
 import { HashChecker } from './hashChecker'
+import { LeaderConnection } from './leaderConnection'
 import { type LeaderState, resumeLeader } from './leaderDerivation'
 import { MemberRecorder } from './memberRecorder'
 import { MemberRoutes } from './memberRoutes'
@@ -41,8 +42,6 @@ const leaderlessLookMs = 150
 const leaderlessQuickLooks = 150
 /** The read waits for its deadline while there is no quorum, and would slow the quick looks down. */
 const quickLooksPerRead = 6
-/** The look for a restarted leader holds up the next look at all members: it is short. */
-const restartLookMs = 500
 /** Looks further apart than this many intervals are separate observations. */
 const pausedAfterIntervals = 5
 const pausedAfterMinMs = 5_000
@@ -106,6 +105,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const recorder = new MemberRecorder(cluster, writer, pausedAfterMs, troubles)
   const vitals = new VitalSigns(transport, settings.metricsUrls, clock)
   const scraper = new MetricsScraper(vitals, settings.metricsUrls, timing.nowMs, log)
+  const leaderConnection = new LeaderConnection(transport, clock)
   const hashChecker = new HashChecker(hashTargets, clock, log)
   const revisionChecker = new RevisionChecker(revisionTargets, clock, log)
   const alarmMemory = new AlarmMemory()
@@ -122,13 +122,26 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   async function pollLoop(): Promise<void> {
     const answerMs = settings.answerTimeoutMs ?? null
-    poller = new StatusPoller({ routes, membership, vitals, timing, answerMs, pausedAfterMs, resumed: await resumed() })
+    poller = new StatusPoller({
+      leaderConnection,
+      routes,
+      membership,
+      vitals,
+      timing,
+      answerMs,
+      pausedAfterMs,
+      resumed: await resumed(),
+    })
     let quickLooks = 0
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
       try {
-        const result = await poller.poll(quickLooks === 0 || quickLooks % quickLooksPerRead === 0)
-        take({ ...result, changes: await Promise.all(result.changes.map(confirmed)) })
+        // A read could delay the first poll after a disconnect, which times the handover. Later reads show whether the
+        // disconnected leader still leads.
+        const isLeaving =
+          leaderConnection.disconnect !== null && latest?.leader?.holds && latest.leader.successor === null
+        const result = await poller.poll(isLeaving ? quickLooks > 1 : quickLooks % quickLooksPerRead === 0)
+        take(result)
         const samples = samplesOf(result)
         if (isNews(samples)) await store(samples)
         troubles.over(notLooked)
@@ -136,24 +149,14 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         troubles.failed(notLooked, error)
       }
       const leader = latest?.leader ?? null
-      const isSettled = leader === null || (leader.holds && leader.successor === null)
+      const isSettled =
+        leader === null || (leader.holds && leader.successor === null && leaderConnection.disconnect === null)
       const leaderless = !isSettled && latest?.census.members.some((m) => m.sight === 'answered') === true
       quickLooks = leaderless ? quickLooks + 1 : 0
       const quick = leaderless && quickLooks <= leaderlessQuickLooks
       const intervalMs = quick ? Math.min(leaderlessLookMs, settings.statusIntervalMs) : settings.statusIntervalMs
-      await clock.sleep(Math.max(quick ? 20 : 50, intervalMs - (timing.elapsedMs() - fromMs)), signal)
+      await leaderConnection.waitForPoll(Math.max(quick ? 20 : 50, intervalMs - (timing.elapsedMs() - fromMs)), signal)
     }
-  }
-
-  /**
-   * A leader that is killed and back within one interval looks like one that handed over: its process tells them
-   * apart.
-   */
-  async function confirmed(change: LeaderChangeInput): Promise<LeaderChangeInput> {
-    if (!change.planned || change.fromMemberId === null) return change
-    const heldMs = change.atMs - change.leaderlessMs
-    const restarted = scraper.restartedSince(change.fromMemberId, heldMs, signal)
-    return { ...change, planned: !(await Promise.race([restarted, clock.sleep(restartLookMs, signal)])) }
   }
 
   async function resumed(): Promise<LeaderState | null> {
@@ -330,6 +333,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         abort.abort()
         await loops
         await recorder.settle()
+        leaderConnection.close()
         routes.close()
       })()
       return stopped

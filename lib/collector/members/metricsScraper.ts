@@ -3,9 +3,8 @@ import type { Log } from '../../core/log'
 import type { SampleInput } from '../../store'
 import { eachOnce, type MemberAlarm } from './alarms'
 import { samplesBetween } from './counterRates'
-import { type MemberScrape, memberScrape, processStartOf, type ScrapedMember, writtenBy } from './memberScrape'
+import { type MemberScrape, memberScrape, type ScrapedMember, writtenBy } from './memberScrape'
 import type { MemberTransport, ScrapedFamily } from './memberTransport'
-import { ProcessLives } from './processLives'
 import type { IndexLook } from './revisionCheck'
 import type { Scrape } from './scrape'
 
@@ -27,9 +26,6 @@ export class MetricsScraper {
   readonly #previous = new Map<string, Scrape>()
   /** Troubles that are said already, so that each is said once until it is over. */
   readonly #said = new Set<string>()
-  readonly #lives = new ProcessLives()
-  /** Where each member's metrics were found last. */
-  readonly #urls = new Map<string, string>()
   /** Addresses that serve no metrics as the settings have it, and why. */
   readonly #misplaced = new Map<string, string>()
   readonly #quotaBytes = new Map<string, number>()
@@ -83,15 +79,6 @@ export class MetricsScraper {
     this.#forget([])
   }
 
-  /** Whether the member's process was replaced since then, by a look of its own; false where it cannot be known. */
-  async restartedSince(memberId: string, sinceMs: number, signal: AbortSignal): Promise<boolean> {
-    const url = this.#urls.get(memberId)
-    if (url === undefined) return false
-    const families = await this.#scrape(url, signal)
-    if (families !== null) this.#lives.saw(memberId, processStartOf(families), this.#nowMs())
-    return this.#lives.changedSince(memberId, sinceMs)
-  }
-
   async round(members: readonly ScrapeTarget[], signal: AbortSignal): Promise<SampleInput[]> {
     const names = new Map(members.map((m) => [m.id, m.name]))
     const asked =
@@ -110,7 +97,6 @@ export class MetricsScraper {
           return []
         }
         this.#said.delete(`${url}/metrics`)
-        this.#urls.set(writer.id, url)
         return this.#samplesOf(memberScrape(families, writer, names, atMs), writer)
       }),
     )
@@ -143,7 +129,6 @@ export class MetricsScraper {
     this.#previous.set(member.id, scrape)
     const compacted = scrape.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
-    this.#lives.saw(member.id, scrape.processStart, scrape.atMs)
     return samplesBetween(previous, scrape)
   }
 
@@ -156,8 +141,7 @@ export class MetricsScraper {
   /** Members that left the cluster take their state along. */
   #forget(members: readonly ScrapeTarget[]): void {
     const present = new Set(members.map((m) => m.id))
-    this.#lives.forgetAllBut(present)
-    for (const map of [this.#previous, this.#quotaBytes, this.#urls, this.#alarms, this.#looks]) {
+    for (const map of [this.#previous, this.#quotaBytes, this.#alarms, this.#looks]) {
       for (const id of map.keys()) if (!present.has(id)) map.delete(id)
     }
   }

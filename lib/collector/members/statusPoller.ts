@@ -4,6 +4,7 @@ import type { LeaderChangeInput, MemberStateInput } from '../../store'
 import type { Membership } from '../etcd/membership'
 import { ForeignEndpoints } from './foreignEndpoints'
 import { type Census, countMembers, headOf, type KnownMember } from './knownMembers'
+import type { LeaderConnection } from './leaderConnection'
 import { deriveLeader, type LeaderState } from './leaderDerivation'
 import type { MemberLook } from './leaderView'
 import type { MemberRoutes, Route } from './memberRoutes'
@@ -38,6 +39,7 @@ export interface PollerOptions {
   readonly routes: MemberRoutes
   /** Names the recorded cluster. Without it, the cluster at most endpoints is polled. */
   readonly membership?: Membership | undefined
+  readonly leaderConnection?: LeaderConnection
   readonly vitals: VitalSigns
   readonly timing: Timing
   /** How long a member may take to answer; null: by what it took lately. */
@@ -136,13 +138,18 @@ export class StatusPoller {
       startedMs,
       atMs,
       members: shown.map(lookOf),
-      readPrompt: read === null ? null : read.ok && read.latencyMs <= promptReadMs,
+      readPrompt: read === null || (!read.ok && read.latencyMs <= promptReadMs) ? null : read.latencyMs <= promptReadMs,
+      disconnect: this.#options.leaderConnection?.disconnect ?? null,
       revision: headOf(members),
       unobservedMs: stoodStillMs - this.#stoodStillMs,
     }
     this.#stoodStillMs = stoodStillMs
     const { state, changes, memberStates } = deriveLeader(this.#leader, look, pausedAfterMs)
     this.#leader = state
+    this.#options.leaderConnection?.follow(
+      state?.leader ?? null,
+      own.filter((a) => !a.shared),
+    )
     const refusing = new Set(answers.flatMap((a) => (a.refused && a.status !== null ? [a.status.memberId] : [])))
     return {
       census: {
@@ -192,7 +199,7 @@ export class StatusPoller {
   #reader(asked: readonly Route[]): Route | null {
     const { routes } = this.#options
     const leader = this.#leader?.holds ? routes.of(this.#leader.leader.memberId) : null
-    if (leader !== null && !this.#missedRead) return leader
+    if (leader !== null && leader.explanation === null && !this.#missedRead) return leader
     // A learner answers no such read.
     const learners = new Set(this.#listed.flatMap((m) => (m.isLearner ? [m.id] : [])))
     const known = asked.filter(

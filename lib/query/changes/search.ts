@@ -1,4 +1,5 @@
 import type { AnswerOf, InputOf, SearchAnswer } from '../../contract'
+import { classificationOf } from '../../contract/leaderTransition'
 import { ScopeError } from '../../core/errors'
 import { readRevision } from '../../core/typedTime'
 import { resourcesTyped } from '../../kubernetes/decode/typedResource'
@@ -91,11 +92,12 @@ async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Pro
     )
     .sort((a, b) => b.atMs - a.atMs)
     .slice(0, incidentsShown)
-    .map(({ term, atMs, fromName, toName, planned }) => ({
+    .map(({ term, atMs, fromName, toName, planned, ...change }) => ({
       term: String(term),
       at: timeOf(atMs),
       fromName,
       toName,
       planned,
+      classification: classificationOf({ ...change, planned }),
     }))
 }

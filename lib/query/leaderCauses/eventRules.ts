@@ -1,238 +1,232 @@
 import { leaderOf, type MemberSignals, type Signals, type Span } from './signals'
-import { clockWords, countWords, listWords, msWords, percentWords } from './words'
+import { countWords, listWords, msWords, percentWords } from './words'
 
 /**
- * What happened to members, as a table in the order of certainty. Each finding names its score itself: a leader whose
- * process ended needs no slow disk to explain the election. `find` answers null where the record does not show it.
+ * Causes that follow from what happened to members. `find` returns null without evidence. The texts use durations
+ * instead of clock times, because the server does not know the reader's time zone.
  */
-export interface EventRule {
+interface EventRule {
   readonly kind: string
-  readonly find: (signals: Signals) => Finding | null
-}
-export interface Finding {
-  readonly score: number
-  readonly evidence: string
+  /** Whether the rule applies to planned changes or to all others. */
+  readonly planned: boolean
+  readonly find: (signals: Signals) => { readonly score: number; readonly evidence: string } | null
 }
 
-/** Restarts this near to each other are one operation: an upgrade waits for each member to be healthy again. */
+/** Restarts within this time of a change can belong to one rolling restart. */
 export const rollingReachMs = 10 * 60_000
-/** Members that start within this time of each other were started together, not one after another. */
+/** Members that start within this time of each other were started together. */
 const togetherMs = 5_000
-/** A process that ended is looked for this long after the change: stopping gracefully takes etcd up to 7 s. */
-const stopLagMs = 15_000
-/** Looks are a second apart, and one may have been on its way. */
-const lookSlackMs = 2_500
-/** Start times come from the member's clock and the change from ours. */
+/** Polls are one second apart, and one may be in flight. */
+const pollSlackMs = 2_500
+/** Process start times come from the member's clock. */
 const clockSlackMs = 2_000
+/** A leader whose WAL writes take this long looks isolated without a network fault. */
+const stalledFsyncS = 0.5
 
 export const eventRules: readonly EventRule[] = [
   {
     kind: 'rolling-restart',
+    planned: true,
     find: (signals) => {
+      const { change, members } = signals
+      if (change.transition !== 'shutdown' || restartOf(signals) === null) return null
       const restarts = restartsNear(signals)
-      const leader = signals.change.fromMemberId
-      // Each has one turn: a leader that was restarted another time near by fell outside of its own.
-      const ofLeader = restarts.filter(({ memberId }) => memberId === leader)
-      const isDue = ofLeader.length === 1 && ofLeader.every(({ atMs }) => isOfThisChange(atMs, signals))
-      const last = restarts.at(-1)
-      const first = restarts[0]
-      if (!isDue || first === undefined || last === undefined || last.atMs - first.atMs < togetherMs) return null
-      const missing = signals.members.length - new Set(restarts.map((one) => one.memberId)).size
-      if (missing > 0 || signals.members.length < 2) return null
-      const when = restarts.map((one) => `${one.name} ${clockWords(one.atMs)}`)
-      return { score: 0.98, evidence: `All members were restarted one after another: ${listWords(when)} UTC` }
+      const tookMs = (restarts.at(-1)?.atMs ?? 0) - (restarts[0]?.atMs ?? 0)
+      const isOnceEach = members.every((one) => restarts.filter(({ name }) => name === one.name).length === 1)
+      if (!isOnceEach || tookMs < togetherMs) return null
+      const names = listWords(restarts.map(({ name }) => name))
+      return { score: 0.98, evidence: `${names} restarted one after another within ${durationText(tookMs)}` }
     },
   },
   {
     kind: 'graceful-stop',
+    planned: true,
     find: (signals) => {
-      const { change } = signals
-      const gone = endOfLeader(signals)
-      if (!change.planned || gone === null) return null
-      const evidence = `${nameOf(signals)} handed its leadership to ${change.toName} and stopped${backWords(gone)}`
+      const { transition, toName } = signals.change
+      if (transition !== 'shutdown') return null
+      const evidence = `${nameOf(signals)} transferred leadership to ${toName} while shutting down${restartText(signals)}`
       return { score: 0.97, evidence }
     },
   },
   {
     kind: 'planned-move',
+    planned: true,
     find: (signals) => {
-      const { change } = signals
-      if (!change.planned || endOfLeader(signals) !== null) return null
-      const evidence =
-        `${nameOf(signals)} handed its leadership to ${change.toName} within ${msWords(change.leaderlessMs)}, ` +
-        'stayed up and follows it'
-      return { score: 1, evidence }
-    },
-  },
-  {
-    kind: 'member-restart',
-    find: (signals) => {
-      const gone = endOfLeader(signals)
-      if (signals.change.planned || gone === null || gone.restartedMs === null) return null
-      const ran = gone.ranMs === null ? '' : ` after running for ${spanWords(gone.ranMs)}`
-      return {
-        score: 0.96,
-        evidence: `The process of ${nameOf(signals)}, the leader, ended${ran}${backWords(gone)}`,
-      }
-    },
-  },
-  {
-    kind: 'freeze',
-    find: (signals) => {
-      const leader = leaderOf(signals)
-      const down = silenceOf(leader, signals)
-      if (leader === null || down === null || !hasSameLife(leader, down)) return null
-      return {
-        score: 0.95,
-        evidence:
-          `${leader.name}, the leader, did not answer from ${clockWords(down.fromMs)} to ${clockWords(down.toMs)} UTC ` +
-          'and came back with the same process: it was frozen or starved, or its host was',
-      }
-    },
-  },
-  {
-    kind: 'member-down',
-    find: (signals) => {
-      const leader = leaderOf(signals)
-      const down = silenceOf(leader, signals)
-      if (leader === null || down === null || hasSameLife(leader, down)) return null
-      const still = isBack(leader, down) ? `came back at ${clockWords(down.toMs)} UTC` : 'had not come back since'
-      const evidence = `${leader.name}, the leader, stopped answering at ${clockWords(down.fromMs)} UTC and ${still}`
-      return { score: 0.9, evidence }
+      const { transition, toName } = signals.change
+      if (transition === 'shutdown') return null
+      return { score: 1, evidence: `${nameOf(signals)} transferred leadership to ${toName} and became a follower` }
     },
   },
   {
     kind: 'quorum-lost',
-    find: (signals) => {
-      const others = signals.members.filter((one) => one.memberId !== signals.change.fromMemberId)
-      const gone = others.filter((one) => downAtChange(one, signals) !== null)
-      const majority = Math.floor(signals.members.length / 2) + 1
-      if (gone.length === 0 || signals.members.length - gone.length >= majority) return null
-      const names = listWords(gone.map((one) => one.name))
+    planned: false,
+    find: ({ members, heldMs, change }) => {
+      const times = [heldMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
+      const down = times
+        .filter((ms) => ms >= heldMs && ms < change.atMs)
+        .map((ms) => members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs)))
+        .find(({ length }) => length > 0 && length * 2 >= members.length)
+      // With one member, what happened to that member is the better explanation.
+      if (down === undefined || members.length === 1) return null
+      const names = listWords(down.map(({ name }) => name))
+      const needed = Math.floor(members.length / 2) + 1
       return {
-        score: 0.92,
-        evidence: `${names} did not answer: ${signals.members.length - gone.length} of ${signals.members.length} members are no quorum`,
+        score: 0.99,
+        evidence: `${names} did not respond. A quorum needs ${needed} of ${members.length} voting members`,
       }
     },
   },
   {
-    kind: 'partition',
+    kind: 'crash',
+    planned: false,
     find: (signals) => {
-      const leader = leaderOf(signals)
-      if (leader === null || signals.change.planned || downAtChange(leader, signals) !== null) return null
+      if (!hasCrashed(signals)) return null
+      const evidence = `${nameOf(signals)} dropped its connections without transferring leadership${restartText(signals)}`
+      return { score: 0.97, evidence }
+    },
+  },
+  {
+    kind: 'shutdown-without-handover',
+    planned: false,
+    find: (signals) => {
+      if (signals.change.transition !== 'stopped') return null
+      const evidence = `${nameOf(signals)} began a graceful shutdown but did not transfer leadership${restartText(signals)}`
+      return { score: 0.97, evidence }
+    },
+  },
+  {
+    kind: 'member-restart',
+    planned: false,
+    find: (signals) => {
+      const { transition } = signals.change
+      if (restartOf(signals) === null || transition === 'crash' || transition === 'stopped') return null
+      return { score: 0.96, evidence: `The etcd process on ${nameOf(signals)} ended${restartText(signals)}` }
+    },
+  },
+  {
+    kind: 'freeze',
+    planned: false,
+    find: (signals) => {
+      if (!wasSilent(signals) || !hasSameProcess(signals)) return null
+      const evidence = `${nameOf(signals)} stopped responding and returned without a restart. Its process or host was paused, overloaded or disconnected`
+      return { score: 0.95, evidence }
+    },
+  },
+  {
+    kind: 'member-down',
+    planned: false,
+    find: (signals) => {
+      if (!wasSilent(signals) || hasCrashed(signals) || hasSameProcess(signals) || restartOf(signals) !== null)
+        return null
+      const backMs = leaderOf(signals)?.respondedMs ?? null
+      const outcome = backMs === null ? 'No recovery was observed' : `It was next seen ${offsetText(backMs, signals)}`
+      return { score: 0.9, evidence: `${nameOf(signals)} stopped responding. ${outcome}` }
+    },
+  },
+  {
+    kind: 'partition',
+    planned: false,
+    find: (signals) => {
+      const { change, readings } = signals
+      if (wasSilent(signals) || restartOf(signals) !== null) return null
       const cut = cutPeers(signals)
-      const alone = leader.leaderless.find((span) => overlaps(span, aroundChange(signals)))
-      if (cut.length === 0 || alone === undefined) return null
-      const lostMs = alone.toMs - alone.fromMs
-      const evidence =
-        `${leader.name}, the leader, went on answering here but lost its connections to ${listWords(cut)} and ` +
-        `followed nobody for ${msWords(Math.max(lostMs, 0))}`
+      const wasAlone = leaderOf(signals)?.leaderless.some(
+        ({ fromMs, toMs }) => fromMs <= change.atMs + pollSlackMs && toMs > change.atMs + pollSlackMs,
+      )
+      const hasSlowDisk = readings
+        .get('walFsync')
+        ?.some(({ memberId, before }) => memberId === change.fromMemberId && before >= stalledFsyncS)
+      const isIsolated = change.transition === 'isolated' && !hasSlowDisk
+      if (!isIsolated && !(wasAlone && cut.length > 0)) return null
+      const links = cut.length === 0 ? '' : `. Its connections to ${listWords(cut)} failed`
+      const evidence = `${nameOf(signals)} kept responding to etcdscope but did not learn that ${change.toName} had been elected${links}`
       return { score: 0.93, evidence }
     },
   },
   {
     kind: 'member-rejoin',
-    find: ({ members, change, heldMs }) => {
-      if (change.planned || change.elections < 2) return null
-      // Without pre-vote a member that was cut off counts terms up alone, and forces its own on the others.
-      const back = members.find(
-        (one) =>
-          one.memberId !== change.fromMemberId &&
-          one.leaderless.some((span) => span.fromMs < heldMs - lookSlackMs && span.toMs >= heldMs - lookSlackMs),
+    planned: false,
+    find: (signals) => {
+      const { members, change, heldMs } = signals
+      if (change.elections < 2 || wasSilent(signals) || change.transition === 'isolated') return null
+      // Without pre-vote, a disconnected member keeps raising its term and deposes the leader when it returns.
+      const rejoined = members.filter(
+        ({ memberId, leaderless }) =>
+          memberId !== change.fromMemberId && leaderless.some(({ fromMs, toMs }) => fromMs < heldMs && toMs > heldMs),
       )
-      if (back === undefined) return null
-      const evidence = `${back.name} had been without a leader and came back with a newer term: ${countWords(change.elections)} terms passed`
-      return { score: 0.75, evidence }
+      if (rejoined.length === 0) return null
+      const names = listWords(rejoined.map(({ name }) => name))
+      const evidence = `${names} had lost contact with the leader, and the term then rose by ${countWords(change.elections)}. Without --pre-vote, a returning member forces an election`
+      return { score: 0.85, evidence }
     },
   },
   {
     kind: 'write-burst',
-    find: ({ writes, change }) => {
+    planned: false,
+    find: ({ writes }) => {
       if (writes === null || writes.before < burstFrom || writes.before < burstTimesUsual * (writes.usual ?? 0)) {
         return null
       }
       const reach = Math.log(writes.before / burstFrom) / Math.log(burstDecisive / burstFrom)
-      const usual = writes.usual === null ? '' : `, usually ${countWords(writes.usual)}`
+      const usual = writes.usual === null ? '' : ` (usually ${countWords(writes.usual)})`
       const top = writes.busiest.map((one) => `${one.label} (${percentWords(one.share)})`)
-      const where = top.length === 0 ? '' : `, most of them in ${listWords(top)}`
+      const where = top.length === 0 ? '' : `, mostly in ${listWords(top)}`
       return {
-        score: (change.planned ? plannedShare : 1) * burstWeight * (0.3 + 0.7 * Math.min(1, reach)),
-        evidence: `${countWords(writes.before)} changes/s in the busiest ten seconds before${usual}${where}`,
+        score: burstWeight * (0.3 + 0.7 * Math.min(1, reach)),
+        evidence: `Writes peaked at ${countWords(writes.before)} changes/s${usual}${where}`,
       }
     },
   },
 ]
 
-/** Changes a second: an etcd on a slow disk begins to queue here, and one on a fast disk does at the other. */
+/** Changes per second at which etcd starts to queue on a slow disk, and on a fast one. */
 export const burstFrom = 200
 const burstDecisive = 10_000
 const burstTimesUsual = 3
 const burstWeight = 0.6
-/** What explains a planned change is the plan; the rest is only worth seeing. */
-export const plannedShare = 0.3
 
-interface LeaderEnd {
-  /** Start of its next process; null while none was seen. */
-  readonly restartedMs: number | null
-  readonly ranMs: number | null
-}
-
-/** The old leader's process ended at this change, by its start times or, for one that handed over, by its silence. */
-function endOfLeader(signals: Signals): LeaderEnd | null {
+/** When the old leader's next process started. A restart after the member had responded again is a separate event. */
+function restartOf(signals: Signals): number | null {
   const leader = leaderOf(signals)
-  if (leader === null) return null
-  const starts = leader.lives.map((life) => life.startMs)
-  const next = starts.find((startMs) => isOfThisChange(startMs, signals))
-  const before = starts.findLast((startMs) => startMs < (next ?? signals.heldMs))
-  if (next !== undefined) {
-    return { restartedMs: next, ranMs: before === undefined ? null : Math.max(0, signals.heldMs - before) }
-  }
-  const { planned } = signals.change
-  const silent = leader.down.some((span) => overlaps(span, aroundChange(signals)))
-  return planned && silent ? { restartedMs: null, ranMs: null } : null
-}
-
-/** The first process after the loss belongs to it, however long the member stayed away. */
-function isOfThisChange(startMs: number, signals: Signals): boolean {
+  if (leader === null || leader.respondedMs === null) return null
   const { heldMs, change } = signals
-  const leader = leaderOf(signals)
-  if (startMs < heldMs - clockSlackMs) return false
-  if (startMs <= change.atMs + stopLagMs) return true
-  return (
-    leader?.down.some((span) => overlaps(span, aroundChange(signals)) && span.toMs + lookSlackMs >= startMs) === true
-  )
+  if (change.transition === 'isolated') return null
+  // Skewed clocks are tolerated only when the process is known to have ended.
+  const hasEnded = change.transition !== 'unresponsive' && change.transition !== 'timeout'
+  const slackMs = hasEnded ? clockSlackMs : 0
+  const latestMs = leader.respondedMs + slackMs
+  return leader.lives.findLast(({ startMs }) => startMs >= heldMs - slackMs && startMs <= latestMs)?.startMs ?? null
 }
 
-function restartsNear({ members, change }: Signals): { memberId: string; name: string; atMs: number }[] {
+/** A scrape after the change found the process that had been running before it. */
+function hasSameProcess(signals: Signals): boolean {
+  const { heldMs, change } = signals
+  const lives = leaderOf(signals)?.lives ?? []
+  return restartOf(signals) === null && lives.some((life) => life.startMs < heldMs && life.lastSeenMs > change.atMs)
+}
+
+const hasCrashed = (signals: Signals) => signals.change.transition === 'crash' && !hasSameProcess(signals)
+
+function wasSilent(signals: Signals): boolean {
+  const { transition, atMs } = signals.change
+  if (transition === 'unresponsive' || transition === 'crash') return true
+  if (transition === 'isolated' || transition === 'stopped') return false
+  return isDownDuring(leaderOf(signals), { fromMs: signals.heldMs, toMs: atMs })
+}
+
+function isDownDuring(member: MemberSignals | null, { fromMs, toMs }: Span): boolean {
+  return member?.down.some((span) => span.fromMs <= toMs && span.toMs > fromMs) ?? false
+}
+
+function restartsNear({ members, change }: Signals): { name: string; atMs: number }[] {
   return members
-    .flatMap(({ memberId, name, lives }) => lives.slice(1).map(({ startMs: atMs }) => ({ memberId, name, atMs })))
+    .flatMap(({ name, lives }) => lives.slice(1).map(({ startMs: atMs }) => ({ name, atMs })))
     .filter(({ atMs }) => Math.abs(atMs - change.atMs) <= rollingReachMs)
     .sort((a, b) => a.atMs - b.atMs)
 }
 
-/** The stretch of silence that the change falls into. */
-function downAtChange(member: MemberSignals, { heldMs, change }: Signals): Span | null {
-  return member.down.find((span) => overlaps(span, { fromMs: heldMs - lookSlackMs, toMs: change.atMs })) ?? null
-}
-
-/** The leader did not answer at an unplanned change, and no end of its process is known. */
-function silenceOf(leader: MemberSignals | null, signals: Signals): Span | null {
-  if (leader === null || signals.change.planned || endOfLeader(signals) !== null) return null
-  return downAtChange(leader, signals)
-}
-
-/** Back with the process it had: nothing ended. Only scrapes on both sides can tell. */
-function hasSameLife({ lives }: MemberSignals, down: Span): boolean {
-  return lives.some((life) => life.firstSeenMs <= down.fromMs && life.lastSeenMs >= down.toMs)
-}
-
-function isBack(member: MemberSignals, down: Span): boolean {
-  return member.seenMs > down.toMs
-}
-
-/** Peers that the leader lost, or that lost the leader. */
-function cutPeers(signals: Signals): string[] {
-  const { change, readings } = signals
+/** Peers with unusually many failures on their link to the old leader, in either direction. */
+function cutPeers({ change, readings }: Signals): string[] {
   const names = [...(readings.get('disconnects') ?? []), ...(readings.get('sendFailures') ?? [])]
     .filter((one) => one.before > 0 && one.before >= 3 * (one.usual ?? 0))
     .flatMap((one) => {
@@ -242,18 +236,19 @@ function cutPeers(signals: Signals): string[] {
   return [...new Set(names)].sort()
 }
 
-const aroundChange = ({ heldMs, change }: Signals): Span => ({
-  fromMs: heldMs - lookSlackMs,
-  toMs: change.atMs + stopLagMs,
-})
-const overlaps = (a: Span, b: Span) => a.fromMs <= b.toMs && a.toMs >= b.fromMs
-const nameOf = ({ change }: Signals) => change.fromName ?? 'The old leader'
-const backWords = ({ restartedMs }: LeaderEnd) =>
-  restartedMs === null ? '' : `; it started again at ${clockWords(restartedMs)} UTC`
+const nameOf = ({ change }: Signals) => change.fromName ?? `Member ${change.fromMemberId ?? 'unknown'}`
 
-function spanWords(ms: number): string {
-  const minutes = ms / 60_000
-  if (minutes < 2) return msWords(ms)
-  if (minutes < 120) return `${Math.round(minutes)} min`
-  return minutes < 2 * 1440 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} days`
+function restartText(signals: Signals): string {
+  const startMs = restartOf(signals)
+  return startMs === null ? '' : `. It restarted ${offsetText(startMs, signals)}`
+}
+
+function offsetText(ms: number, { change }: Signals): string {
+  const afterMs = ms - change.atMs
+  if (Math.abs(afterMs) < clockSlackMs) return 'at about the time of the change'
+  return `${durationText(Math.abs(afterMs))} ${afterMs > 0 ? 'after' : 'before'} the change`
+}
+
+function durationText(ms: number): string {
+  return ms < 120_000 ? msWords(Math.round(ms / 1000) * 1000) : `${Math.round(ms / 60_000)} min`
 }

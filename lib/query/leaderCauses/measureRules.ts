@@ -24,15 +24,15 @@ export interface MeasureRule {
 const electionTimeoutS = 1
 const heartbeatIntervalS = 0.1
 
-const usually = (words: string | null) => (words === null ? '' : `, usually ${words}`)
+const usually = (words: string | null) => (words === null ? '' : ` (usually ${words})`)
 const secondsOf = (what: string) => (reading: Reading) => {
-  const whose = reading.to === null ? reading.member : `${reading.member} to ${reading.to}`
+  const whose = reading.to === null ? `on ${reading.member}` : `from ${reading.member} to ${reading.to}`
   const usual = reading.usual === null ? null : secondsWords(reading.usual)
-  return `${what} of ${whose} ${secondsWords(reading.before)} in the minute before${usually(usual)}`
+  return `${what} ${whose} reached ${secondsWords(reading.before)} around the change${usually(usual)}`
 }
 const countOf = (did: (count: number, to: string) => string) => (reading: Reading) => {
-  const usual = reading.usual === null ? null : reading.usual === 0 ? 'none' : `${countWords(reading.usual)} a minute`
-  return `${reading.member} ${did(reading.before, reading.to ?? 'its peers')} in the minute before${usually(usual)}`
+  const usual = reading.usual === null ? null : reading.usual === 0 ? 'none' : `${countWords(reading.usual)} per minute`
+  return `${reading.member} ${did(reading.before, reading.to ?? 'its peers')} around the change${usually(usual)}`
 }
 
 export const measureRules: readonly MeasureRule[] = [
@@ -123,7 +123,7 @@ export const measureRules: readonly MeasureRule[] = [
     elsewhere: 0.3,
     words: (reading) => {
       const usual = reading.usual === null ? null : percentWords(reading.usual)
-      return `${reading.member} used ${percentWords(reading.before)} of one core in the minute before${usually(usual)}`
+      return `${reading.member} used ${percentWords(reading.before)} of one core around the change${usually(usual)}`
     },
   },
   {

@@ -1,5 +1,5 @@
 import type { LeaderChange } from '../../contract'
-import { eventRules, plannedShare } from './eventRules'
+import { eventRules } from './eventRules'
 import { measuredScore, measureRules } from './measureRules'
 import type { Signals } from './signals'
 
@@ -8,21 +8,21 @@ export type Cause = LeaderChange['causes'][number]
 /** Below this a cause is noise. */
 const leastScore = 0.1
 const mostCauses = 8
+/** Once one cause explains the change, weak signals are more likely its effects or coincidence. */
+const conclusiveScore = 0.9
+const leastContributingScore = 0.5
 
-/**
- * Signals → likely causes, most likely first: at most one of a kind. Pure; the rules are the two tables. Nothing
- * found is said as such, in the one cause `unknown` with score 0.
- */
+/** Returns the likely causes, most likely first. Without evidence, the only cause is `unknown` with score 0. */
 export function rankCauses(signals: Signals): Cause[] {
-  const happened = eventRules.flatMap(({ kind, find }) => {
-    const finding = find(signals)
+  const happened = eventRules.flatMap(({ kind, planned, find }) => {
+    const finding = planned === signals.change.planned ? find(signals) : null
     return finding === null ? [] : [{ kind, ...finding }]
   })
   const measured = measureRules.flatMap((rule): Cause[] => {
-    const share = signals.change.planned ? plannedShare : 1
+    if (signals.change.planned) return []
     const readings = (signals.readings.get(rule.signal) ?? []).map((reading) => {
       const ofLeader = reading.memberId === signals.change.fromMemberId
-      return { reading, score: share * measuredScore(rule, reading, ofLeader) }
+      return { reading, score: measuredScore(rule, reading, ofLeader) }
     })
     const worst = readings.reduce<(typeof readings)[number] | null>(
       (best, one) => (best === null || one.score > best.score ? one : best),
@@ -30,18 +30,18 @@ export function rankCauses(signals: Signals): Cause[] {
     )
     return worst === null ? [] : [{ kind: rule.kind, score: worst.score, evidence: rule.words(worst.reading) }]
   })
+  const isExplained = happened.some(({ score }) => score >= conclusiveScore)
   const causes = [...happened, ...measured]
-    .filter(({ score }) => score >= leastScore)
+    .filter(({ score }) => score >= (isExplained ? leastContributingScore : leastScore))
     .sort((a, b) => b.score - a.score)
     .slice(0, mostCauses)
     .map((cause) => ({ ...cause, score: Math.round(cause.score * 100) / 100 }))
-  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, evidence: nothingWords(signals) }]
+  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, evidence: noEvidenceText(signals) }]
 }
 
-function nothingWords({ readings, members }: Signals): string {
-  const measured = [...readings.values()].some((series) => series.length > 0)
-  if (members.length === 0 && !measured) return 'Nothing was recorded of the minute before'
-  return measured
-    ? 'No cause seen in what was recorded: every reading of the minute before was as usual'
-    : 'No cause seen in what was recorded: the members were not measured in the minute before'
+function noEvidenceText({ readings, change }: Signals): string {
+  if (change.transition === 'unobserved') return 'etcdscope was not observing the cluster when the leader changed'
+  return [...readings.values()].some((series) => series.length > 0)
+    ? 'No metric was unusual in the minute before the change'
+    : 'No metrics were collected in the minute before the change'
 }

@@ -1,4 +1,4 @@
-import type { ClusterRef, RecordReader } from '../../store/store'
+import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/store'
 import { rollingReachMs } from './eventRules'
 import type { MemberSignals, ProcessLife } from './signals'
 
@@ -7,30 +7,41 @@ const reachMs = rollingReachMs + 5 * 60_000
 const scrapeMs = 5_000
 /** The start of one process may be reported a little apart: it is computed from the host's boot time, which drifts. */
 const sameStartMs = 2_000
+/** States further apart than this have a gap in observation between them. */
+const adjacentMs = 5_000
 const processStart = 'process_start_time_seconds'
 
-/** The lanes and process lives of every member around a moment. */
-export async function readMembers(reader: RecordReader, cluster: ClusterRef, atMs: number): Promise<MemberSignals[]> {
+/** The states and processes of the members that could vote at the time of a change. */
+export async function readMembers(
+  reader: RecordReader,
+  cluster: ClusterRef,
+  change: LeaderChangeInput,
+): Promise<MemberSignals[]> {
+  const { atMs } = change
   const range = { fromMs: atMs - reachMs, toMs: atMs + reachMs }
   const [states, starts] = await Promise.all([
     reader.memberStates(cluster, range.fromMs, range.toMs),
     reader.series(cluster, { metric: processStart, agg: 'max', stepMs: scrapeMs, ...range }),
   ])
   const ids = [...new Set(states.map((one) => one.memberId))]
-  return ids.map((memberId) => {
+  return ids.flatMap((memberId) => {
     const own = states.filter((one) => one.memberId === memberId).sort((a, b) => a.fromMs - b.fromMs)
+    const wasMember = own.some((one) => one.fromMs <= atMs) && own.some((one) => one.toMs >= atMs - change.leaderlessMs)
+    const role = own.findLast((one) => one.fromMs <= atMs && one.state !== 'down' && one.state !== 'no-leader')?.state
+    if (memberId !== change.fromMemberId && (!wasMember || role === 'learner')) return []
+    const responded = own.find((one) => one.state !== 'down' && one.toMs >= atMs)
     const spans = (state: string) =>
       own.flatMap((one, index) => {
         if (one.state !== state) return []
-        // It answered again with the look that began the next stretch.
-        return { fromMs: one.fromMs, toMs: Math.max(one.toMs, own[index + 1]?.fromMs ?? 0) }
+        const nextMs = own[index + 1]?.fromMs ?? one.toMs
+        return { fromMs: one.fromMs, toMs: nextMs - one.toMs <= adjacentMs ? Math.max(one.toMs, nextMs) : one.toMs }
       })
     return {
       memberId,
       name: own.at(-1)?.name ?? memberId,
       down: spans('down'),
       leaderless: spans('no-leader'),
-      seenMs: own.findLast((one) => one.state !== 'down')?.toMs ?? 0,
+      respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
       lives: livesOf(starts.filter(({ labels }) => labels.member_id === memberId).flatMap(({ points }) => points)),
     }
   })

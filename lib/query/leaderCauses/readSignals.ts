@@ -30,7 +30,7 @@ export async function readSignals(
   change: LeaderChangeInput,
 ): Promise<Signals> {
   const heldMs = change.atMs - change.leaderlessMs
-  const members = await readMembers(reader, cluster, change.atMs)
+  const members = await readMembers(reader, cluster, change)
   const before = { fromMs: heldMs - minuteMs, toMs: change.atMs }
   const usual = { fromMs: before.fromMs - apartMs - usualMs, toMs: before.fromMs - apartMs }
   const readings = new Map<SignalName, readonly Reading[]>()

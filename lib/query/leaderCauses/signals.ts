@@ -65,8 +65,8 @@ export interface MemberSignals {
   readonly down: readonly Span[]
   /** Stretches in which it answered and followed nobody; a deposed leader that has not heard yet is among them. */
   readonly leaderless: readonly Span[]
-  /** Last moment at which it answered. */
-  readonly seenMs: number
+  /** When it was first seen responding at or after the change; null if it was not. */
+  readonly respondedMs: number | null
   /** Its processes around the change, by their start times, ascending. */
   readonly lives: readonly ProcessLife[]
 }

@@ -1,4 +1,5 @@
 import type { AnswerOf, InputOf, LeaderChange } from '../../contract'
+import { classificationOf } from '../../contract/leaderTransition'
 import type { LeaderChangeInput } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
@@ -26,7 +27,9 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
     fromName: row.fromName,
     toMemberId: row.toMemberId,
     toName: row.toName,
-    leaderlessMs: row.leaderlessMs,
+    // For a handover, the stored bound measures only the polling interval.
+    leaderlessMs: row.planned ? 0 : row.leaderlessMs,
+    classification: classificationOf(row),
     planned: row.planned,
     elections: row.elections,
     revision: row.revision === null ? null : String(row.revision),

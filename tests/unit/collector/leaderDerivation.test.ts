@@ -13,14 +13,19 @@ import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
  * A look in one line: `t+answered a:5>a b:5>a c:x`. Each member answers `term>leader`, `-` for no leader, `*` for one
  * that it does not name; `x` is down, `?` gave no answer this time. A trailing `L` marks a learner, `!read` a
  * linearizable read that did not go through, `zzz900` that we stood still for 900 ms before.
+ * `announced@400` says how and when the connection to the leader ended. Reads succeed only with a responding leader or `+read`.
  */
 function look(line: string): Look {
   const [times = '', ...words] = line.trim().split(/\s+/)
   const [startedMs = 0, tookMs = 5] = times.split('+').map(Number)
   const members = words.filter((w) => w.includes(':')).map(memberOf)
   const unobservedMs = Number(words.find((w) => w.startsWith('zzz'))?.slice(3) ?? 0)
-  const readPrompt = !words.includes('!read')
-  return { startedMs, atMs: startedMs + tookMs, members, readPrompt, revision: 100n, unobservedMs }
+  const isServed = words.includes('+read') || members.some((m) => m.leader === m.memberId)
+  const readPrompt = words.includes('!read') ? false : isServed || null
+  const [how, when] = words.find((w) => w.includes('@'))?.split('@') ?? []
+  const kind = (['announced', 'abrupt', 'closed'] as const).find((one) => one === how)
+  const disconnect = kind === undefined ? null : { kind, atMs: Number(when) }
+  return { startedMs, atMs: startedMs + tookMs, members, readPrompt, revision: 100n, unobservedMs, disconnect }
 }
 
 function memberOf(word: string): MemberLook {
@@ -59,11 +64,67 @@ function run(lines: readonly string[], start: LeaderState | null = null) {
   return { changes, lanes, holds, state }
 }
 
-/** `from>to term leaderless elections planned|unplanned` */
+/** `from>to term leaderless elections transition` */
 const printed = (c: LeaderChangeInput) =>
-  `${c.fromMemberId}>${c.toMemberId} t${c.term} ${c.leaderlessMs}ms ${c.elections}e ${c.planned ? 'planned' : 'unplanned'}`
+  `${c.fromMemberId}>${c.toMemberId} t${c.term} ${c.leaderlessMs}ms ${c.elections}e ${c.transition}`
 
 const sequences: { name: string; looks: string[]; changes: string[] }[] = [
+  {
+    name: 'an announced shutdown is a handover',
+    looks: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b announced@400'],
+    changes: ['a>b t6 455ms 1e shutdown'],
+  },
+  {
+    name: 'a leader that waits 7 s for other clients leads until its handover',
+    looks: [
+      '0 a:5>a b:5>a c:5>a',
+      '450 a:x b:5>a c:5>a +read announced@400',
+      '7000 a:x b:5>a c:5>a +read announced@400',
+      '7300 a:x b:5>a c:5>a +read announced@400',
+      '7450 a:x b:6>b c:6>b announced@400',
+    ],
+    changes: ['a>b t6 455ms 1e shutdown'],
+  },
+  {
+    name: 'a leader killed during its shutdown did not hand over',
+    looks: [
+      '0 a:5>a b:5>a c:5>a',
+      '450 a:x b:5>a c:5>a !read announced@400',
+      '1300 a:x b:5>a c:5>a !read announced@400',
+      '2100 a:x b:6>b c:6>b announced@400',
+    ],
+    changes: ['a>b t6 2105ms 1e stopped'],
+  },
+  {
+    name: 'an unannounced disconnect is a crash',
+    looks: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b abrupt@400'],
+    changes: ['a>b t6 1605ms 1e crash'],
+  },
+  {
+    name: 'without announcements, an immediate successor shows a handover',
+    looks: ['0 a:5>a b:5>a c:5>a', '450 a:x b:6>b c:6>b closed@400'],
+    changes: ['a>b t6 455ms 1e shutdown'],
+  },
+  {
+    name: 'without announcements, a missing successor shows a crash',
+    looks: ['0 a:5>a b:5>a c:5>a', '1200 a:x b:5>a c:5>a +read closed@400', '1400 a:x b:6>b c:6>b closed@400'],
+    changes: ['a>b t6 1405ms 1e crash'],
+  },
+  {
+    name: 'without announcements, a late poll cannot tell',
+    looks: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b closed@400'],
+    changes: ['a>b t6 1605ms 1e inconclusive'],
+  },
+  {
+    name: 'a frozen leader killed just before the election did not hand over',
+    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '1900 a:x b:6>b c:6>b closed@1850'],
+    changes: ['a>b t6 1905ms 1e inconclusive'],
+  },
+  {
+    name: 'a frozen leader stalls reads',
+    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>b c:6>b'],
+    changes: ['a>b t6 2005ms 1e unresponsive'],
+  },
   {
     name: 'a quiet cluster changes nothing, and the first sight is no change',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a'],
@@ -71,63 +132,63 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   },
   {
     name: 'a killed leader: counted from the last look at which it answered itself, unplanned',
-    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a', '2000 a:x b:6>- c:5>-', '2200 a:x b:6>b c:6>b'],
-    changes: ['a>b t6 2205ms 1e unplanned'],
+    looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>- c:5>-', '2200 a:x b:6>b c:6>b'],
+    changes: ['a>b t6 2205ms 1e unresponsive'],
   },
   {
     name: 'a move asked for: the old leader follows at the next look',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a move asked for, looked at in the middle of the transfer',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:5>a !read', '1200 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1205ms 1e planned'],
+    changes: ['a>b t6 1205ms 1e transfer'],
   },
   {
     name: 'a move seen first at the new leader alone',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>b c:5>a', '1200 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a move looked at when all know the new leader, and its term is not applied yet',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a move looked at when the new leader alone knows itself, under the old term',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>b c:5>a', '1150 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a move looked at while the successor stands for election, under the old term',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>- c:5>a', '1150 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1155ms 1e planned'],
+    changes: ['a>b t6 1155ms 1e transfer'],
   },
   {
     name: 'two moves, of which the first is never seen: two terms, and no third change when the term shows',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>c b:6>c c:6>c', '1150 a:7>c b:7>c c:7>c'],
-    changes: ['a>c t7 1005ms 2e unplanned'],
+    changes: ['a>c t7 1005ms 2e inconclusive'],
   },
   {
     name: 'a move asked for whose old leader answers late: judged when it has answered',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:? b:6>b c:6>b', '1300 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a leader that answers no more, and turns out to be down',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'an old leader of which nothing is heard any more holds the change up for some seconds only',
     looks: ['0 a:5>a b:5>a', '1000 a:? b:6>b', '3000 a:? b:6>b', '6100 a:? b:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'a leader that hands over while it stops still follows at the first look',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'looks that saw nobody because we stood still change nothing',
@@ -137,42 +198,42 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   {
     name: 'a change while we stood still: the time that nobody watched is not leaderless',
     looks: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8000', '9200 a:6>b b:6>b'],
-    changes: ['a>b t6 1205ms 1e unplanned'],
+    changes: ['a>b t6 1205ms 1e unobserved'],
   },
   {
     name: 'followers that do not say whom they follow do not contradict the leader',
     looks: ['0 a:5>a b:5>* c:5>*', '1000 a:5>a b:5>* c:5>*', '2000 a:6>* b:6>b c:6>*'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'an election that takes longer than a transfer is not asked for',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:6>-', '1600 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1605ms 1e unplanned'],
+    changes: ['a>b t6 1605ms 1e inconclusive'],
   },
   {
     name: 'a leader that restarted between two looks disowns its term: unplanned',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>a c:5>a', '1200 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1205ms 1e unplanned'],
+    changes: ['a>b t6 1205ms 1e timeout'],
   },
   {
     name: 'a stalled leader fails reads before it is voted out: unplanned though it follows at once',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2000 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e timeout'],
   },
   {
     name: 'a read that failed long before the move does not count',
     looks: ['0 a:5>a b:5>a !read', '1000 a:5>a b:5>a', '2000 a:6>b b:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a leader that stops gracefully hands over and is gone: unplanned',
+    name: 'a leader that is gone, with no evidence of how it stopped',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
     name: 'a leader cut off from its peers still claims its term: unplanned',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a', '2000 a:5>a b:6>b c:6>b', '3000 a:5>- b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e unplanned'],
+    changes: ['a>b t6 1005ms 1e isolated'],
   },
   {
     name: 'a partitioned member that counts terms up alone changes nothing until it is heard',
@@ -183,22 +244,22 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
       '3000 a:10>- b:10>- c:9>-',
       '4000 a:10>a b:10>a c:10>a',
     ],
-    changes: ['a>a t10 2005ms 5e unplanned'],
+    changes: ['a>a t10 2005ms 5e timeout'],
   },
   {
     name: 'elections missed between two looks are seen by the term',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:8>c b:8>c c:8>c'],
-    changes: ['a>c t8 1005ms 3e unplanned'],
+    changes: ['a>c t8 1005ms 3e inconclusive'],
   },
   {
     name: 'the same leader elected again is a change',
     looks: ['0 a:5>a b:5>a', '1000 a:6>a b:6>a'],
-    changes: ['a>a t6 1005ms 1e unplanned'],
+    changes: ['a>a t6 1005ms 1e timeout'],
   },
   {
     name: 'all down, then back: one change, leaderless from the last look with a leader',
     looks: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:x b:x', '3000 a:6>- b:x', '4000 a:7>b b:7>b'],
-    changes: ['a>b t7 4005ms 2e unplanned'],
+    changes: ['a>b t7 4005ms 2e timeout'],
   },
   {
     name: 'all unreachable, then back with the same leader: no change',
@@ -213,22 +274,22 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
   {
     name: 'a leader unreachable from here but named by the others goes on leading; the bound reaches back one time-out',
     looks: ['0 a:5>a b:5>a c:5>a', '8000 a:x b:5>a c:5>a', '16000 a:x b:5>a c:5>a', '17000 a:x b:6>b c:6>b'],
-    changes: ['a>b t6 11005ms 1e unplanned'],
+    changes: ['a>b t6 11005ms 1e inconclusive'],
   },
   {
     name: 'a pause of the observation is unknown, not leaderless: capped and never planned',
     looks: ['0 a:5>a b:5>a c:5>a', '3600000 a:6>b b:6>b c:6>b'],
-    changes: [`a>b t6 ${unobservedLeaderlessMs}ms 1e unplanned`],
+    changes: [`a>b t6 ${unobservedLeaderlessMs}ms 1e unobserved`],
   },
   {
     name: 'an older term seen alone does not bring the old leader back',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '2000 a:? b:? c:5>a', '3000 a:6>b b:6>b c:6>b'],
-    changes: ['a>b t6 1005ms 1e planned'],
+    changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
     name: 'a cluster restored from a backup starts over at its lower term',
     looks: ['0 a:9>a b:9>a c:9>a', '1000 x:2>x y:2>x z:2>x', '2000 x:3>y y:3>y z:3>y'],
-    changes: ['x>y t3 1005ms 1e planned'],
+    changes: ['x>y t3 1005ms 1e transfer'],
   },
 ]
 
@@ -240,7 +301,7 @@ describe('leader derivation', () => {
   it('a collector that starts again records a change it did not see, once, with the time since the last sight', () => {
     const resumed = resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 10_000 })
     const { changes } = run(['14000 a:6>b b:6>b', '15000 a:6>b b:6>b'], resumed)
-    expect(changes.map(printed)).toEqual(['a>b t6 4005ms 1e unplanned'])
+    expect(changes.map(printed)).toEqual(['a>b t6 4005ms 1e unobserved'])
     expect(changes[0]?.fromName).toBe('m-a')
   })
 

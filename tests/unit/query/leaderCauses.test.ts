@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { classificationOf, type LeaderTransition } from '@/lib/contract/leaderTransition'
 import { rankCauses } from '@/lib/query/leaderCauses/rankCauses'
 import type {
   MemberSignals,
@@ -22,7 +23,15 @@ const life = (start: number, from = start, to = 900): ProcessLife => ({
 const oldLife = life(-86_400, -900)
 
 function member(name: string, own: Partial<MemberSignals> = {}): MemberSignals {
-  return { memberId: `id-${name}`, name, down: [], leaderless: [], seenMs: at(900), lives: [oldLife], ...own }
+  return {
+    memberId: `id-${name}`,
+    name,
+    down: [],
+    leaderless: [],
+    respondedMs: own.down?.[0]?.toMs ?? atMs,
+    lives: [oldLife],
+    ...own,
+  }
 }
 
 function reading(name: string, before: number, usual: number | null, to: string | null = null): Reading {
@@ -30,7 +39,7 @@ function reading(name: string, before: number, usual: number | null, to: string 
 }
 
 interface Incident {
-  readonly planned?: boolean
+  readonly transition?: LeaderTransition
   readonly elections?: number
   readonly m1?: Partial<MemberSignals>
   readonly m2?: Partial<MemberSignals>
@@ -40,7 +49,7 @@ interface Incident {
 }
 
 /** m1 led until 2 s before; m2 leads now. */
-function signalsOf({ planned = false, elections = 1, m1, m2, m3, readings = {}, writes }: Incident): Signals {
+function signalsOf({ transition, elections = 1, m1, m2, m3, readings = {}, writes }: Incident): Signals {
   return {
     change: {
       atMs,
@@ -50,7 +59,9 @@ function signalsOf({ planned = false, elections = 1, m1, m2, m3, readings = {}, 
       toMemberId: 'id-m2',
       toName: 'm2',
       leaderlessMs: 2_000,
-      planned,
+      ...(transition === undefined
+        ? { planned: false }
+        : { transition, planned: classificationOf({ transition }) === 'planned' }),
       elections,
       revision: 100n,
     },
@@ -66,34 +77,63 @@ const restarted = (start: number) => ({ lives: [life(-86_400, -900, start - 1), 
 
 const incidents: { name: string; incident: Incident; kinds: string[]; evidence: RegExp }[] = [
   {
-    name: 'a move asked for',
-    incident: { planned: true, readings: quiet },
+    name: 'a crash is neither a rolling restart nor a partition',
+    incident: {
+      transition: 'crash',
+      m1: { down: [span(-1, 6)], leaderless: [span(6, 7)], ...restarted(5) },
+      m2: restarted(65),
+      m3: restarted(-60),
+      readings: { sendFailures: [reading('m2', 50, 0, 'm1')] },
+    },
+    kinds: ['crash'],
+    evidence: /without transferring leadership. It restarted 5 s after/,
+  },
+  {
+    name: 'a restart or a slow disk near a transfer is not its cause',
+    incident: { transition: 'transfer', m1: restarted(5), readings: { walFsync: [reading('m1', 1.9, 0.004)] } },
     kinds: ['planned-move'],
-    evidence: /^m1 handed its leadership to m2 within 2 s, stayed up and follows it$/,
+    evidence: /became a follower$/,
+  },
+  {
+    name: 'members that were down at different times did not break quorum',
+    incident: { m2: { down: [span(-9, -3)] }, m3: { down: [span(-2, 5)] } },
+    kinds: ['unknown'],
+    evidence: /^No metrics/,
+  },
+  {
+    name: 'a move asked for',
+    incident: { transition: 'transfer', readings: quiet },
+    kinds: ['planned-move'],
+    evidence: /^m1 transferred leadership to m2 and became a follower$/,
   },
   {
     name: 'a leader that stopped gracefully and is not back yet',
-    incident: { planned: true, m1: { down: [span(-1, 60)] } },
+    incident: { transition: 'shutdown', m1: { down: [span(-1, 60)] } },
     kinds: ['graceful-stop'],
-    evidence: /^m1 handed its leadership to m2 and stopped$/,
+    evidence: /^m1 transferred leadership to m2 while shutting down$/,
   },
   {
     name: 'a leader that stopped gracefully and started again',
-    incident: { planned: true, m1: { down: [span(-1, 6)], ...restarted(5) } },
+    incident: { transition: 'shutdown', m1: { down: [span(-1, 6)], ...restarted(5) } },
     kinds: ['graceful-stop'],
-    evidence: /and stopped; it started again at 12:00:05 UTC$/,
+    evidence: /shutting down. It restarted 5 s after the change$/,
   },
   {
     name: 'a rolling restart of all three',
-    incident: { planned: true, m1: { down: [span(-1, 6)], ...restarted(5) }, m2: restarted(65), m3: restarted(-60) },
+    incident: {
+      transition: 'shutdown',
+      m1: { down: [span(-1, 6)], ...restarted(5) },
+      m2: restarted(65),
+      m3: restarted(-60),
+    },
     kinds: ['rolling-restart', 'graceful-stop'],
-    evidence: /one after another: m3 11:59:00, m1 12:00:05 and m2 12:01:05 UTC$/,
+    evidence: /^m3, m1 and m2 restarted one after another within 2 min$/,
   },
   {
     name: 'two of three restarted is no rolling restart',
     incident: { m1: { down: [span(-1, 6)], ...restarted(5) }, m3: restarted(-60) },
     kinds: ['member-restart'],
-    evidence: /ended after running for 24 h; it started again at 12:00:05 UTC$/,
+    evidence: /ended. It restarted 5 s after the change$/,
   },
   {
     name: 'a leader that dies after its turn in a rolling restart',
@@ -103,49 +143,49 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
       m3: restarted(-20),
     },
     kinds: ['member-restart'],
-    evidence: /^The process of m1, the leader, ended after running for/,
+    evidence: /^The etcd process on m1 ended/,
   },
   {
     name: 'all three started at once is no rolling restart',
     incident: { m1: { down: [span(-1, 6)], ...restarted(5) }, m2: restarted(6), m3: restarted(5.5) },
     kinds: ['member-restart'],
-    evidence: /^The process of m1, the leader, ended/,
+    evidence: /^The etcd process on m1 ended/,
   },
   {
     name: 'a rolling restart long after the change does not explain it',
     incident: { m1: { down: [span(-1, 6)] }, m2: restarted(65), m3: restarted(200) },
     kinds: ['freeze'],
-    evidence: /same process/,
+    evidence: /without a restart/,
   },
   {
     name: 'a leader that stayed away for minutes before its process was started again',
     incident: { m1: { down: [span(-1, 300)], ...restarted(299) } },
     kinds: ['member-restart'],
-    evidence: /started again at 12:04:59 UTC$/,
+    evidence: /restarted 5 min after the change$/,
   },
   {
     name: 'a frozen leader comes back with its process',
     incident: { m1: { down: [span(-1, 5)] }, readings: { sendFailures: [reading('m2', 50, 0, 'm1')] } },
-    kinds: ['freeze', 'network-failures'],
-    evidence: /^m1, the leader, did not answer from 11:59:59 to 12:00:05 UTC and came back with the same process/,
+    kinds: ['freeze'],
+    evidence: /^m1 stopped responding and returned without a restart/,
   },
   {
     name: 'a frozen leader that had been restarted some minutes before',
     incident: { m1: { down: [span(-1, 5)], lives: [life(-86_400, -900, -400), life(-390)] } },
     kinds: ['freeze'],
-    evidence: /came back with the same process/,
+    evidence: /without a restart/,
   },
   {
     name: 'a leader that is gone and not back',
-    incident: { m1: { down: [span(-1, 60)], seenMs: at(-2), lives: [life(-86_400, -900, -5)] } },
+    incident: { m1: { down: [span(-1, 60)], respondedMs: null, lives: [life(-86_400, -900, -5)] } },
     kinds: ['member-down'],
-    evidence: /stopped answering at 11:59:59 UTC and had not come back since$/,
+    evidence: /No recovery was observed$/,
   },
   {
     name: 'without scrapes nobody can tell a freeze from a restart',
     incident: { m1: { down: [span(-1, 5)], lives: [] } },
     kinds: ['member-down'],
-    evidence: /came back at 12:00:05 UTC$/,
+    evidence: /next seen 5 s after the change$/,
   },
   {
     name: 'a leader cut off from its peers',
@@ -154,25 +194,25 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
       readings: { disconnects: [reading('m2', 2, 0, 'm1')], sendFailures: [reading('m1', 20, 0, 'm3')] },
     },
     kinds: ['partition', 'network-failures'],
-    evidence: /lost its connections to m2 and m3 and followed nobody for 7 s$/,
+    evidence: /Its connections to m2 and m3 failed$/,
   },
   {
     name: 'a leader whose disk stalls follows nobody for a while too, but loses no connection',
     incident: { m1: { leaderless: [span(0, 2)] }, readings: { walFsync: [reading('m1', 1.9, 0.004)] } },
     kinds: ['wal-fsync'],
-    evidence: /^WAL fsync p99 of m1 1.9 s in the minute before, usually 4 ms$/,
+    evidence: /^WAL fsync p99 on m1 reached 1.9 s around the change \(usually 4 ms\)$/,
   },
   {
     name: 'two of three away are no quorum',
     incident: { m2: { down: [span(-5, -1)] }, m3: { down: [span(-6, -1)] } },
     kinds: ['quorum-lost'],
-    evidence: /^m2 and m3 did not answer: 1 of 3 members are no quorum$/,
+    evidence: /^m2 and m3 did not respond. A quorum needs 2 of 3 voting members$/,
   },
   {
     name: 'a member that counted terms up alone forces an election',
-    incident: { elections: 4, m3: { leaderless: [span(-40, -2)] } },
+    incident: { elections: 4, m3: { leaderless: [span(-40, 0)] } },
     kinds: ['member-rejoin'],
-    evidence: /^m3 had been without a leader and came back with a newer term: 4 terms passed$/,
+    evidence: /^m3 had lost contact with the leader, and the term then rose by 4/,
   },
   {
     name: 'a slow disk before late heartbeats before a busy processor',
@@ -184,7 +224,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
       },
     },
     kinds: ['wal-fsync', 'heartbeat-failures', 'cpu'],
-    evidence: /p99 of m1 1.1 s/,
+    evidence: /p99 on m1 reached 1.1 s/,
   },
   {
     name: 'a slow disk of a follower weighs less than a slow round trip of the leader',
@@ -192,7 +232,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
       readings: { walFsync: [reading('m3', 1.5, 0.004)], peerRoundTrip: [reading('m1', 0.9, 0.001, 'm2')] },
     },
     kinds: ['peer-round-trip', 'wal-fsync'],
-    evidence: /^Peer round trip p99 of m1 to m2 900 ms in the minute before, usually 1 ms$/,
+    evidence: /^Peer round trip p99 from m1 to m2 reached 900 ms/,
   },
   {
     name: 'a defragmentation of the leader',
@@ -213,25 +253,25 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
       },
     },
     kinds: ['write-burst'],
-    evidence: /^4,000 changes\/s in the busiest ten seconds before, usually 20, most of them in \/load\/ \(92 %\) and/,
+    evidence: /^Writes peaked at 4,000 changes\/s \(usually 20\), mostly in \/load\/ \(92 %\) and/,
   },
   {
     name: 'what is usual is no cause, however slow',
     incident: { readings: { walFsync: [reading('m1', 0.4, 0.3)], cpu: [reading('m1', 3, 2.9)] } },
     kinds: ['unknown'],
-    evidence: /^No cause seen in what was recorded: every reading of the minute before was as usual$/,
+    evidence: /^No metric was unusual/,
   },
   {
     name: 'nothing unusual is said as such',
     incident: { readings: quiet },
     kinds: ['unknown'],
-    evidence: /as usual$/,
+    evidence: /^No metric was unusual/,
   },
   {
     name: 'members without readings are said to be unmeasured',
     incident: {},
     kinds: ['unknown'],
-    evidence: /the members were not measured in the minute before$/,
+    evidence: /^No metrics were collected/,
   },
 ]
 

@@ -198,6 +198,7 @@ describe('a backtest', () => {
       toName: 'b',
       leaderlessMs: 10,
       planned,
+      classification: planned ? 'planned' : 'unplanned',
       elections: 1,
       revision: null,
       causes: [],

@@ -132,6 +132,7 @@ const leaderAt = (seconds: number, term: string): LeaderChange => ({
   toName: 'etcd-1',
   leaderlessMs: 10,
   planned: false,
+  classification: 'unplanned',
   elections: 1,
   revision: null,
   causes: [],

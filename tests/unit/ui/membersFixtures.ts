@@ -108,6 +108,7 @@ export function leaderChange(change: Partial<LeaderChange> = {}): LeaderChange {
     toName: 'etcd-b',
     leaderlessMs: 1840,
     planned: false,
+    classification: 'unplanned',
     elections: 1,
     revision: '890',
     causes: [],

@@ -109,18 +109,21 @@ describe('what happened nearby', () => {
     expect(found.map((one) => one.kind)).toEqual(['defrag', 'change', 'member'])
     expect(found[2]).toMatchObject({ name: 'etcd-a', atMs: NOW_MS + 10_000 })
     expect(found[2]?.kind === 'member' && found[2].words).toMatch(
-      /^stopped answering, back at \d\d:\d\d:\d\d \(1 min\)$/,
+      /^stopped responding, back at \d\d:\d\d:\d\d \(1 min\)$/,
     )
   })
 
   it('does not say that a member is back while it is not', () => {
     const [away] = prepareNearby({ changes: [], states: [stretch('a', 'down', 0, 30)], defrag: undefined })
-    expect(away).toMatchObject({ words: 'stopped answering, for 30 s' })
+    expect(away).toMatchObject({ words: expect.stringMatching(/^stopped responding, still down at/) })
   })
 
-  it('says of a single failed look that it was one', () => {
-    const states = [stretch('a', 'follower', -60, 0), stretch('a', 'down', 0, 0.4), stretch('a', 'follower', 1, 60)]
-    expect(prepareNearby({ changes: [], states, defrag: undefined })[0]).toMatchObject({ words: 'did not answer once' })
+  it('does not count a gap in observation as recovery', () => {
+    const down = [stretch('a', 'down', 0, 4), stretch('a', 'down', 12, 14)]
+    const backAt = (seconds: number) =>
+      prepareNearby({ changes: [], states: [...down, stretch('a', 'follower', seconds, 60)], defrag: undefined })
+    expect(backAt(15)).toMatchObject([{ words: expect.stringMatching(/back at .* \(15 s\)$/) }])
+    expect(backAt(40)).toMatchObject([{ words: expect.stringMatching(/recovered between .* \(not observed\)$/) }])
   })
 
   it('counts stretches of absence that follow each other once', () => {

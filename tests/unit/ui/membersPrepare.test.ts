@@ -220,8 +220,8 @@ describe('the leaderless time on the lanes', () => {
   it('stands on every lane whose member was not seen down or without a leader', () => {
     const added = withLeaderless(states, [lost]).slice(states.length)
     expect(added.map(({ memberId, state }) => [memberId, state])).toEqual([
-      ['1b', 'no-leader'],
-      ['1c', 'no-leader'],
+      ['1b', 'leaderless-bound'],
+      ['1c', 'leaderless-bound'],
     ])
     expect(added[0]?.from).toBe(new Date(NOW_MS - 1840).toISOString())
   })
@@ -233,7 +233,8 @@ describe('the leaderless time on the lanes', () => {
   })
 
   it('is not drawn for a planned move, nor when nobody was without a leader', () => {
-    expect(withLeaderless(states, [{ ...lost, planned: true }])).toBe(states)
+    expect(withLeaderless(states, [{ ...lost, classification: 'planned' }])).toBe(states)
+    expect(withLeaderless(states, [{ ...lost, classification: 'unknown' }])).toBe(states)
     expect(withLeaderless(states, [{ ...lost, leaderlessMs: 0 }])).toBe(states)
   })
 

@@ -248,7 +248,7 @@ describe('the advice', () => {
 })
 
 describe('counting leader changes', () => {
-  const planned = leaderChange({ planned: true })
+  const planned = leaderChange({ planned: true, classification: 'planned' })
   const lost = leaderChange()
   it.each([
     { changes: [], words: 'No leader change seen in 6 h' },

@@ -69,6 +69,7 @@ const loss = (agoMs: number, planned = false): LeaderChange => ({
   toName: 'm1',
   leaderlessMs: 900,
   planned,
+  classification: planned ? 'planned' : 'unplanned',
   elections: 1,
   revision: null,
   causes: [],

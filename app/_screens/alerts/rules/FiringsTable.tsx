@@ -1,3 +1,4 @@
+import { leaderChangeLabels } from '@/app/_charts/leaderChangeLabels'
 import { exactMoment, formatDuration, formatMetric, formatMoment } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { StatusMark } from '@/app/_ui/StatusMark'
@@ -46,7 +47,7 @@ export function FiringsTable({ rows, unit, cluster }: FiringsTableProps) {
               <td>
                 {row.leaderChange !== null && (
                   <a className="link" href={incidentHref(cluster, row.leaderChange.term)}>
-                    <MarkTag kind={row.leaderChange.planned ? 'planned' : 'leader'} />{' '}
+                    <MarkTag kind={leaderChangeLabels[row.leaderChange.classification].mark} />{' '}
                     {row.leaderChange.planned ? 'planned leader change' : 'leader change'}
                   </a>
                 )}

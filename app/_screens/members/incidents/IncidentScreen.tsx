@@ -1,8 +1,9 @@
 'use client'
 
 import { useMemo } from 'react'
+import { leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
 import { useSame } from '@/app/_charts/useSame'
-import { formatDuration, formatMoment } from '@/app/_client/format'
+import { formatMoment } from '@/app/_client/format'
 import { useLeaderChanges, useMembers } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
@@ -38,7 +39,7 @@ export function IncidentScreen({ cluster, parts: [term = ''] }: ScreenProps) {
     <div className="panel">
       {selected.missing ? (
         <UnknownState title={`No leader change to term ${term}`}>
-          The record of this cluster does not hold it.
+          No such change was recorded for this cluster.
         </UnknownState>
       ) : selected.error !== null ? (
         <FailedState title="Leader changes could not be read" error={selected.error} />
@@ -65,21 +66,19 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
   const { around, atMs } = windowsOf(change)
   const range = `${new Date(around.fromMs).toISOString()}..${new Date(around.toMs).toISOString()}`
   const cause = change.causes.find(({ score }) => score > 0)
-  const leaderless = change.planned ? '' : `, nobody led for at most ${formatDuration(change.leaderlessMs)}`
+  const { title, tone } = leaderChangeLabels[change.classification]
   return (
     <div className="stack members">
       <Verdict
-        tone={change.planned ? 'info' : 'critical'}
-        sentence={`Leader ${change.planned ? 'moved as planned' : 'lost'} ${formatMoment(atMs, nowMs)}${leaderless}`}
+        tone={tone}
+        sentence={`${title} ${formatMoment(atMs, nowMs)}, ${leaderlessText(change)}`}
         reasons={
-          cause === undefined
-            ? 'No cause was seen in what was recorded.'
-            : `${causeWords(cause.kind)}: ${cause.evidence}`
+          cause === undefined ? 'The recorded data shows no cause.' : `${causeWords(cause.kind)}: ${cause.evidence}`
         }
         actions={
           <>
             <LinkButton href={incidentHref(cluster, change.term)} icon="clock">
-              Five minutes around
+              Reset time range
             </LinkButton>
             <LinkButton href={screenHref(cluster, 'members')}>All leader changes</LinkButton>
           </>
@@ -104,17 +103,17 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
           </Panel>
         </div>
         <div className="stack col-span-12 lg:col-span-4">
-          <Panel title="The change" className="incident-part">
+          <Panel title="Summary" className="incident-part">
             <IncidentFacts change={change} />
           </Panel>
-          <Panel title="Likely causes, in order" className="incident-part">
+          <Panel title="Likely causes" className="incident-part">
             <Causes causes={change.causes} />
           </Panel>
           <IncidentAlerts cluster={cluster} change={change} />
           <Panel title="Before and during" className="incident-part">
             <ComparisonSection cluster={cluster} change={change} />
           </Panel>
-          <Panel title="Who wrote" className="incident-part">
+          <Panel title="Top writers" className="incident-part">
             <BusiestSections cluster={cluster} around={around} />
           </Panel>
         </div>

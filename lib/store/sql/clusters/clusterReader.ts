@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { isLeaderTransition } from '../../../contract/leaderTransition'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, RecordReader } from '../../store'
 import { bigOf, numberOf, numberOrNull, type Row, type Statements, textOf, textOrNull } from '../engine/statements'
 
@@ -47,7 +48,8 @@ export function createClusterReader(statements: Statements): ClusterReader {
     async leaderChanges(cluster, fromMs, toMs) {
       return statements
         .big(
-          `SELECT at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision
+          `SELECT at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision,
+             transition
            FROM leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id`,
         )
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
@@ -123,5 +125,6 @@ function leaderChangeOf(row: Row): LeaderChangeInput {
     planned: numberOf(row[7]) === 1,
     elections: numberOf(row[8]),
     revision: row[9] === null ? null : bigOf(row[9]),
+    ...(isLeaderTransition(row[10]) ? { transition: row[10] } : {}),
   }
 }

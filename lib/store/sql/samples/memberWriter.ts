@@ -20,7 +20,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
   )
   const insertChange = statements.run(
     `INSERT INTO leader_change (cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name,
-       leaderless_ms, planned, elections, revision) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+       leaderless_ms, planned, elections, revision, transition) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
      ON CONFLICT DO NOTHING`,
   )
   const newestChange = statements.big(
@@ -75,6 +75,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
         c.planned ? 1 : 0,
         c.elections,
         c.revision,
+        c.transition ?? null,
       )
       if (changes > 0) pulses.bump(clusterId, 'leader')
     },

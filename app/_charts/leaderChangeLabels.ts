@@ -1,0 +1,24 @@
+import type { LeaderChange } from '@/lib/contract'
+import { formatDuration } from '../_client/format'
+
+/** How every screen names and marks a leader change. */
+export const leaderChangeLabels = {
+  planned: { title: 'Planned leader handover', mark: 'planned', tone: 'info' },
+  unplanned: { title: 'Leader lost', mark: 'leader', tone: 'critical' },
+  unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
+} as const
+
+export function leaderlessText({ classification, leaderlessMs }: LeaderChange): string {
+  if (classification === 'planned') return 'no outage observed'
+  return classification === 'unknown'
+    ? 'not known whether planned'
+    : `no leader for at most ${formatDuration(leaderlessMs)}`
+}
+
+/** For example ["1 unplanned", "2 planned"]. */
+export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification'>[]): string[] {
+  return ['unplanned', 'unknown', 'planned'].flatMap((name) => {
+    const count = changes.filter(({ classification }) => classification === name).length
+    return count === 0 ? [] : [`${count} ${name}`]
+  })
+}
