@@ -3,10 +3,10 @@ import { startEtcdCluster } from './etcdCluster'
 import type { LocalCluster, LocalClusterOptions } from './localCluster'
 import { startSimulatedCluster } from './simulatedCluster'
 
-/** On a real etcd where there is one or one can be installed, otherwise on a simulated one. */
+/** Starts real etcd members if etcd is installed, and simulated members otherwise. */
 export async function startLocalCluster(
   options: LocalClusterOptions & { readonly env: Readonly<Record<string, string | undefined>> },
 ): Promise<LocalCluster> {
-  const etcd = await findEtcd(options.env, options.log)
+  const etcd = findEtcd(options.env)
   return etcd === null ? startSimulatedCluster(options) : startEtcdCluster({ ...options, etcd })
 }
