@@ -1,8 +1,8 @@
 /** @type {import('next').NextConfig} */
 const config = {
-  // `npm run verify` runs the compiler over everything, tests included; the build need not do it again.
+  // `npm run typecheck` runs the compiler, so the build does not repeat it.
   typescript: { ignoreBuildErrors: true },
-  // No page has pictures to scale; the package leaves out what would.
+  // The web UI has no images to resize.
   images: { unoptimized: true },
   poweredByHeader: false,
   reactStrictMode: true,

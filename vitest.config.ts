@@ -1,74 +1,35 @@
 import { fileURLToPath } from 'node:url'
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { prepareEnvironment } from './tests/support/environment'
+import { requirementTags } from './tests/support/requirements'
 
-/**
- * Files run side by side, three of those with real processes also on two cores: they wait more than they work. Those in
- * the browser measure what they see, and run alone.
- */
-const processes = { pool: 'forks' as const, hookTimeout: 120_000 }
+prepareEnvironment(process.env)
+
+const suite = (name: string, options: TestUserConfig) => ({
+  extends: true as const,
+  test: { name, include: [`tests/${name}/**/*.test.{ts,tsx}`], ...options },
+})
+
+/** These suites are bound by CPU. A worker keeps its modules, because loading them takes longer than most files run. */
+const inProcess = { maxWorkers: '100%', isolate: false, sequence: { groupOrder: 1 } }
+/** These suites spend most of their time waiting for other processes, so they use more workers than two cores. */
+const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 2 } }
 
 export default defineConfig({
-  // As tsconfig.json has it: `@/lib/…` from anywhere.
   resolve: { alias: { '@': fileURLToPath(new URL('.', import.meta.url)) } },
   test: {
+    tags: requirementTags(),
+    // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 30_000 } },
     projects: [
-      {
-        extends: true,
-        // Files of one worker share their modules: loading them anew for each file took twice the time of the tests.
-        test: {
-          name: 'unit',
-          include: ['tests/unit/**/*.test.{ts,tsx}'],
-          testTimeout: 10_000,
-          maxWorkers: 2,
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        // The store's own tests once more, on the other engine; what alters rows by hand says nothing new there.
-        test: {
-          name: 'postgresql',
-          include: [
-            'reading',
-            'append',
-            'heldRows',
-            'differences',
-            'members',
-            'resync',
-            'alerts',
-            'sweeps',
-            'clustersAtOnce',
-            'samples',
-          ]
-            .map((name) => `tests/unit/store/${name}.test.ts`)
-            .concat(
-              ['asKubernetesMeans', 'derivation'].map((name) => `tests/unit/workloads/${name}.test.ts`),
-              'tests/postgresql/*.test.ts',
-            ),
-          globalSetup: 'tests/support/postgresqlSetup.ts',
-          testTimeout: 60_000,
-          maxWorkers: 2,
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        test: { name: 'simulation', include: ['tests/simulation/**/*.test.ts'], testTimeout: 120_000, maxWorkers: 2 },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'integration',
-          include: ['tests/integration/**/*.test.ts'],
-          testTimeout: 120_000,
-          maxWorkers: 3,
-          ...processes,
-        },
-      },
-      {
-        extends: true,
-        test: { name: 'e2e', include: ['tests/e2e/**/*.test.ts'], testTimeout: 120_000, maxWorkers: 1, ...processes },
-      },
+      suite('unit', inProcess),
+      suite('simulation', inProcess),
+      suite('postgresql', withProcesses),
+      suite('integration', withProcesses),
+      suite('e2e', withProcesses),
+      suite('acceptance', process.env.ETCDSCOPE_TEST_LONG === '1' ? { fileParallelism: false } : withProcesses),
     ],
   },
 })

@@ -1,8 +1,12 @@
+import { writeFileSync } from 'node:fs'
+import { thirdPartyNotices } from './notices.mjs'
 import { prepare } from './prepare.mjs'
-import { main, say, seconds } from './runStep.mjs'
+import { at } from './project.mjs'
+import { main } from './runStep.mjs'
 
-/** `npm run build`: everything that `npm start` would build, without starting it. */
+/** `npm run build` creates everything that the package contains. `--no-web-ui` stops after the server. */
 await main(async () => {
-  await prepare({ pages: true })
-  say(`Ready after ${seconds(performance.now())}.`)
+  const webUi = !process.argv.includes('--no-web-ui')
+  await prepare({ webUi })
+  if (webUi) writeFileSync(at('THIRD_PARTY_NOTICES.txt'), thirdPartyNotices())
 })

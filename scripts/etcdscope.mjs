@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { existsSync, readFileSync } from 'node:fs'
-import { unfitNode } from './checkNode.mjs'
+import { nodeVersionError } from './checkNode.mjs'
 
 /**
  * The command `etcdscope`. An installed package was built before it was packed and runs at once; a checkout, which has
@@ -9,12 +9,12 @@ import { unfitNode } from './checkNode.mjs'
  */
 const args = process.argv.slice(2)
 const isCheckout = existsSync(new URL('./prepare.mjs', import.meta.url))
-const unfit = unfitNode()
+const versionError = nodeVersionError()
 
 if (args.length === 1 && ['--version', '-v'].includes(args[0])) {
   console.log(JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')).version)
-} else if (unfit !== null) {
-  console.error(`etcdscope: ${unfit}`)
+} else if (versionError !== null) {
+  console.error(`etcdscope: ${versionError}`)
   process.exitCode = 1
 } else if (isCheckout) {
   const { startFromCheckout } = await import('./startFromCheckout.mjs')

@@ -1,107 +1,66 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
+import { nodeVersionError } from './checkNode.mjs'
 import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
-import { checkNode, ensureInstalled } from './install.mjs'
+import { ensureInstalled } from './install.mjs'
 import { at, bin, projectDir } from './project.mjs'
-import { mustStep, quietEnv, say, seconds } from './runStep.mjs'
-import { wholeBundle } from './wholeBundle.mjs'
+import { mustStep, quietEnv, ScriptError, say, seconds } from './runStep.mjs'
+import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
 
-/** Everything that must be there before the program runs, each only when its inputs changed. */
-
-/** The programs that `dist/` holds, by their entry files. */
-const entries = {
-  etcdscope: 'lib/cli/main.ts',
-  collector: 'lib/runtime/collectorMain.ts',
-  alerts: 'lib/runtime/alertsMain.ts',
-  demo: 'lib/demo/main.ts',
-  // The thread that holds connections.
-  postgresql: 'lib/store/sql/engine/postgresql/thread.ts',
-  // For the scripts that install what the tests run against.
-  debianPackages: 'lib/demo/etcd/debianPackages.ts',
-}
-
-const generated = 'lib/store/generated'
-const pageInputs = ['lib', 'app', 'prisma', 'package.json', 'package-lock.json', 'tsconfig.json']
+const serverInputs = ['lib', 'prisma', 'package.json', 'package-lock.json', 'tsconfig.json']
 
 /**
- * @param {{ pages: boolean, tests?: boolean, whole?: boolean }} what
- *   pages: also Next's production build; tests: also what only tests need; whole: as `ensureBundles` has it
+ * Installs and builds what a checkout needs. Each step runs only if its inputs have changed.
+ *
+ * @param {{ webUi: boolean }} options `webUi` adds the Next.js production build, which is the slow step.
  */
-export async function prepare({ pages, tests = false, whole = false }) {
-  checkNode()
-  await ensureInstalled({ tests })
-  await ensureClient()
-  await ensureBundles({ whole })
-  if (pages) await ensurePages()
+export async function prepare({ webUi }) {
+  const error = nodeVersionError()
+  if (error !== null) throw new ScriptError(error)
+  await ensureInstalled()
+  await ensurePrismaClient()
+  await ensureServerBundle()
+  if (webUi) await ensureWebUi()
 }
 
-/** Prisma's typed client. Its command insists on a schema engine that generating does not use; any file will do. */
-export async function ensureClient() {
+async function ensurePrismaClient() {
   const schemas = readdirSync(at('prisma')).filter((engine) => existsSync(at('prisma', engine, 'schema.prisma')))
   const hash = inputsHash(['prisma', 'package-lock.json'])
-  const stamp = `${generated}/.inputs`
-  if (schemas.length === 0 || isFresh(stamp, hash)) return
+  const stamp = 'lib/store/generated/.inputs'
+  if (isFresh(stamp, hash)) return
   for (const engine of schemas) {
     await mustStep(
-      `Generating the ${engine} client`,
+      `Generating the Prisma client for ${engine}`,
       process.execPath,
       [bin('prisma/build/index.js'), 'generate', '--schema', at('prisma', engine, 'schema.prisma')],
+      // Without this variable, Prisma downloads a schema engine that `generate` never runs. That fails behind a firewall.
       { cwd: projectDir, env: { ...quietEnv, PRISMA_SCHEMA_ENGINE_BINARY: process.execPath } },
     )
   }
   writeStamp(stamp, hash)
 }
 
-/**
- * The command line, the collector, the alert engine and the demo. Packages stay in node_modules; the `whole` program
- * holds all but the native ones, which are the `dependencies` of package.json, and is what an installed package runs.
- */
-export async function ensureBundles({ whole = false } = {}) {
-  const inputs = [
-    'lib',
-    'prisma',
-    'package.json',
-    'package-lock.json',
-    'scripts/prepare.mjs',
-    'scripts/wholeBundle.mjs',
-  ]
-  const hash = `${inputsHash(inputs)}${whole ? ' whole' : ''}`
-  const stamp = 'dist/.inputs'
-  if (isFresh(stamp, hash)) return
+async function ensureServerBundle() {
+  const hash = inputsHash([...serverInputs, 'scripts/serverBundle.mjs'])
+  if (isFresh(serverBundleStamp, hash)) return
   const startedMs = performance.now()
   const { build, stop } = await import('esbuild')
-  const entryPoints = Object.fromEntries(Object.entries(entries).filter(([, file]) => existsSync(at(file))))
-  const { metafile } = await build({
-    metafile: true,
-    absWorkingDir: projectDir,
-    entryPoints,
-    outdir: at('dist'),
-    bundle: true,
-    ...(whole ? wholeBundle() : { packages: 'external' }),
-    platform: 'node',
-    format: 'esm',
-    // What only one command needs is a file of its own, loaded when that command runs.
-    splitting: true,
-    target: 'node20',
-    sourcemap: !whole,
-    logLevel: 'warning',
-  })
-  // Its helper process would otherwise live as long as the server that this script becomes.
+  const { metafile } = await build({ ...serverBundle, metafile: true })
+  // This process becomes the server, which would keep esbuild's helper process alive.
   await stop()
   const written = Object.keys(metafile.outputs).map((file) => basename(file))
   for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file))
-  writeStamp(stamp, hash)
+  writeStamp(serverBundleStamp, hash)
   say(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
 }
 
-/** Next's production build of the pages. */
-export async function ensurePages() {
-  const hash = inputsHash([...pageInputs, 'public', 'next.config.js', 'postcss.config.mjs'], {
-    except: ['lib/demo', 'lib/runtime', 'lib/collector', 'lib/etcd'],
+async function ensureWebUi() {
+  const hash = inputsHash([...serverInputs, 'app', 'public', 'next.config.js', 'postcss.config.mjs'], {
+    except: ['lib/cli', 'lib/demo', 'lib/runtime', 'lib/collector', 'lib/etcd', 'lib/simulation'],
   })
   const stamp = '.next/etcdscope-inputs'
   if (existsSync(at('.next/BUILD_ID')) && isFresh(stamp, hash)) return
-  await mustStep('Building the pages', process.execPath, [bin('next/dist/bin/next'), 'build'], {
+  await mustStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
     cwd: projectDir,
     env: { ...quietEnv, NODE_ENV: 'production' },
   })

@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { constants, setPriority } from 'node:os'
+import { constants } from 'node:os'
 
 /** Runs one command of a script. Only node: builtins here: it runs before anything is installed. */
 
@@ -71,8 +71,8 @@ export const quietEnv = {
 /**
  * @param {string} command
  * @param {string[]} args
- * @param {{ cwd?: string, env?: NodeJS.ProcessEnv, quiet?: boolean, shell?: boolean, yields?: boolean }} [options]
- *   quiet: output only when it fails; yields: it takes only the processor time that others leave
+ * @param {{ cwd?: string, env?: NodeJS.ProcessEnv, quiet?: boolean, shell?: boolean }} [options]
+ *   `quiet` captures the output instead of printing it.
  * @returns {Promise<{ code: number, output: string, ms: number }>}
  */
 export function runStep(command, args, options = {}) {
@@ -87,7 +87,6 @@ export function runStep(command, args, options = {}) {
       stdio: ['ignore', quiet ? 'pipe' : 'inherit', quiet ? 'pipe' : 'inherit'],
     })
     running.add(child)
-    if (options.yields && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW)
     const chunks = []
     child.stdout?.on('data', (chunk) => chunks.push(chunk))
     child.stderr?.on('data', (chunk) => chunks.push(chunk))

@@ -1,13 +1,10 @@
 import { prepare } from './prepare.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { main, runStep } from './runStep.mjs'
-import { ensureChromium, ensureEtcd } from './testTools.mjs'
 
 /** `npm run screens`: pictures of every screen, to be looked at after a change of how things look. */
 await main(async () => {
-  await prepare({ pages: true, tests: true })
-  await ensureEtcd()
-  await ensureChromium()
+  await prepare({ webUi: true })
   const { code } = await runStep(process.execPath, [bin('tsx/dist/cli.mjs'), at('tests/bench/screens.ts')], {
     cwd: projectDir,
   })

@@ -1,11 +1,10 @@
 import { prepare } from './prepare.mjs'
-import { main, say, seconds, stopForwardingSignals } from './runStep.mjs'
+import { main, stopForwardingSignals } from './runStep.mjs'
 
 /** Prepares what changed in this checkout, then becomes the program itself. */
 export function startFromCheckout(args) {
   return main(async () => {
-    const prepared = await prepare({ pages: showsBuiltPages(args) })
-    if (prepared) say(`Prepared in ${seconds(performance.now())}.`)
+    await prepare({ webUi: showsBuiltPages(args) })
     stopForwardingSignals()
     const { run } = await import('../dist/etcdscope.js')
     await run(args)

@@ -1,42 +1,27 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { at, bin, projectDir } from './project.mjs'
-import { quietEnv, runStep, say, seconds } from './runStep.mjs'
+import { quietEnv, runStep } from './runStep.mjs'
+import { countResults } from './testResults.mjs'
 
 /**
- * Runs one vitest project and counts from its own report, not from its text. A file that could not be loaded and a
- * run that ended without a report count as failures.
+ * Runs Vitest projects in one worker pool and counts the results from the JSON report.
+ *
+ * @param {string[]} projects
+ * @param {{ args?: string[], env?: Record<string, string> }} [options]
  */
-export async function runSuite(project) {
-  const report = at('.cache/test-results', `${project}.json`)
+export async function runSuites(projects, { args = [], env = {} } = {}) {
+  const report = at('.cache/test-results', `${projects.join('+')}.json`)
   mkdirSync(at('.cache/test-results'), { recursive: true })
   rmSync(report, { force: true })
-  const args = [bin('vitest/vitest.mjs'), 'run', '--project', project, '--passWithNoTests']
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`]
-  const { code, ms } = await runStep(process.execPath, [...args, ...reporters], {
+  const flags = [
+    ...projects.map((project) => `--project=${project}`),
+    '--reporter=default',
+    '--reporter=json',
+    `--outputFile.json=${report}`,
+  ]
+  const { code } = await runStep(process.execPath, [bin('vitest/vitest.mjs'), 'run', ...flags, ...args], {
     cwd: projectDir,
-    env: { ...quietEnv, CI: 'true' },
+    env: { ...quietEnv, CI: 'true', ...env },
   })
-  const counted = countReport(report)
-  // vitest fails also for an unhandled error outside of any test.
-  const failed = counted.failed === 0 && code !== 0 ? 1 : counted.failed
-  say(
-    `${failed === 0 ? 'ok    ' : 'FAILED'} ${project}: ${counted.passed} passed, ${failed} failed, ${counted.skipped} skipped, ${seconds(ms)}`,
-  )
-  return { passed: counted.passed, failed }
-}
-
-function countReport(path) {
-  try {
-    const report = JSON.parse(readFileSync(path, 'utf8'))
-    const unloadable = report.testResults.filter(
-      (file) => file.status === 'failed' && file.assertionResults.length === 0,
-    )
-    return {
-      passed: report.numPassedTests,
-      failed: report.numFailedTests + unloadable.length,
-      skipped: report.numPendingTests + report.numTodoTests,
-    }
-  } catch {
-    return { passed: 0, failed: 0, skipped: 0 }
-  }
+  return countResults(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [], code)
 }

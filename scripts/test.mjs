@@ -1,24 +1,42 @@
-import { runChecks } from './checks.mjs'
+import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
 import { main, say, seconds } from './runStep.mjs'
-import { runSuite } from './suites.mjs'
-import { ensureChromium, ensureEtcd } from './testTools.mjs'
+import { runSuites } from './suites.mjs'
+import { summarize } from './testResults.mjs'
 
-/** `npm test`: everything, from a fresh clone on. The last line is the sum: `N passed, N failed`. */
+/** Runs the npm script that the first argument names. Further arguments go to Vitest. */
+const [script = 'test', ...args] = process.argv.slice(2)
+const allChecks = () => Promise.all([...checks.typecheck, ...checks.lint].map(runCheck))
+
+/** @type {Record<string, () => Promise<import('./testResults.mjs').Results[]>>} */
+const scripts = {
+  lint: () => Promise.all(checks.lint.map(runCheck)),
+  typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
+  unit: async () => [await runSuites(['unit'], { args })],
+  verify: async () => [...(await allChecks()), await runSuites(['unit'], { args })],
+  async acceptance() {
+    await prepare({ webUi: true })
+    return [await runSuites(['acceptance'], { args, env: { ETCDSCOPE_TEST_LONG: '1' } })]
+  },
+  async test() {
+    if (args.length > 0) {
+      await prepare({ webUi: true })
+      return [await runSuites(['unit', 'simulation', ...productSuites], { args })]
+    }
+    const first = [...(await allChecks()), await runSuites(['unit', 'simulation'])]
+    await prepare({ webUi: true })
+    return [...first, await runSuites(productSuites)]
+  },
+}
+/** These need the built product or an external program. */
+const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
+
 await main(async () => {
-  await prepare({ pages: true, tests: true })
-  await ensureEtcd()
-  await ensureChromium()
-  const suites = []
-  // Those two measure no time, and each leaves half a core idle.
-  for (const projects of [['unit'], ['postgresql', 'simulation'], ['integration']]) {
-    suites.push(...(await Promise.all(projects.map(runSuite))))
-  }
-  // Tests in the browser mostly wait, and the checks take what they leave.
-  const [inBrowser, checks] = await Promise.all([runSuite('e2e'), runChecks()])
-  suites.push(inBrowser, ...checks.map((check) => ({ passed: Number(check.passed), failed: Number(!check.passed) })))
-  const [passed, failed] = ['passed', 'failed'].map((count) => suites.reduce((sum, suite) => sum + suite[count], 0))
-  say(`test: ${seconds(performance.now())}`)
+  const run = scripts[script]
+  if (run === undefined) throw new Error(`There is no test script named ${script}.`)
+  await prepare({ webUi: false })
+  const { lines, failed } = summarize(await run(), { failOnSkip: process.env.ETCDSCOPE_TEST_NO_SKIP === '1' })
+  say(`Finished in ${seconds(performance.now())}.`)
+  process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1
-  process.stdout.write(`${passed} passed, ${failed} failed\n`)
 })

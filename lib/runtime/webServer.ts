@@ -7,7 +7,6 @@ import { createGuardedServer, type Handle } from '../http/guardedServer'
 import type { OwnNames } from '../http/ownNames'
 import { unnamedProxyWarning } from './announce'
 import { listen } from './listen'
-import { loadNext } from './loadNext'
 import { createStaticFiles } from './staticFiles'
 import { tracedRequest } from './tracedRequest'
 
@@ -83,7 +82,9 @@ function isList(escapedJson: string): boolean {
 
 async function prepareNext(options: WebServerOptions, httpServer: Server, port: number): Promise<Handle> {
   const { projectDir: dir, host: hostname, dev } = options
-  const app = loadNext(dir, dev)({ dev, dir, hostname, port, httpServer, quiet: true })
+  // The import is lazy because the collector role does not need Next.js.
+  const { default: next } = await import('next')
+  const app = next({ dev, dir, hostname, port, httpServer, quiet: true })
   await app.prepare()
   return app.getRequestHandler()
 }

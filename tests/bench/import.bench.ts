@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { metricCatalogue } from '../../lib/contract'
 import { median } from '../../lib/core/median'
-import { prometheusProgram } from '../support/prometheusPrograms'
+import { program as installed } from '../support/programs'
 import { report } from './measure'
 
 /**
@@ -65,7 +65,7 @@ function bytesIn(directory: string): number {
 try {
   const { text, samples } = openMetrics()
   writeFileSync(file, text)
-  const promtool = await prometheusProgram('promtool')
+  const promtool = installed('promtool')
   const took = Array.from({ length: rounds }, (_, round) => {
     const env = { ...process.env, DATABASE_URL: `file:${path.join(folder, `${round}.db`)}` }
     const ours = seconds(process.execPath, [program, 'import-metrics', file, '--cluster', 'prod'], env)

@@ -1,35 +1,15 @@
 import { execFile, spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { freePorts } from '../support/freePorts'
+import { program } from '../support/programs'
 import { until } from '../support/until'
 
-/** Debian's Prometheus, the peer of the detection bench: in PATH, or unpacked (never installed) under `.cache/`. */
+/** The installed Prometheus, which is the peer in the detection benchmark. */
 
 const run = promisify(execFile)
-const cacheDir = path.resolve(import.meta.dirname, '../../.cache')
-const unpacked = path.join(cacheDir, 'prometheus')
-
-async function prometheusBinary(): Promise<string> {
-  const inPath = await run('prometheus', ['--version']).catch(() => null)
-  if (inPath !== null) return 'prometheus'
-  const binary = path.join(unpacked, 'usr/bin/prometheus')
-  if (existsSync(binary)) return binary
-  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-deb-'))
-  try {
-    await run('apt-get', ['download', 'prometheus'], { cwd: folder })
-    await mkdir(unpacked, { recursive: true })
-    await run('sh', ['-c', `dpkg-deb -x prometheus_*.deb "${unpacked}"`], { cwd: folder })
-  } catch (error) {
-    throw new Error('Prometheus is neither in PATH nor in the apt mirror of this machine.', { cause: error })
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-  return binary
-}
 
 export interface PrometheusServer {
   readonly version: string
@@ -43,7 +23,7 @@ export async function startPrometheus(options: {
   rule: { name: string; expr: string }
   intervalSeconds: number
 }): Promise<PrometheusServer> {
-  const binary = await prometheusBinary()
+  const binary = program('prometheus')
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-prometheus-'))
   const [port] = await freePorts(1)
   const interval = `${options.intervalSeconds}s`

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import { readdir, readFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'

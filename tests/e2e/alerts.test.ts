@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import { createServer, type Server } from 'node:http'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import { readFile } from 'node:fs/promises'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { launchBrowser, watchErrors } from '../support/browser'

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { seriousFindings } from '../support/axe'

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag browser
+
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { launchBrowser, watchErrors } from '../support/browser'

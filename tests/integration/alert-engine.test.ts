@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type RunningAlerts, startAlerts, testRule } from '../support/alertEngine'

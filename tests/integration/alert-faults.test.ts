@@ -1,4 +1,6 @@
-import { spawn, spawnSync } from 'node:child_process'
+// @module-tag etcd
+
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -211,33 +213,28 @@ describe('a fault of a real cluster', () => {
     expect(await stepped('firing', fromMs)).not.toContain('MemberDown')
   }, 60_000)
 
-  const traced = canTrace()
-  it.skipIf(traced !== null)(
-    `a slow disk: fsync of one member takes longer, and says so${traced === null ? '' : ` (${traced})`}`,
-    async () => {
-      const [member] = cluster.members
-      const load = new AbortController()
-      const writing = writeUntil(load.signal)
+  it('a slow disk raises an alert for the member whose fsync is slow', { tags: ['strace'] }, async () => {
+    const [member] = cluster.members
+    const load = new AbortController()
+    const writing = writeUntil(load.signal)
+    try {
+      // A slow moment of this machine's own disk may have fired it already, and then it would not fire anew.
+      await until('fsync to be fast', async () => !(await fires('SlowFsync')), 30_000)
+      const fromMs = Date.now()
+      const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=500000']
+      const strace = spawn('strace', ['-f', '-q', '-p', String(member?.pid), ...inject], { stdio: 'ignore' })
       try {
-        // A slow moment of this machine's own disk may have fired it already, and then it would not fire anew.
-        await until('fsync to be fast', async () => !(await fires('SlowFsync')), 30_000)
-        const fromMs = Date.now()
-        const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=500000']
-        const strace = spawn('strace', ['-f', '-q', '-p', String(member?.pid), ...inject], { stdio: 'ignore' })
-        try {
-          await alerts.step('SlowFsync', 'firing', fromMs, 45_000, (alert) => alert.labels.member === member?.name)
-        } finally {
-          strace.kill('SIGINT')
-          if (strace.exitCode === null) await once(strace, 'exit')
-        }
+        await alerts.step('SlowFsync', 'firing', fromMs, 45_000, (alert) => alert.labels.member === member?.name)
       } finally {
-        load.abort()
-        await writing
+        strace.kill('SIGINT')
+        if (strace.exitCode === null) await once(strace, 'exit')
       }
-      await settled()
-    },
-    90_000,
-  )
+    } finally {
+      load.abort()
+      await writing
+    }
+    await settled()
+  })
 
   it('a filled quota: NOSPACE on the members that raise it', async () => {
     const fromMs = Date.now()
@@ -275,11 +272,4 @@ async function writeUntil(signal: AbortSignal): Promise<void> {
 async function upOf(name: string): Promise<number | undefined> {
   const series = await reader.samples(await row(), { metrics: ['up'], afterMs: Date.now() - 5_000, toMs: Date.now() })
   return series.find(({ labels }) => labels.member === name)?.samples.at(-1)?.value
-}
-
-/** Why fsync cannot be slowed here; null when it can: strace delays the system call in the running process. */
-function canTrace(): string | null {
-  const answer = spawnSync('strace', ['-e', 'trace=none', 'true'])
-  if (answer.error !== undefined) return 'strace is not installed'
-  return answer.status === 0 ? null : 'this machine does not let processes be traced'
 }

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -48,7 +50,7 @@ beforeAll(async () => {
     writer,
     reader,
     fingerprintKey: Buffer.alloc(32, 7),
-    env: { ...process.env, ETCD_BIN: path.isAbsolute(etcd) ? etcd : '' },
+    env: { ...process.env, ETCD_BIN: etcd },
     clock: systemClock,
     signal,
     log: () => undefined,

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { execFile, spawn } from 'node:child_process'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

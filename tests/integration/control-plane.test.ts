@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag kubernetes
+
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
@@ -20,7 +23,6 @@ import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { runHere } from '../support/commandLine'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
-import { missingKubernetes } from '../support/kubernetesBinaries'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
 
@@ -193,9 +195,7 @@ async function accusations(reader: RecordReader) {
     .map(({ key, summary }) => `${Buffer.from(key)}: ${summary}`)
 }
 
-const missing = await missingKubernetes()
-
-describe.skipIf(missing !== null)(`on a real control plane${missing === null ? '' : ` (${missing})`}`, () => {
+describe('on a real control plane', () => {
   beforeAll(async () => {
     plane = await startControlPlane()
     const { certificates, endpoints } = plane.etcd

@@ -1,8 +1,11 @@
+// @module-tag etcd
+
 import { afterEach, describe, expect, it } from 'vitest'
 import { etcdTransport } from '@/lib/collector/members/etcdTransport'
 import { systemClock } from '@/lib/core/clock'
 import { connectMember, scrapeMetrics } from '@/lib/etcd'
 import { createEtcdNow } from '@/lib/runtime/etcdNow'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
 import { EtcdMember } from '../support/etcdMember'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
@@ -17,7 +20,6 @@ import { until } from '../support/until'
 
 /** What stands between etcd and its clients: the record must not show it. */
 
-const versions: EtcdVersion[] = ['3.4', '3.5']
 const stops: (() => Promise<void>)[] = []
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
@@ -46,7 +48,7 @@ async function expectComplete(session: Watching, cluster: EtcdCluster, version: 
 const lost = (session: Watching) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
-describe.each(versions)('through etcd grpc-proxy %s', (version) => {
+describeEachEtcd('through etcd grpc-proxy %s', (version) => {
   it('a sign of life is a member’s own, and none once etcd is gone', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)

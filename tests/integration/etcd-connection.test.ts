@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../lib/config/settings'
@@ -12,7 +14,7 @@ import {
   readKeyspace,
   scrapeMetrics,
 } from '../../lib/etcd'
-import type { EtcdVersion } from '../support/etcdBinaries'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import { headRevision } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
@@ -44,7 +46,7 @@ async function failureOf(call: Promise<unknown>): Promise<{ code: string; messag
 
 const portOf = (cluster: EtcdCluster) => new URL(cluster.endpoints[0] ?? '').port
 
-describe.each<EtcdVersion>(['3.4', '3.5'])('reading from etcd %s', (version) => {
+describeEachEtcd('reading from etcd %s', (version) => {
   let cluster: EtcdCluster
   let connection: MemberConnection
 
@@ -280,7 +282,7 @@ describe('TLS', () => {
   })
 })
 
-describe.each<EtcdVersion>(['3.4', '3.5'])('login at etcd %s', (version) => {
+describeEachEtcd('login at etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {
@@ -363,7 +365,7 @@ describe.each<EtcdVersion>(['3.4', '3.5'])('login at etcd %s', (version) => {
   })
 })
 
-describe.each<EtcdVersion>(['3.4', '3.5'])('rights and users at etcd %s', (version) => {
+describeEachEtcd('rights and users at etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {

@@ -1,7 +1,10 @@
+// @module-tag etcd
+
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { connectMember, linearizableRead } from '../../lib/etcd'
-import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
+import { describeEachEtcd } from '../support/describeEachEtcd'
+import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
@@ -10,7 +13,6 @@ import { writeSeededLoad } from '../support/seededLoad'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
-const versions: EtcdVersion[] = ['3.4', '3.5']
 let cluster: EtcdCluster | null = null
 let watch: Watching | null = null
 const stops: (() => Promise<void>)[] = []
@@ -26,9 +28,8 @@ const isOpen = (w: Watching) => w.items.some((item) => item.kind === 'connection
 const putOne = (c: EtcdCluster, n: number) => c.etcdctl('put', 'failover/key', String(n))
 
 describe('a lost member', () => {
-  it.each(versions)(
-    'etcd %s: the watch goes on elsewhere when the member it reads from is killed, leader or not',
-    async (version) => {
+  describeEachEtcd('etcd %s', (version) => {
+    it('the watch goes on elsewhere when the member it reads from is killed, leader or not', async () => {
       cluster = await startEtcd({ version, members: 3 })
       const { members } = cluster
       // The session prefers the first endpoint: the leader is put there.
@@ -47,8 +48,8 @@ describe('a lost member', () => {
       const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
       const told = asWitnessed(watch.events).filter((event) => event.revision <= head)
       expect(firstDifference(told, witnessed)).toBeNull()
-    },
-  )
+    })
+  })
 
   it('a member cut off from the quorum is left, although it still answers', async () => {
     cluster = await startEtcd({ version: '3.5', members: 3 })
@@ -71,9 +72,8 @@ describe('a lost member', () => {
 })
 
 describe('a cluster that is not the one it was', () => {
-  it.each(versions)(
-    'etcd %s: restored from an older snapshot, the watch says so instead of mixing both pasts',
-    async (version) => {
+  describeEachEtcd('etcd %s', (version) => {
+    it('restored from an older snapshot, the watch says so instead of mixing both pasts', async () => {
       cluster = await startEtcd({ version })
       await putOne(cluster, 1)
       const file = path.join(cluster.folder, 'snapshot')
@@ -89,8 +89,8 @@ describe('a cluster that is not the one it was', () => {
         headRevision: head - 5n,
         reason: expect.stringMatching(/head is revision \d+, below/),
       })
-    },
-  )
+    })
+  })
 
   it('restored and written beyond the old head meanwhile: the look at each connection decides, before the watch', async () => {
     cluster = await startEtcd({ version: '3.5' })

@@ -1,8 +1,10 @@
+// @module-tag etcd
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../lib/config/settings'
 import { systemClock } from '../../lib/core/clock'
 import { createEtcdNow } from '../../lib/runtime/etcdNow'
-import type { EtcdVersion } from '../support/etcdBinaries'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
 import { freePorts } from '../support/freePorts'
@@ -11,7 +13,7 @@ import { freePorts } from '../support/freePorts'
 
 const now = (settings: ClusterSettings) => createEtcdNow(() => [{ ...settings, name: 'prod' }], systemClock)
 
-describe.each<EtcdVersion>(['3.4', '3.5'])('etcd %s with users', (version) => {
+describeEachEtcd('etcd %s with users', (version) => {
   let cluster: EtcdCluster
   const as = (user: string, password: string) => clusterSettings(cluster.endpoints, { auth: { user, password } })
 

@@ -1,7 +1,10 @@
+// @module-tag etcd
+
 import { Etcd3 } from 'etcd3'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { connectMember } from '../../lib/etcd'
-import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
+import { describeEachEtcd } from '../support/describeEachEtcd'
+import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, type WitnessEvent, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clusterSettings } from '../support/etcdSettings'
@@ -21,7 +24,7 @@ const small = {
   maxWatchers: 6,
 }
 
-describe.each<EtcdVersion>(['3.4', '3.5'])(`a watch of etcd %s (seed ${seed})`, (version) => {
+describeEachEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   let cluster: EtcdCluster
   let witnessed: WitnessEvent[]
   let head: bigint

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag postgresql
+
 import { Etcd3 } from 'etcd3'
 import postgres from 'postgres'
 import { afterAll, beforeAll, expect, it } from 'vitest'

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag postgresql
+
 import { execFile, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -7,6 +9,8 @@ import { importSnapshot } from '../../lib/archive/importSnapshot'
 import { systemClock } from '../../lib/core/clock'
 import { openReader, openWriter, type RecordReader, type RecordWriter } from '../../lib/store'
 import { clusterSettings } from '../support/collectorHarness'
+import { describeEachEtcd } from '../support/describeEachEtcd'
+import type { EtcdVersion } from '../support/etcdBinaries'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -35,7 +39,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-async function start(version: '3.4' | '3.5'): Promise<EtcdCluster> {
+async function start(version: EtcdVersion): Promise<EtcdCluster> {
   const etcd = await startEtcd({ version, members: 1 })
   started.push(etcd)
   return etcd
@@ -47,7 +51,7 @@ async function snapshotOf(etcd: EtcdCluster, title: string): Promise<string> {
   return file
 }
 
-async function take(file: string, version: '3.4' | '3.5', cluster = name) {
+async function take(file: string, version: EtcdVersion, cluster = name) {
   const { etcd } = await etcdBinary(version)
   return importSnapshot({
     file,
@@ -63,7 +67,7 @@ async function take(file: string, version: '3.4' | '3.5', cluster = name) {
   })
 }
 
-describe.each(['3.4', '3.5'] as const)('with the tools of etcd %s', (version) => {
+describeEachEtcd('with the tools of etcd %s', (version) => {
   it('several snapshots of one cluster join into one history, with the gap between them declared', async () => {
     const etcd = await start(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 200, leases: false })
@@ -121,7 +125,7 @@ const days: [name: string, writtenDaysAgo: number, status?: { startTime: number 
   ['day-1', 1],
 ]
 
-describe.each(['3.4', '3.5'] as const)('what lies around of an etcd %s', (version) => {
+describeEachEtcd('what lies around of an etcd %s', (version) => {
   it('is read packed and as a data folder, each change at its own time, and left alone while its etcd runs', async () => {
     const etcd = await start(version)
     const nowMs = Date.now()

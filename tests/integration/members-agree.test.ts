@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'

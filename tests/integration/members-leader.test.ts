@@ -1,4 +1,7 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+// @module-tag etcd
+
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Watching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
@@ -22,7 +25,7 @@ const processOf = (name: string) => {
 const lanesOf = (name: string) =>
   watching.writer.looks.map((look) => look.states.find((s) => s.name === name)?.state ?? 'none')
 
-describe.each(['3.4', '3.5'] as const)('leader changes on a real cluster of etcd %s', (version) => {
+describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
   beforeEach(async () => {
     cluster = await startEtcd({ version, members: 3 })
     watching = watchMembers(cluster)

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { clusterSnapshot } from '../../lib/contract'
 import type { ClusterRow, RecordReader } from '../../lib/store'

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { member as memberContract } from '../../lib/contract'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'

@@ -1,3 +1,5 @@
+// @module-tag prometheus
+
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -5,13 +7,13 @@ import { expect, it } from 'vitest'
 import { ruleFileOf } from '../../lib/alerts/rules/ruleFile'
 import type { AlertRuleInput } from '../../lib/contract'
 import { testRule } from '../support/alertEngine'
-import { prometheusProgram } from '../support/prometheusPrograms'
+import { program } from '../support/programs'
 import { seededRandom } from '../support/seededRandom'
 import { temporaryFolder } from '../unit/store/recordFixture'
 
 /** The exported rules as Prometheus' own tool reads and evaluates them, on series as etcd tells them. */
 
-const promtool = await prometheusProgram('promtool')
+const promtool = program('promtool')
 const metric = (name: string, given: object = {}) => ({ kind: 'metric', metric: name, agg: 'last', ...given })
 const members = [
   { id: 'aaa1', name: 'm1', clientUrls: ['http://10.0.0.1:2379'] },

@@ -1,3 +1,6 @@
+// @module-tag etcd
+// @module-tag prometheus
+
 import { execFileSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -15,12 +18,8 @@ import { type CollectorHarness, createCollectorHarness, testClusterName } from '
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { freePorts } from '../support/freePorts'
 import { startHttpReceiver } from '../support/httpReceiver'
-import {
-  missingAlertmanager,
-  prometheusProgram,
-  type RunningProgram,
-  startPrometheusProgram,
-} from '../support/prometheusPrograms'
+import { program } from '../support/programs'
+import { type RunningProgram, startPrometheusProgram } from '../support/prometheusPrograms'
 import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 import { openChannel } from '../unit/alerts/notify/notifyFixture'
@@ -65,7 +64,7 @@ beforeAll(async () => {
   alerts = await startAlerts(harness.databaseUrl, rules)
   const file = path.join(cluster.folder, 'rules.yml')
   await writeFile(file, ruleFileOf(rules, members))
-  execFileSync(await prometheusProgram('promtool'), ['check', 'rules', file], { stdio: 'pipe' })
+  execFileSync(program('promtool'), ['check', 'rules', file], { stdio: 'pipe' })
   const targets = cluster.endpoints.map((endpoint) => new URL(endpoint).host)
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
@@ -134,13 +133,11 @@ it('the queries of the dashboard are PromQL', async () => {
   const rulesOf = filled.map((expr, i) => ({ record: `dashboard:${i}`, expr }))
   const file = path.join(cluster.folder, 'dashboard.yml')
   await writeFile(file, JSON.stringify({ groups: [{ name: 'dashboard', rules: rulesOf }] }))
-  const said = execFileSync(await prometheusProgram('promtool'), ['check', 'rules', file], { encoding: 'utf8' })
+  const said = execFileSync(program('promtool'), ['check', 'rules', file], { encoding: 'utf8' })
   expect(said).toContain(`${some.length} rules found`)
 })
 
-const missing = await missingAlertmanager()
-
-describe.skipIf(missing !== null)(`a real Alertmanager${missing === null ? '' : ` (${missing})`}`, () => {
+describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
   const nowMs = Date.now()
   const alert: NotifiedAlert = {
     id: 'f1-1',
@@ -156,7 +153,7 @@ describe.skipIf(missing !== null)(`a real Alertmanager${missing === null ? '' : 
     threshold: 1,
     comparison: '<',
     unit: '',
-    startsMs: nowMs - 60_000,
+    startsMs: nowMs - (nowMs % 1000) - 59_450,
     endsMs: null,
     runbookUrl: null,
     acknowledged: null,
@@ -231,8 +228,13 @@ describe.skipIf(missing !== null)(`a real Alertmanager${missing === null ? '' : 
         Object.fromEntries(Object.entries(value).map(([name, of]) => [name, Array.isArray(of) ? 'list' : typeof of]))
       expect(forms(ours)).toMatchObject(forms(theirs))
       expect(forms(ours.alerts[0])).toMatchObject(forms(theirs.alerts[0]))
-      const own = ['status', 'labels', 'endsAt', 'startsAt'] as const
+      const own = ['status', 'labels', 'endsAt'] as const
       for (const name of own) expect(ours.alerts[0][name], name).toEqual(theirs.alerts[0][name])
+      // Go omits trailing zeros of the fraction, so equal times can differ as text.
+      expect([ours, theirs].map(({ alerts }) => Date.parse(alerts[0].startsAt))).toEqual([
+        alert.startsMs,
+        alert.startsMs,
+      ])
     } finally {
       await running.stop()
     }

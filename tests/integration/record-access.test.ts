@@ -1,7 +1,10 @@
+// @module-tag etcd
+
 import { readFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type ClusterSnapshot, clusterSnapshot } from '@/lib/contract'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { recordedCluster, recordedState } from '../support/recordReading'
@@ -13,7 +16,7 @@ const auth = { user: 'reader', password: 'sesame-of-keys' }
 let etcd: EtcdCluster
 let harness: CollectorHarness
 
-describe.each(['3.4', '3.5'] as const)('the read-only role on etcd %s', (version) => {
+describeEachEtcd('the read-only role on etcd %s', (version) => {
   beforeAll(async () => {
     etcd = await startEtcd({ version, auth: { password: 'root' } })
     await etcd.etcdctl('role', 'add', 'reads')

@@ -1,7 +1,10 @@
+// @module-tag etcd
+
 import { Etcd3 } from 'etcd3'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { clusterSnapshot } from '@/lib/contract'
 import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
+import { describeEachEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
@@ -24,7 +27,7 @@ async function filled(version: EtcdVersion, thousands: number, valueBytes: numbe
   return { etcd, head: await headRevision(etcd), settings: clusterSettings(etcd.endpoints) }
 }
 
-describe.each<EtcdVersion>(['3.4', '3.5'])('a big etcd %s', (version) => {
+describeEachEtcd('a big etcd %s', (version) => {
   it('tells one deletion of 100,000 keys on the watch that is open', async () => {
     const { etcd, head, settings } = await filled(version, 100, 0)
     // From behind, so that it begins with fragments.

@@ -1,6 +1,10 @@
+// @module-tag etcd
+
 import path from 'node:path'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, expect, it } from 'vitest'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
+import { describeEachEtcd } from '../support/describeEachEtcd'
+import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
@@ -19,13 +23,13 @@ afterEach(async () => {
   etcd = null
 })
 
-async function begin(version: '3.4' | '3.5') {
+async function begin(version: EtcdVersion) {
   etcd = await startEtcd({ version, members: 1 })
   harness = await createCollectorHarness(etcd)
   return { etcd, harness }
 }
 
-describe.each(['3.4', '3.5'] as const)('on etcd %s', (version) => {
+describeEachEtcd('on etcd %s', (version) => {
   it('compaction while disconnected leaves exactly one gap with the right bounds', async () => {
     const { etcd, harness } = await begin(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 300, leases: false })

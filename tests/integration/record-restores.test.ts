@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { RecordReader } from '@/lib/store'

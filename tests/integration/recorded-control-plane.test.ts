@@ -1,10 +1,12 @@
+// @module-tag etcd
+// @module-tag kubernetes
+
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runHere } from '../support/commandLine'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
-import { missingKubernetes } from '../support/kubernetesBinaries'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../support/workloadRecord'
 
 /**
@@ -13,9 +15,7 @@ import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../sup
  */
 
 const fixture = path.join(import.meta.dirname, '../fixtures/kubernetes/snapshot.db.gz')
-const missing = await missingKubernetes()
-
-describe.skipIf(missing !== null)(`the recorded cluster${missing === null ? '' : ` (${missing})`}`, () => {
+describe('the recorded cluster', () => {
   let plane: ControlPlane
   let record: WorkloadRecord
   beforeAll(async () => {

@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { Etcd3, type ICompare, type IRequestOp } from 'etcd3'
 import { expect, it } from 'vitest'
 import { systemClock } from '../../lib/core/clock'

@@ -1,11 +1,12 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openWriter } from '../../lib/store'
+import { isRunning, processTree } from '../support/processTable'
 import { startProduct } from '../support/product'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
@@ -153,7 +154,7 @@ describe('the running program', () => {
 
   it('ends on SIGINT with code 0 within five seconds, streams open or not, and leaves no process behind', async () => {
     const product = await startProduct({ ETCDCTL_ENDPOINTS: unreachable, ETCDSCOPE_CLUSTER: 'away' })
-    const pids = descendants(product.serverPid())
+    const pids = processTree(product.serverPid())
     expect(pids.length).toBeGreaterThanOrEqual(2)
     await until('the cluster to be known', async () => (await fetch(`${product.address}/api/v1/clusters/away`)).ok)
     const stream = await fetch(`${product.address}/api/v1/stream?cluster=away`)
@@ -161,7 +162,7 @@ describe('the running program', () => {
     const startedMs = performance.now()
     expect(await product.stop()).toBe(0)
     expect(performance.now() - startedMs).toBeLessThan(5500)
-    expect(pids.filter(isAlive)).toEqual([])
+    expect(pids.filter(isRunning)).toEqual([])
     await stream.body?.cancel().catch(() => {})
     await product.dispose()
   })
@@ -179,9 +180,9 @@ describe('the running program', () => {
     await second.dispose()
     expect((await fetch(`${product.address}/readyz`)).status).toBe(200)
 
-    const pids = descendants(product.serverPid())
+    const pids = processTree(product.serverPid())
     process.kill(product.serverPid() ?? 0, 'SIGKILL')
-    await until('every child to end', () => pids.filter(isAlive).length === 0, 20_000)
+    await until('every child to end', () => pids.filter(isRunning).length === 0, 20_000)
     await product.dispose()
   })
 })
@@ -196,34 +197,4 @@ function statusWithHost(address: string, target: string, host: string): Promise<
     outgoing.once('error', reject)
     outgoing.end()
   })
-}
-
-/** The process and everything below it. */
-function descendants(pid: number | undefined): number[] {
-  const parents = new Map<number, number>()
-  for (const name of readdirSync('/proc')) {
-    if (/^\d+$/.test(name)) parents.set(Number(name), parentOf(name))
-  }
-  const found = [pid ?? 0]
-  for (const one of found) for (const [child, parent] of parents) if (parent === one) found.push(child)
-  return found
-}
-
-function parentOf(pid: string): number {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])
-  } catch {
-    return 0 // it ended between the listing and the look
-  }
-}
-
-/** A zombie, dead but not yet collected by its new parent, no longer runs. */
-function isAlive(pid: number): boolean {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return stat[stat.lastIndexOf(')') + 2] !== 'Z'
-  } catch {
-    return false // no such process
-  }
 }

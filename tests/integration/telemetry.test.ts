@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { startEtcd } from '../support/etcdServer'

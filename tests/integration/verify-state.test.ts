@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { afterEach, describe, expect, it } from 'vitest'
 import { compareState } from '../../lib/collector'
 import { connectMember } from '../../lib/etcd'
@@ -7,6 +9,8 @@ import {
   createCollectorHarness,
   testClusterName,
 } from '../support/collectorHarness'
+import { describeEachEtcd } from '../support/describeEachEtcd'
+import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { recordedCluster } from '../support/recordReading'
@@ -25,7 +29,7 @@ afterEach(async () => {
   etcd = null
 })
 
-async function recorded(version: '3.4' | '3.5') {
+async function recorded(version: EtcdVersion) {
   etcd = await startEtcd({ version, members: 1 })
   harness = await createCollectorHarness(etcd)
   await writeSeededLoad(etcd.endpoints, { seed: 11, operations: 400, leases: false })
@@ -58,7 +62,7 @@ async function recorded(version: '3.4' | '3.5') {
   return { etcd, compare, alter, head }
 }
 
-describe.each(['3.4', '3.5'] as const)('against etcd %s', (version) => {
+describeEachEtcd('against etcd %s', (version) => {
   it('the whole state is equal, also after etcd went on', async () => {
     const { etcd, compare } = await recorded(version)
     await etcd.etcdctl('put', 'zz/later', 'not recorded')

@@ -1,9 +1,14 @@
+// @module-tag postgresql
+
 import { MessagePort } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { openReader, type RecordReader } from '@/lib/store'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
 import { bytes, change, noEnd, testRecord } from '../unit/store/recordFixture'
+import { usePostgresql } from './usePostgresql'
+
+usePostgresql()
 
 /** What the store asks of a server is counted, not timed: its ways there and back, and the rows that the server goes through. */
 

@@ -1,11 +1,11 @@
 import { type Browser, chromium, type Page } from 'playwright-core'
+import { program } from './programs'
 
-/** Debian's Chromium without its own traffic; nothing is downloaded. */
+/** Starts the installed Chromium or Chrome with its background traffic turned off. */
 export function launchBrowser(): Promise<Browser> {
   return chromium.launch({
-    executablePath: process.env.CHROMIUM_BIN ?? '/usr/bin/chromium',
+    executablePath: program('chromium'),
     args: [
-      '--no-sandbox',
       '--disable-gpu',
       '--disable-quic',
       '--no-first-run',

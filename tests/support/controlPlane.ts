@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { type EtcdCluster, startEtcd } from './etcdServer'
 import { freePorts } from './freePorts'
-import { kubernetesBinaries } from './kubernetesBinaries'
+import { program } from './programs'
 import { until } from './until'
 
 /**
@@ -34,7 +34,11 @@ const token = 'token-of-the-test-administrator'
 
 /** `snapshot`: of an etcd whose cluster goes on here, without its controllers: they would tidy it up. */
 export async function startControlPlane(options: { readonly snapshot?: string } = {}): Promise<ControlPlane> {
-  const binaries = await kubernetesBinaries()
+  const binaries = {
+    apiserver: program('kube-apiserver'),
+    controllerManager: program('kube-controller-manager'),
+    kubectl: program('kubectl'),
+  }
   const etcd = await startEtcd({ version: '3.5', tls: 'server' })
   if (options.snapshot !== undefined) await etcd.restoreSnapshot(options.snapshot)
   const file = (name: string) => path.join(etcd.folder, name)

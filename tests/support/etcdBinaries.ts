@@ -1,80 +1,44 @@
-import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { promisify } from 'node:util'
-import { cacheDir, unpackDebian } from './debianPackages'
+import { isExecutable } from '../../lib/core/findProgram'
+import { findAll, outputOf } from './programs'
 
-/**
- * Real etcd servers for tests, of two minor versions: 3.4 is the one in PATH, 3.5 is taken once from a newer Debian
- * suite on the mirror that apt already uses, unpacked (never installed) under `.cache/`.
- */
-
-const run = promisify(execFile)
-
-export type EtcdVersion = '3.4' | '3.5'
+export const supportedEtcdVersions = ['3.4', '3.5', '3.6'] as const
+export type EtcdVersion = (typeof supportedEtcdVersions)[number]
 
 export interface EtcdBinaries {
   readonly etcd: string
   readonly etcdctl: string
-  /** Full version, e.g. `3.5.30`. */
+  /** The program that restores snapshots: etcdutl if it exists, otherwise etcdctl. */
+  readonly etcdutl: string
+  /** The full version, such as `3.5.30`. */
   readonly version: string
 }
 
-const found = new Map<EtcdVersion, Promise<EtcdBinaries>>()
+let installed: Map<EtcdVersion, EtcdBinaries> | undefined
 
-/** Paths of etcd and etcdctl of that minor version; rejects with one sentence when it cannot be had here. */
-export function etcdBinary(version: EtcdVersion): Promise<EtcdBinaries> {
-  const known = found.get(version)
-  if (known) return known
-  const wanted = version === '3.4' ? fromPath() : fromCacheOrMirror()
-  found.set(version, wanted)
-  return wanted
-}
-
-async function fromPath(): Promise<EtcdBinaries> {
-  const version = await versionOf('etcd')
-  if (!version?.startsWith('3.4.')) {
-    throw new Error(
-      `etcd 3.4 is needed in PATH for these tests, but ${version ? `it is ${version}` : 'there is none'}.`,
-    )
+/** Returns one installation for each supported minor version that is present. ETCD_BIN takes precedence. */
+export function installedEtcd(): ReadonlyMap<EtcdVersion, EtcdBinaries> {
+  if (installed) return installed
+  installed = new Map()
+  for (const etcd of [process.env.ETCD_BIN ? path.resolve(process.env.ETCD_BIN) : [], findAll('etcd')].flat()) {
+    const version = outputOf(etcd, '--version')?.match(/etcd Version: (\S+)/)?.[1] ?? ''
+    const minor = supportedEtcdVersions.find((one) => version.startsWith(`${one}.`))
+    const [etcdctl, etcdutl] = [path.join(etcd, '../etcdctl'), path.join(etcd, '../etcdutl')]
+    if (minor === undefined || installed.has(minor) || !isExecutable(etcdctl)) continue
+    installed.set(minor, { etcd, etcdctl, etcdutl: isExecutable(etcdutl) ? etcdutl : etcdctl, version })
   }
-  return { etcd: 'etcd', etcdctl: 'etcdctl', version }
+  return installed
 }
 
-async function fromCacheOrMirror(): Promise<EtcdBinaries> {
-  const inPath = await versionOf('etcd')
-  if (inPath?.startsWith('3.5.')) return { etcd: 'etcd', etcdctl: 'etcdctl', version: inPath }
-  const cached = await cachedBinaries()
-  if (cached) return cached
-  try {
-    await unpackDebian(['etcd-server', 'etcd-client'], /^3\.5\./, async (root) => {
-      const real = await versionOf(path.join(root, 'usr/bin/etcd'))
-      if (!real) throw new Error('the unpacked etcd does not run here')
-      return `etcd-${real}`
-    })
-  } catch (error) {
-    throw new Error('etcd 3.5 could not be fetched from a newer Debian suite of the configured apt mirror.', {
-      cause: error,
-    })
-  }
-  const fetched = await cachedBinaries()
-  if (!fetched) throw new Error('The newer Debian suites on the configured apt mirror hold no etcd 3.5.')
-  return fetched
+/**
+ * Returns the preferred version if it is installed, and any supported version otherwise. A test that depends on the
+ * version needs a tag such as `etcd-3-5`.
+ */
+export async function etcdBinary(preferred: EtcdVersion): Promise<EtcdBinaries> {
+  const binaries = installedEtcd().get(preferred) ?? [...installedEtcd().values()][0]
+  if (binaries === undefined) throw new Error('No supported version of etcd is installed. See CONTRIBUTING.md.')
+  return binaries
 }
 
-async function cachedBinaries(): Promise<EtcdBinaries | null> {
-  if (!existsSync(cacheDir)) return null
-  const folder = (await readdir(cacheDir))
-    .filter((name) => /^etcd-3\.5\.\d+$/.test(name))
-    .sort()
-    .at(-1)
-  if (!folder) return null
-  const bin = path.join(cacheDir, folder, 'usr/bin')
-  return { etcd: path.join(bin, 'etcd'), etcdctl: path.join(bin, 'etcdctl'), version: folder.slice('etcd-'.length) }
-}
-
-async function versionOf(binary: string): Promise<string | null> {
-  const answer = await run(binary, ['--version']).catch(() => null)
-  return answer?.stdout.match(/etcd Version: (\S+)/)?.[1] ?? null
-}
+/** Vitest does not allow a dot in a module tag. */
+export const etcdTag = (version: EtcdVersion) => `etcd-${version.replace('.', '-')}`

@@ -133,7 +133,7 @@ async function restoreMember(
     `--initial-cluster-token=${token}`,
     `--initial-advertise-peer-urls=${member.peerUrlForOthers}`,
   ]
-  await run(binaries.etcdctl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() })
+  await run(binaries.etcdutl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() })
 }
 
 /** Without the caller's own ETCDCTL_* settings. */

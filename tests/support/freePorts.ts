@@ -4,8 +4,8 @@ import { createServer } from 'node:net'
  * Test files run side by side, each in a worker with a span of ports of its own, below those that systems give out by
  * themselves: so nobody takes a port between its choice and its use, nor while a member that has it is down.
  */
-const spanPorts = 5_000
-const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 4) * spanPorts
+const spanPorts = 2_500
+const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * spanPorts
 let next = Math.floor(Math.random() * spanPorts)
 
 /** Ports on which nobody listens on loopback. */

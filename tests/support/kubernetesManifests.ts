@@ -1,10 +1,9 @@
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import ts from 'typescript'
 import { parseAllDocuments } from 'yaml'
-import { cacheDir, unpackDebian } from './debianPackages'
+import { program } from './programs'
 
 /** Manifests as kustomize renders them, and what Kubernetes' own schemas say of them. */
 
@@ -18,22 +17,10 @@ export interface Manifest {
 const run = promisify(execFile)
 
 export async function renderManifests(folder: string): Promise<Manifest[]> {
-  kubectl ??= findKubectl()
-  const { stdout, stderr } = await run(await kubectl, ['kustomize', folder])
+  const { stdout, stderr } = await run(program('kubectl'), ['kustomize', folder])
   // It warns of what a later version will refuse.
   if (stderr !== '') throw new Error(stderr)
   return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
-}
-
-let kubectl: Promise<string> | null = null
-
-/** The one in PATH, or a newer Debian's: that of Debian 12 has a kustomize from before components. */
-async function findKubectl(): Promise<string> {
-  const answer = await run('kubectl', ['version', '--client']).catch(() => null)
-  if (/Kustomize Version: v[5-9]/.test(answer?.stdout ?? '')) return 'kubectl'
-  const unpacked = path.join(cacheDir, 'kubectl/usr/bin/kubectl')
-  if (!existsSync(unpacked)) await unpackDebian(['kubectl'], /^1\.[3-9]\d\./, async () => 'kubectl')
-  return unpacked
 }
 
 const library = path.resolve(import.meta.dirname, '../../node_modules/@kubernetes/client-node')

@@ -1,19 +1,19 @@
 import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
-import { chmod, chown, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { closeSync, openSync, readFileSync, realpathSync } from 'node:fs'
+import { chmod, chown, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import postgres from 'postgres'
-import { cacheDir, ownSuite, unpackDebian } from './debianPackages'
 import { freePorts } from './freePorts'
+import { childrenOf } from './processTable'
+import { program } from './programs'
 import { until } from './until'
 
-/** A PostgreSQL of its own on a free port of loopback, in a temporary folder: the installed one, or Debian's. */
+/** Runs the installed PostgreSQL in a temporary folder, on a free loopback port. */
 
 const run = promisify(execFile)
-const debianPrograms = '/usr/lib/postgresql'
 
 export interface PostgresServer {
   readonly port: number
@@ -35,7 +35,7 @@ export interface PostgresServer {
 export const startPostgres = (...settings: string[]): Promise<PostgresServer> => startServer(null, settings)
 
 async function startServer(follows: PostgresServer | null, settings: readonly string[] = []): Promise<PostgresServer> {
-  const programs = await findPrograms()
+  const programs = path.dirname(realpathSync(program('postgres')))
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-postgresql-'))
   const data = path.join(folder, 'data')
   const [port = 0] = await freePorts(1)
@@ -44,7 +44,11 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
   const other = process.getuid?.() === 0 ? await nobody() : null
   if (other !== null) await chown(folder, other.uid, other.gid)
   await chmod(folder, 0o700)
-  const options = { cwd: folder, env: { ...process.env, LC_ALL: 'C.UTF-8' }, ...other }
+  const options = {
+    cwd: folder,
+    env: { ...process.env, LC_ALL: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8' },
+    ...other,
+  }
   const copy = ['-D', data, '-h', '127.0.0.1', '-p', String(follows?.port), '-U', 'postgres', '-R', '-c', 'fast']
   const fresh = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync']
   await (follows === null
@@ -91,10 +95,9 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
     crash() {
       const starts = () => readFileSync(path.join(folder, 'log'), 'utf8').split('ready to accept connections').length
       const before = starts()
-      process.kill(
-        Number.parseInt(readFileSync(`/proc/${child?.pid}/task/${child?.pid}/children`, 'utf8'), 10),
-        'SIGKILL',
-      )
+      const [worker] = childrenOf(child?.pid)
+      if (worker === undefined) throw new Error('PostgreSQL is not running.')
+      process.kill(worker.pid, 'SIGKILL')
       for (let looks = 0; starts() === before; looks++) {
         if (looks > 600) throw new Error('PostgreSQL has not started anew.')
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
@@ -103,7 +106,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
     async start() {
       const logFile = path.join(folder, 'log')
       const log = openSync(logFile, 'a')
-      const own = ['-c', 'listen_addresses=127.0.0.1', '-c', `unix_socket_directories=${folder}`]
+      const own = ['-c', 'listen_addresses=127.0.0.1', '-c', 'unix_socket_directories=']
       const args = [
         '-D',
         data,
@@ -142,24 +145,6 @@ async function answers(url: string): Promise<boolean> {
   } finally {
     await sql.end({ timeout: 0 })
   }
-}
-
-async function findPrograms(): Promise<string> {
-  const installed = existsSync(debianPrograms) ? await newestIn(debianPrograms) : null
-  if (installed !== null) return installed
-  const unpacked = path.join(cacheDir, 'postgresql')
-  if (!existsSync(unpacked)) await unpackDebian(['postgresql-15'], /./, async () => 'postgresql', [ownSuite])
-  const found = await newestIn(path.join(unpacked, debianPrograms))
-  if (found === null) throw new Error('PostgreSQL is neither installed nor to be had from the configured apt mirror.')
-  return found
-}
-
-async function newestIn(folder: string): Promise<string | null> {
-  const versions = (await readdir(folder)).sort((a, b) => Number(b) - Number(a))
-  return (
-    versions.map((version) => path.join(folder, version, 'bin')).find((bin) => existsSync(path.join(bin, 'initdb'))) ??
-    null
-  )
 }
 
 async function nobody(): Promise<{ uid: number; gid: number }> {

@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
+import { childrenOf } from './processTable'
 import { until } from './until'
 
 /** The built product as its users run it: one process that owns the others, on a free port, data in its own folder. */
@@ -31,7 +32,8 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
 
   const start = async () => {
     const started = spawn(process.execPath, [path.join(projectDir, 'dist/etcdscope.js'), 'serve'], {
-      cwd: projectDir,
+      // The checkout may have a `.env` file that names a real cluster.
+      cwd: folder,
       env: {
         PATH: process.env.PATH ?? '',
         HOME: process.env.HOME ?? '',
@@ -76,7 +78,7 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
     databaseUrl,
     output,
     serverPid: () => child?.pid,
-    collectorPid: async () => (child?.pid === undefined ? undefined : childRunning(child.pid, 'collector.js')),
+    collectorPid: async () => childrenOf(child?.pid).find(({ command }) => command.includes('collector.js'))?.pid,
     start,
     stop,
     async dispose() {
@@ -91,14 +93,4 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
     throw error
   }
   return product
-}
-
-/** The child process of `pid` whose command line names the script. */
-async function childRunning(pid: number, script: string): Promise<number | undefined> {
-  const children = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')
-  for (const child of children.trim().split(' ').filter(Boolean)) {
-    const commandLine = await readFile(`/proc/${child}/cmdline`, 'utf8').catch(() => '')
-    if (commandLine.includes(script)) return Number(child)
-  }
-  return undefined
 }

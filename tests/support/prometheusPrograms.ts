@@ -1,33 +1,9 @@
-import { execFile, spawn } from 'node:child_process'
-import { closeSync, existsSync, openSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { promisify } from 'node:util'
-import { cacheDir, ownSuite, unpackDebian } from './debianPackages'
+import { program } from './programs'
 import { until } from './until'
-
-/** Prometheus' and Alertmanager's own programs: those in PATH, or Debian's, unpacked once under `.cache/`. */
-
-const run = promisify(execFile)
-const packages = { prometheus: ['prometheus', 'promtool'], 'prometheus-alertmanager': ['prometheus-alertmanager'] }
-
-/** The path of a program; rejects with one sentence when it cannot be had here. */
-export async function prometheusProgram(name: 'prometheus' | 'promtool' | 'prometheus-alertmanager'): Promise<string> {
-  const inPath = await run(name, ['--version']).then(
-    () => true,
-    () => false,
-  )
-  if (inPath) return name
-  const [owner = ''] = Object.entries(packages).find(([, programs]) => programs.includes(name)) ?? []
-  const file = path.join(cacheDir, owner, 'usr/bin', name)
-  if (existsSync(file)) return file
-  try {
-    await unpackDebian([owner], /./, async () => owner, [ownSuite])
-  } catch (error) {
-    throw new Error(`${name} is not in PATH and could not be fetched from the configured apt mirror.`, { cause: error })
-  }
-  return file
-}
 
 export interface RunningProgram {
   readonly url: string
@@ -42,7 +18,6 @@ export async function startPrometheusProgram(
   config: object,
   flags: readonly string[] = [],
 ): Promise<RunningProgram> {
-  const program = await prometheusProgram(name)
   const configFile = path.join(folder, `${name}.yml`)
   await writeFile(configFile, JSON.stringify(config))
   const data = path.join(folder, `${name}-data`)
@@ -54,7 +29,7 @@ export async function startPrometheusProgram(
   const logFile = path.join(folder, `${name}.log`)
   const log = openSync(logFile, 'a')
   const args = [`--config.file=${configFile}`, `--web.listen-address=127.0.0.1:${port}`, ...own, ...flags]
-  const child = spawn(...inItsPlace(name, program, args), { stdio: ['ignore', log, log] })
+  const child = spawn(program(name), args, { stdio: ['ignore', log, log] })
   closeSync(log)
   const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const killAtExit = () => child.kill('SIGKILL')
@@ -76,23 +51,4 @@ export async function startPrometheusProgram(
     throw error
   }
   return { url, stop }
-}
-
-/** Debian's Alertmanager reads a file of its package in /usr/share, which it finds there in a file system of its own. */
-function inItsPlace(name: string, program: string, args: readonly string[]): [string, string[]] {
-  if (name === 'prometheus' || !path.isAbsolute(program)) return [program, [...args]]
-  const mounted = 'mount --bind "$0" /usr/share && exec "$@"'
-  const share = path.join(path.dirname(program), '../share')
-  return ['unshare', ['--mount', '--map-root-user', 'sh', '-c', mounted, share, program, ...args]]
-}
-
-/** Why a file system of its own cannot be had; null: it can. */
-export async function missingAlertmanager(): Promise<string | null> {
-  try {
-    const program = await prometheusProgram('prometheus-alertmanager')
-    if (path.isAbsolute(program)) await run('unshare', ['--mount', '--map-root-user', 'true'])
-    return null
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error)
-  }
 }

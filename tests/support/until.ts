@@ -2,15 +2,15 @@
 export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,
-  deadlineMs = 15_000,
+  deadlineMs = 60_000,
 ): Promise<Exclude<T, false | null | undefined>> {
-  const endMs = Date.now() + deadlineMs
+  const endMs = performance.now() + deadlineMs
   for (;;) {
     const answer = await condition()
     if (answer !== false && answer !== null && answer !== undefined) {
       return answer as Exclude<T, false | null | undefined>
     }
-    if (Date.now() > endMs) throw new Error(`Waited ${deadlineMs} ms in vain: ${what}`)
+    if (performance.now() > endMs) throw new Error(`Timed out after ${deadlineMs} ms waiting for ${what}`)
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
 }

@@ -56,11 +56,8 @@ const shells = {
   ],
 } as const
 
-const isInstalled = (shell: string) => spawnSync(shell, ['-c', 'exit 0']).status === 0
-
 describe.each(Object.entries(shells))('%s', (shell, [script, expected]) => {
-  // No machine has them all: bash is always there, the others where somebody uses them.
-  it.runIf(shell === 'bash' || isInstalled(shell))('completes by its script', () => {
+  it('completes by its script', { tags: [shell] }, () => {
     expect(spawnSync(shell, ['-c', script], { encoding: 'utf8' }).stdout).toBe(expected)
   })
 })

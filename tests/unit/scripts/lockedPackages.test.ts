@@ -1,21 +1,13 @@
-import path from 'node:path'
 import { expect, it } from 'vitest'
+import { matchesLock } from '@/scripts/lockedPackages.mjs'
 
-type Locked = Record<string, { dependencies?: Record<string, string>; devDependencies?: Record<string, string> }>
+const locked = { engine: { version: '1' }, binary: { version: '1', optional: true } }
 
-const script: string = path.resolve(import.meta.dirname, '../../../scripts/lockedPackages.mjs')
-const { neededPaths } = (await import(script)) as { neededPaths: (locked: Locked, leftOut: string[]) => string[] }
-
-it('a start needs what its packages lead to, each from the nearest folder, and nothing that only tests lead to', () => {
-  const locked: Locked = {
-    '': { dependencies: { engine: '1' }, devDependencies: { tester: '1' } },
-    'node_modules/engine': { dependencies: { shared: '2', '@scope/part': '1', missing: '1' } },
-    'node_modules/engine/node_modules/shared': { dependencies: { '@scope/part': '1' } },
-    'node_modules/shared': {},
-    'node_modules/@scope/part': { dependencies: { engine: '1' } },
-    'node_modules/tester': { dependencies: { shared: '1' } },
-  }
-  const started = ['node_modules/engine', 'node_modules/engine/node_modules/shared', 'node_modules/@scope/part']
-  expect(neededPaths(locked, ['tester'])).toEqual(started)
-  expect(neededPaths(locked, []).sort()).toEqual([...started, 'node_modules/shared', 'node_modules/tester'].sort())
+it.each([
+  ['every package is installed', locked, true],
+  ['an optional package is missing', { engine: { version: '1' } }, true],
+  ['a required package is missing', { binary: { version: '1' } }, false],
+  ['a package has another version', { ...locked, binary: { version: '2' } }, false],
+])('compares the installation with the lock file when %s', (_name, installed, expected) => {
+  expect(matchesLock(locked, installed)).toBe(expected)
 })

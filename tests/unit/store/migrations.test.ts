@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
@@ -85,7 +85,7 @@ describe('a database that cannot be used is named in one sentence', () => {
       code: 'STORE_UNWRITABLE',
       message: expect.stringContaining(`${path} is corrupt or is not a SQLite file`),
     })
-    await expect(openReader({ databaseUrl: path })).rejects.toThrow(/damaged/)
+    await expect(openReader({ databaseUrl: path })).rejects.toThrow(/corrupt/)
   })
 
   it('when its folder is a file', async () => {
@@ -98,10 +98,16 @@ describe('a database that cannot be used is named in one sentence', () => {
     })
   })
 
-  it.skipIf(process.getuid?.() === 0)('when its folder is read-only', async () => {
+  it('when its folder is read-only', async () => {
     const folder = temporaryFolder()
     chmodSync(folder, 0o500)
     onTestFinished(() => chmodSync(folder, 0o700))
+    if (process.geteuid?.() === 0) {
+      // Permissions do not apply to root.
+      chownSync(folder, 65_534, 65_534)
+      process.seteuid?.(65_534)
+      onTestFinished(() => process.seteuid?.(0))
+    }
     const path = join(folder, 'record.db')
     await expect(openWriter({ databaseUrl: path, clock })).rejects.toMatchObject({
       code: 'STORE_UNWRITABLE',

@@ -1,10 +1,12 @@
+// @module-tag postgresql
+
 import { expect, it, onTestFinished } from 'vitest'
 import { openPostgres } from '@/lib/store/sql/engine/postgresql/openPostgres'
+import { compareRecord } from '../simulation/support/compareRecord'
+import { beforeWrites, openShelf, runWorld, type Shelf } from '../simulation/support/runWorld'
+import { playSchedule } from '../simulation/support/schedule'
 import { startPostgres } from '../support/postgresServer'
 import { seededRandom } from '../support/seededRandom'
-import { compareRecord } from './support/compareRecord'
-import { beforeWrites, openShelf, runWorld, type Shelf } from './support/runWorld'
-import { playSchedule } from './support/schedule'
 
 /** The played world over a real PostgreSQL that fails. Its mishaps are synchronous, so played time stands meanwhile. */
 

@@ -1,4 +1,6 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+// @module-tag etcd
+
+import { execFileSync } from 'node:child_process'
 import {
   chownSync,
   copyFileSync,
@@ -7,25 +9,25 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
-  readlinkSync,
   rmSync,
   statSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { freePorts } from '@/lib/core/freePorts'
 import { openReader } from '@/lib/store'
 import { buildImage, runImage } from '../support/containerImage'
 import { startEtcd } from '../support/etcdServer'
+import { freePorts } from '../support/freePorts'
+import { isLongRun } from '../support/longRun'
 import { type Newcomer, newcomerOf } from '../support/newcomer'
+import { processTable } from '../support/processTable'
 import { liveCluster, type StartedProgram, type StartOptions, startProgram } from '../support/startedProgram'
 import { until } from '../support/until'
 
 /**
- * Each way to a running etcdscope, for a newcomer without etcd who may install nothing for the machine: a clone, a git
- * address, a package that root has installed, an image. Each is installed and built from nothing, so this takes minutes; what one
- * step has made the next ones use.
+ * Installs the committed code in each documented way, for a user who has no etcd and is not root. The short version covers
+ * a clone and the tarball. The long version adds the image and a git URL, which install the same tarball.
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
@@ -59,7 +61,7 @@ function npm(args: readonly string[], cwd: string, identity: object = newcomer.i
   const env = { ...newcomer.env, NODE_ENV: undefined, CI: 'true' }
   // What root leaves in the newcomer's cache the newcomer could not write beside.
   const cache = identity === newcomer.identity ? [] : [`--cache=${path.join(folder, 'cache-of-root')}`]
-  return execFileSync('npm', [...args, ...cache, '--loglevel=error'], {
+  return execFileSync('npm', [...args, ...cache, '--prefer-offline', '--loglevel=error'], {
     cwd,
     ...identity,
     env: env as unknown as NodeJS.ProcessEnv,
@@ -68,20 +70,8 @@ function npm(args: readonly string[], cwd: string, identity: object = newcomer.i
   })
 }
 
-/** Processes that work in the folder or were started from it. */
-function leftBehind(place: string): string[] {
-  return readdirSync('/proc').filter((pid) => {
-    if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false
-    try {
-      return (
-        readlinkSync(`/proc/${pid}/cwd`).startsWith(place) ||
-        readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(place)
-      )
-    } catch {
-      return false // it ended, or is the kernel's
-    }
-  })
-}
+/** Returns the processes that were started from the folder. */
+const leftBehind = (place: string) => processTable().filter(({ command }) => command.includes(place))
 
 /** Every file below the folder with its time and size: equal when nothing was written. */
 function filesOf(place: string): string[] {
@@ -129,6 +119,7 @@ it(
 
 interface Packed {
   readonly filename: string
+  readonly size: number
   readonly unpackedSize: number
   readonly files: readonly { readonly path: string }[]
 }
@@ -158,6 +149,13 @@ it(
     const etcdscope = path.join(prefix, 'bin/etcdscope')
     const database = path.join(newcomer.env.HOME, '.local/share/etcdscope/etcdscope.db')
     const installed = filesOf(prefix)
+    const [sizeMb] = execFileSync('du', ['-sm', prefix], { encoding: 'utf8' }).split('\t')
+    process.stderr.write(
+      `package: ${Math.round(packed.size / 1e5) / 10} MB, installed with dependencies: ${sizeMb} MiB\n`,
+    )
+    const notices = readFileSync(path.join(prefix, 'lib/node_modules/etcdscope/THIRD_PARTY_NOTICES.txt'), 'utf8')
+    for (const text of [/^react \d/m, /^recharts \d/m, /^tailwindcss \d/m, /SIL OPEN FONT LICENSE/])
+      expect(notices).toMatch(text)
 
     const cluster = await startEtcd({ version: '3.4', members: 1 })
     try {
@@ -191,6 +189,8 @@ function newerVersion(packed: string): string {
   const next = path.join(folder, 'next')
   mkdirSync(next)
   execFileSync('tar', ['xzf', packed, '-C', next, '--strip-components=1'])
+  // npm 10 runs `prepare` despite --ignore-scripts, and a package does not contain the build scripts.
+  npm(['pkg', 'delete', 'scripts.prepare'], next, {})
   npm(['version', '99.0.0', '--no-git-tag-version', '--ignore-scripts'], next, {})
   const [made] = JSON.parse(
     npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], next, {}),
@@ -203,11 +203,11 @@ function newerVersion(packed: string): string {
  * --read-only` gives it: an ordinary user who can write to /data and /tmp alone. Root file systems are made by root, and
  * not within every sandbox.
  */
-const mayMount = spawnSync('unshare', ['--mount', 'mount', '--bind', folder, folder]).status === 0
-
-it.skipIf(!mayMount)(
-  'the image builds, records the demo as an ordinary user on a read-only root, and tells its health (skipped without the right to mount)',
-  async () => {
+if (isLongRun)
+  it('the image builds, records the demo without root on a read-only file system, and reports its health', {
+    tags: ['mount'],
+    timeout: installAndBuildMs,
+  }, async () => {
     const context = path.join(folder, 'context')
     const data = path.join(folder, 'data')
     const stages = path.join(folder, 'stages')
@@ -245,21 +245,20 @@ it.skipIf(!mayMount)(
     }
     expect(await ended).toBe(0)
     expect(await isHealthy()).toBe(false)
-  },
-  300_000,
-)
+  })
 
-it(
-  'a git address is built when it is installed, and npx shows the dashboard from an empty folder',
-  async () => {
-    const empty = path.join(folder, 'empty')
-    npm(['install', `git+file://${clone}`], empty)
-    const installed = filesOf(path.join(empty, 'node_modules'))
-    const program = await start(['npx', 'etcdscope'], { cwd: empty })
-    await liveCluster(program.address, 'demo')
-    await program.interrupt()
-    await until('every process to end', () => leftBehind(empty).length === 0, 10_000)
-    expect(filesOf(path.join(empty, 'node_modules'))).toEqual(installed)
-  },
-  installAndBuildMs,
-)
+if (isLongRun)
+  it(
+    'a git URL is built when it is installed, and npx shows the dashboard from an empty folder',
+    async () => {
+      const empty = path.join(folder, 'empty')
+      npm(['install', `git+file://${clone}`], empty)
+      const installed = filesOf(path.join(empty, 'node_modules'))
+      const program = await start(['npx', 'etcdscope'], { cwd: empty })
+      await liveCluster(program.address, 'demo')
+      await program.interrupt()
+      await until('every process to end', () => leftBehind(empty).length === 0, 10_000)
+      expect(filesOf(path.join(empty, 'node_modules'))).toEqual(installed)
+    },
+    installAndBuildMs,
+  )

@@ -1,0 +1,24 @@
+import { beforeAll, vi } from 'vitest'
+import { systemClock } from '../../lib/core/clock'
+import { openWriter } from '../../lib/store'
+import { createDatabase, startPostgres } from '../support/postgresServer'
+
+/** Makes `freshDatabase` return PostgreSQL databases in this test file. */
+export function usePostgresql(): void {
+  beforeAll(async () => {
+    const given = process.env.POSTGRESQL_UNDER_TEST
+    // These tests do not simulate a power loss, and each creates a database with hundreds of files.
+    const server = given
+      ? { url: given, dispose: async () => undefined }
+      : await startPostgres('fsync=off', 'full_page_writes=off')
+    // Copying a template is faster than running the migrations for each test.
+    const template = await createDatabase(server.url)
+    await (await openWriter({ databaseUrl: template, clock: systemClock })).close()
+    vi.stubEnv('ETCDSCOPE_TEST_POSTGRESQL', server.url)
+    vi.stubEnv('ETCDSCOPE_TEST_TEMPLATE', new URL(template).pathname.slice(1))
+    return async () => {
+      vi.unstubAllEnvs()
+      await server.dispose()
+    }
+  })
+}

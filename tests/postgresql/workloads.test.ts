@@ -1,0 +1,10 @@
+// @module-tag postgresql
+
+import { describe } from 'vitest'
+import { usePostgresql } from './usePostgresql'
+
+usePostgresql()
+
+// These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
+describe('asKubernetesMeans', async () => void (await import('../unit/workloads/asKubernetesMeans.test')))
+describe('derivation', async () => void (await import('../unit/workloads/derivation.test')))

@@ -1,0 +1,18 @@
+import { realpathSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { installedEtcd } from './etcdBinaries'
+
+/** Adjusts the environment that every test and every process it starts inherits. */
+export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
+  const [etcd] = installedEtcd().values()
+  // The demo and the snapshot import look for etcd in PATH.
+  if (etcd) env.PATH = `${path.dirname(etcd.etcd)}${path.delimiter}${env.PATH}`
+  // A developer's shell may be set up for a real cluster or database. No test may reach either.
+  for (const name of Object.keys(env)) {
+    if (/^(ETCDCTL_|ETCD_(?!BIN$)|ETCDSCOPE_(?!TEST_)|OTEL_|PG[A-Z]+$|(DATABASE_URL|KUBECONFIG)$)/.test(name))
+      delete env[name]
+  }
+  // On macOS the temporary folder is behind a symbolic link, so paths in messages would differ from the expected ones.
+  env.TMPDIR = realpathSync(tmpdir())
+}

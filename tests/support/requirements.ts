@@ -1,0 +1,70 @@
+import { tmpdir } from 'node:os'
+import { etcdTag, installedEtcd, supportedEtcdVersions } from './etcdBinaries'
+import { isInstalled, outputOf } from './programs'
+
+/** What a test can need besides Node.js and git. Each entry is a Vitest tag that skips its tests if it is not met. */
+
+const succeeds = (command: string, ...args: string[]) => outputOf(command, ...args) !== null
+const install = (debian: string, homebrew = debian) =>
+  process.platform === 'darwin' ? `brew install ${homebrew}` : `sudo apt-get install ${debian}`
+const conda = (folder: string, packages: string) => `micromamba create -p ./.cache/${folder} -c conda-forge ${packages}`
+
+type Requirement = [tag: string, needs: string, isMet: boolean, enable: string]
+
+const requirements = (): Requirement[] => [
+  ['etcd', 'etcd 3.4, 3.5 or 3.6 and etcdctl', installedEtcd().size > 0, install('etcd-server etcd-client', 'etcd')],
+  ...supportedEtcdVersions.map(
+    (version): Requirement => [
+      etcdTag(version),
+      `etcd ${version}`,
+      installedEtcd().has(version),
+      `PATH="$PATH:<folder of an etcd ${version} release>" npm test`,
+    ],
+  ),
+  ['postgresql', 'a PostgreSQL server, version 15 or later', isInstalled('postgres'), install('postgresql')],
+  ['browser', 'Chromium or Chrome', isInstalled('chromium'), install('chromium', '--cask google-chrome')],
+  [
+    'kubernetes',
+    'a Kubernetes control plane, version 1.33 or later',
+    isInstalled('kube-apiserver', 'kube-controller-manager', 'kubectl'),
+    conda('kubernetes', 'kubernetes-server kubernetes-client'),
+  ],
+  ['kubectl', 'kubectl 1.27 or later', isInstalled('kubectl'), conda('kubectl', 'kubernetes-client')],
+  ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
+  [
+    'alertmanager',
+    'Alertmanager',
+    isInstalled('prometheus-alertmanager'),
+    'sudo apt-get install prometheus-alertmanager',
+  ],
+  ['actionlint', 'actionlint', isInstalled('actionlint'), conda('actionlint', 'actionlint')],
+  ...['bash', 'fish', 'zsh'].map((shell): Requirement => [shell, shell, succeeds(shell, '-c', 'true'), install(shell)]),
+  [
+    'systemd',
+    'systemd 250 or later',
+    /--offline/.test(outputOf('systemd-analyze', '--help') ?? ''),
+    'sudo apt-get install systemd',
+  ],
+  [
+    'strace',
+    'strace and root on Linux',
+    // Most distributions let only root attach to a process that is not a child.
+    process.getuid?.() === 0 && succeeds('strace', '-e', 'trace=none', 'true'),
+    'sudo .ci/run (in a disposable machine)',
+  ],
+  [
+    'mount',
+    'permission to mount on Linux',
+    succeeds('unshare', '--mount', 'mount', '--bind', tmpdir(), tmpdir()),
+    'sudo .ci/run (in a disposable machine)',
+  ],
+]
+
+/** scripts/testResults.mjs lists the `missing` messages at the end of a run. */
+export function requirementTags() {
+  return requirements().map(([name, needs, isMet, enable]) => ({
+    name,
+    description: `Needs ${needs}.`,
+    ...(isMet ? {} : { skip: true, meta: { [`missing ${name}`]: `Needs ${needs}. To enable: ${enable}` } }),
+  }))
+}
