@@ -142,7 +142,7 @@ describe('what is wrong is said in one sentence, without secrets', () => {
       'a plug-in that fails',
       { token: 'x' },
       { user: { exec: { apiVersion: 'v1', command: 'false' } } },
-      /plug-in false failed/,
+      /plugin false failed/,
     ],
     [
       'a plug-in that is not there',
