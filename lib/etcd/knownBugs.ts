@@ -1,12 +1,12 @@
 import { compareVersions, hasFix } from './serverVersion'
 
 /**
- * Server faults for the version advisor: those that lose or alter data, those that come with an upgrade, and those that
- * touch what a watcher or a reader sees. From etcd's change logs: one release per minor line in which each was mended.
+ * Known etcd bugs that affect data, upgrades, reads, watches or access control. `fixedIn` lists one release per minor
+ * version, from etcd's changelogs. Update `lib/core/knownBugsDate.ts` after checking the list against them.
  */
 interface ServerBug {
   readonly title: string
-  /** What it means for whoever runs this version, and what to do beside the upgrade that mends it. */
+  /** Who is affected, and what to do until the upgrade. */
   readonly meaning: string
   readonly fixedIn: readonly string[]
   /** First release that has it; without it, all before the fix. */
@@ -14,26 +14,26 @@ interface ServerBug {
   readonly losesData?: true
 }
 
-/** The gravest first. */
+/** Most severe first. */
 const serverBugs: readonly ServerBug[] = [
   {
     title: 'A member that is killed under load may skip writes',
     meaning:
-      'After its restart it lacks writes that the others have, and differs from them from then on. After the upgrade, see under Agreement that no member has diverged already.',
+      'After a restart, the member lacks writes that the others have. After upgrading, check Agreement on Members for existing differences.',
     since: '3.5.0',
     fixedIn: ['3.5.3'],
     losesData: true,
   },
   {
-    title: 'A defragmentation that meets a snapshot from the leader may corrupt a member',
-    meaning: 'Until the upgrade, defragment only members that have caught up, one after the other.',
+    title: 'A defragmentation that overlaps with a snapshot from the leader may corrupt a member',
+    meaning: 'Until the upgrade, defragment only members that have caught up, one at a time.',
     fixedIn: ['3.4.38', '3.5.23', '3.6.5'],
     losesData: true,
   },
   {
     title: 'The revision may decrease when a member crashes while it compacts',
     meaning:
-      'It then numbers writes otherwise than the others and refuses some of them. A member that crashed should be compared with the others.',
+      'The member then assigns different revisions than the others and rejects some writes. Compare a member with the others after a crash.',
     fixedIn: ['3.4.32', '3.5.14'],
     losesData: true,
   },
@@ -46,7 +46,7 @@ const serverBugs: readonly ServerBug[] = [
   },
   {
     title: 'A write transaction that fails may be applied in part',
-    meaning: 'The member crashes over it, and may differ from the others when it is back.',
+    meaning: 'The member crashes and may have different data after its restart.',
     since: '3.5.0',
     fixedIn: ['3.5.17'],
     losesData: true,
@@ -59,15 +59,29 @@ const serverBugs: readonly ServerBug[] = [
   },
   {
     title: 'A former leader may revoke leases that are kept alive',
-    meaning: 'The keys of such a lease are deleted while their owner is well: in Kubernetes, Events and little else.',
+    meaning:
+      'Keys attached to the lease are deleted while their owner is still running. In Kubernetes, this mainly affects Events.',
     fixedIn: ['3.4.31', '3.5.13'],
     losesData: true,
   },
   {
-    title: 'With authentication, a member that caught up by snapshot may judge permissions by old roles',
-    meaning: 'It refuses writes that the others apply, or the other way round, and so differs from them.',
+    title: 'With authentication, a member that caught up by snapshot may use outdated roles',
+    meaning: 'The member accepts or rejects different writes than the others, so its data diverges.',
     fixedIn: ['3.4.22', '3.5.6'],
     losesData: true,
+  },
+  {
+    title: 'A transaction that reads a compacted revision may make members diverge',
+    meaning:
+      'Affects applications that combine a write with a read at an explicit old revision in one transaction. Do that read in a separate request.',
+    fixedIn: ['3.7.0'],
+    losesData: true,
+  },
+  {
+    title: 'This release line is no longer supported',
+    meaning:
+      '3.4.45 was the last 3.4 release. Later bugs and vulnerabilities are not fixed. Upgrade one minor version at a time, to its latest patch release.',
+    fixedIn: ['3.5.0'],
   },
   {
     title: 'An upgrade to 3.6 may bring removed members back',
@@ -77,12 +91,12 @@ const serverBugs: readonly ServerBug[] = [
   },
   {
     title: 'A watch may lose events after a compaction',
-    meaning: 'Controllers may miss changes; so may this record, where it was catching up.',
+    meaning: 'Controllers may miss changes. So may etcdscope while it is catching up.',
     fixedIn: ['3.4.31', '3.5.13'],
   },
   {
     title: 'A watch may miss a delete after a compaction',
-    meaning: 'Who watches may keep an object that is gone, until it lists anew.',
+    meaning: 'A client may keep a deleted object until it lists again.',
     fixedIn: ['3.4.36', '3.5.18'],
   },
   {
@@ -92,27 +106,56 @@ const serverBugs: readonly ServerBug[] = [
   },
   {
     title: 'A linearizable read may be stale',
-    meaning: 'After a change of leader or a paused process, a read may answer what was true before.',
+    meaning: 'After a leader change or a process pause, a read may return outdated data.',
     fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
   },
   {
     title: 'Progress or events out of order on watchers that catch up',
-    meaning: 'A client that resumes from such a progress mark skips events. etcdscope asks for none here.',
+    meaning:
+      'A client that resumes from such a progress notification skips events. etcdscope does not request them from this version.',
     fixedIn: ['3.4.25', '3.5.8'],
   },
   {
     title: 'A watch on a future revision may receive older events',
-    meaning: 'Clients may see changes again that they know.',
+    meaning: 'Clients may receive changes that they have already seen.',
     fixedIn: ['3.4.38', '3.5.22', '3.6.2'],
   },
   {
     title: 'A watch may deliver an event twice',
-    meaning: 'Clients that count events count too many; this record keeps each once.',
+    meaning: 'Clients may process an event twice. etcdscope records each event once.',
     fixedIn: ['3.4.24', '3.5.8'],
   },
   {
+    title: 'A renewal may succeed for a revoked lease',
+    meaning:
+      'Affects applications that use leases for locks or leader election. A client may believe that it still holds a lock.',
+    fixedIn: ['3.4.38', '3.5.23', '3.6.5'],
+  },
+  {
+    title: 'Several APIs skip authorization (CVE-2026-33413)',
+    meaning: 'Affects clusters that rely on etcd authentication. Allow only trusted clients to connect.',
+    fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
+  },
+  {
+    title: 'Nested transactions bypass permissions (CVE-2026-33343)',
+    meaning: 'Affects clusters that use etcd roles to limit users to certain keys.',
+    fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
+  },
+  {
+    title: 'A Put in a transaction may bypass permissions with PrevKv or a lease',
+    meaning: 'Affects clusters that use etcd roles. A user may read a value or attach a lease without permission.',
+    fixedIn: ['3.4.44', '3.5.30', '3.6.11'],
+  },
+  {
+    title: 'Certificate revocation lists may be ignored (GHSA-3wh4-j44w-pg92)',
+    meaning:
+      'Affects members that set both --client-crl-file and --listen-client-http-urls. They accept revoked certificates for gRPC.',
+    fixedIn: ['3.5.32', '3.6.13', '3.7.0'],
+  },
+  {
     title: 'A watch may ignore permissions (GHSA-xg4h-6gfc-h4m8)',
-    meaning: 'A user who may read one key may watch all keys that follow it. Without authentication nothing changes.',
+    meaning:
+      'A user who may read one key may watch all keys that follow it. Only clusters with authentication enabled are affected.',
     fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
   },
 ]
@@ -122,7 +165,7 @@ export interface KnownBug {
   readonly meaning: string
   /** Null: all versions before the fix have it. */
   readonly since: string | null
-  /** The release of this version's own line that mends it; the first of a later line when there is none. */
+  /** The release of this version's own line that fixes it; the first of a later line when there is none. */
   readonly fixedIn: string
   readonly losesData: boolean
 }
@@ -131,7 +174,7 @@ export interface KnownBug {
 const found = new Map<string, readonly KnownBug[]>()
 const versionsKept = 100
 
-/** The bugs that a server of this version still has, the gravest first. */
+/** The bugs that a server of this version still has, most severe first. */
 export function knownBugs(version: string): readonly KnownBug[] {
   const known = found.get(version)
   if (known !== undefined) return known

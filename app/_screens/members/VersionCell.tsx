@@ -4,8 +4,10 @@ import { Popover } from 'radix-ui'
 import { plural } from '@/app/_client/format'
 import { Status, StatusMark } from '@/app/_ui/StatusMark'
 import type { Member } from '@/lib/contract'
+import { knownBugsDate } from '@/lib/core/knownBugsDate'
 import { isSimulated } from '@/lib/core/simulatedEtcd'
 import { memberName } from './memberNames'
+import { needsPatch } from './prepareMembers'
 
 /** The version; with known bugs a button that lists them, those first that may lose data. */
 export function VersionCell({ member }: { member: Member }) {
@@ -23,11 +25,11 @@ export function VersionCell({ member }: { member: Member }) {
     return (
       <>
         {version}
-        <small>no known bug</small>
+        <small title={`As of ${knownBugsDate}`}>no known bug</small>
       </>
     )
   }
-  const losing = knownBugs.filter(({ losesData }) => losesData)
+  const losing = knownBugs.filter((bug) => needsPatch(version, bug))
   return (
     <Popover.Root>
       {version}
@@ -50,7 +52,7 @@ export function VersionCell({ member }: { member: Member }) {
           aria-label="Known bugs"
         >
           <h3>
-            Known bugs of etcd {version} <span>fixed in</span>
+            Known bugs in etcd {version}, as of {knownBugsDate} <span>fixed in</span>
           </h3>
           <ul>
             {knownBugs.map((bug) => (

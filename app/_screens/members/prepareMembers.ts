@@ -82,13 +82,22 @@ function behind(newest: bigint | null, index: string | null): bigint | null {
   return lag < 0n ? 0n : lag
 }
 
+/**
+ * A data loss bug that a patch release fixes, or any in a version older than 3.4. A bug that even the latest patch
+ * release still has is listed, but does not make the version critical.
+ */
+export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
+  const line = (release: string) => release.split('.', 2).join('.')
+  return losesData && (line(fixedIn) === line(version) || byNumber(version, '3.4') < 0)
+}
+
 export interface VersionTrouble {
   readonly version: string
   /** Who runs it, where not all do. */
   readonly members: string | null
   readonly losing: readonly Member['knownBugs'][number][]
   readonly others: readonly Member['knownBugs'][number][]
-  /** The first release that mends all of them. */
+  /** The first release that fixes all of them. */
   readonly mendedIn: string
 }
 
@@ -104,8 +113,8 @@ export function versionTroubles(members: readonly Member[]): readonly VersionTro
       {
         version,
         members: versions.length === 1 ? null : own.map(memberName).join(', '),
-        losing: bugs.filter(({ losesData }) => losesData),
-        others: bugs.filter(({ losesData }) => !losesData),
+        losing: bugs.filter((bug) => needsPatch(version, bug)),
+        others: bugs.filter((bug) => !needsPatch(version, bug)),
         mendedIn: bugs.map((bug) => bug.fixedIn).reduce((a, b) => (byNumber(a, b) < 0 ? b : a)),
       },
     ]

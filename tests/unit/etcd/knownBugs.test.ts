@@ -8,29 +8,38 @@ describe('the version advisor', () => {
       .filter((bug) => bug.losesData === losing)
       .map((bug) => `${bug.title.split(' ').slice(0, 4).join(' ')} → ${bug.fixedIn}`)
 
+  const transaction = 'A transaction that reads → 3.7.0'
+
   it.each<[string, string[]]>([
     [
       '3.4.23',
-      ['A defragmentation that meets → 3.4.38', 'The revision may decrease → 3.4.32', 'A former leader may → 3.4.31'],
+      [
+        'A defragmentation that overlaps → 3.4.38',
+        'The revision may decrease → 3.4.32',
+        'A former leader may → 3.4.31',
+        transaction,
+      ],
     ],
-    ['3.4.38', []],
+    ['3.4.38', [transaction]],
     [
       '3.5.2',
       [
         'A member that is → 3.5.3',
-        'A defragmentation that meets → 3.5.23',
+        'A defragmentation that overlaps → 3.5.23',
         'The revision may decrease → 3.5.14',
         'A member that crashes → 3.5.6',
         'A write transaction that → 3.5.17',
         'A cluster of one → 3.5.5',
         'A former leader may → 3.5.13',
         'With authentication, a member → 3.5.6',
+        transaction,
       ],
     ],
-    ['3.5.22', ['A defragmentation that meets → 3.5.23']],
-    ['3.5.23', []],
-    ['3.6.4', ['A defragmentation that meets → 3.6.5']],
-    ['3.6.5', []],
+    ['3.5.22', ['A defragmentation that overlaps → 3.5.23', transaction]],
+    ['3.5.23', [transaction]],
+    ['3.6.4', ['A defragmentation that overlaps → 3.6.5', transaction]],
+    ['3.6.5', [transaction]],
+    ['3.6.14', [transaction]],
     ['3.7.0', []],
   ])('%s may lose data by %j, the gravest first', (version, expected) => {
     expect(titles(version, true)).toEqual(expected)
@@ -39,9 +48,10 @@ describe('the version advisor', () => {
   })
 
   it.each<[string, string[]]>([
-    ['3.4.42', ['3.5.26', '3.5.33']],
-    ['3.5.25', ['3.5.26', '3.5.28', '3.5.33']],
-    ['3.5.30', ['3.5.33']],
+    ['3.4.42', ['3.5.0', '3.5.26', '3.4.44', '3.5.32', '3.5.33']],
+    ['3.5.25', ['3.5.26', '3.5.28', '3.5.28', '3.5.28', '3.5.30', '3.5.32', '3.5.33']],
+    ['3.5.30', ['3.5.32', '3.5.33']],
+    ['3.6.4', ['3.6.9', '3.6.5', '3.6.9', '3.6.9', '3.6.11', '3.6.13', '3.6.14']],
     ['3.5.33', []],
     ['3.6.13', ['3.6.14']],
     ['3.6.14', []],
