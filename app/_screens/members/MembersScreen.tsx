@@ -13,6 +13,7 @@ import type { LeaderChange } from '@/lib/contract'
 import { ChangesList } from './ChangesList'
 import { DatabasePanel } from './DatabasePanel'
 import { LeaderPanel } from './LeaderPanel'
+import { MaintenancePanel } from './MaintenancePanel'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
 import { inOrder } from './memberNames'
@@ -59,6 +60,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             members={ordered}
             leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
           />
+          <MaintenancePanel name={name} members={ordered} />
           <Below>
             <div className="grid-12">
               <RoundTripPanel cluster={name} members={named} />

@@ -14,7 +14,7 @@ import { memberColumns } from './memberColumns'
 import { memberMetrics, recently } from './memberMetrics'
 import { memberName } from './memberNames'
 import { prepareMembers, type VersionTrouble, versionTroubles } from './prepareMembers'
-import { adviceWords, alarmWords, troubleOf } from './prepareVerdict'
+import { alarmWords, troubleOf } from './prepareVerdict'
 
 const NOW_STEP_MS = 15_000
 
@@ -43,7 +43,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   return (
     <Panel
       title="Members"
-      note={silent ? <StaleNote>as last seen, no collector reports</StaleNote> : 'now'}
+      note={silent ? <StaleNote>last known state: the collector is not reporting</StaleNote> : 'now'}
       flush
       foot={
         <div className="member-troubles">
@@ -68,7 +68,8 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
 /** What needs words: members in trouble, each with its sentence, and the bugs of the versions that run. */
 function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members: readonly Member[]; nowMs: number }) {
   if (cluster.state === 'archived') return null
-  if (cluster.state === 'stopped') return <Status tone="unknown">{cluster.error ?? 'No collector reports'}</Status>
+  if (cluster.state === 'stopped')
+    return <Status tone="unknown">{cluster.error ?? 'The collector is not reporting'}</Status>
   const unhealthy = members.filter((member) => healthOf(member) === 'unhealthy')
   const uncertain = members.filter(
     (member) => healthOf(member) === 'unknown' || (member.healthy && member.observed && member.error !== null),
@@ -83,7 +84,7 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
     ...alarmWords(cluster, members),
   ]
   if (troubles.length === 0 && uncertain.length === 0 && versions.length === 0)
-    return <span>No member in trouble, no known bug in what runs</span>
+    return <span>No member problems and no known bugs in the running version</span>
   return (
     <ul className="member-troubles">
       {troubles.map((sentence) => (
@@ -94,11 +95,6 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
       {uncertain.map((member) => (
         <li key={member.id}>
           <Status tone={member.healthy ? 'progress' : 'unknown'}>{troubleOf(member, nowMs)}</Status>
-        </li>
-      ))}
-      {adviceWords(cluster, members).map((sentence) => (
-        <li key={sentence}>
-          <Status tone="info">{sentence}</Status>
         </li>
       ))}
       {versions.map((trouble) => (
@@ -118,14 +114,14 @@ function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
   if (gravest === undefined) {
     return (
       <Status tone="warn">
-        {who} has {plural(others.length, 'known bug')}, mended in {mendedIn}
+        {who} has {plural(others.length, 'known bug')}, fixed in {mendedIn}
       </Status>
     )
   }
   return (
     <Status tone="critical">
-      <b>{who} may lose data</b> by {plural(losing.length, 'known bug')}
-      {others.length === 0 ? '' : ` and has ${others.length} more`}, all mended in {mendedIn}. The gravest:{' '}
+      <b>{who} may lose data</b> because of {plural(losing.length, 'known bug')}
+      {others.length === 0 ? '' : ` and has ${others.length} more`}, all fixed in {mendedIn}. Most severe:{' '}
       {gravest.title}
     </Status>
   )
@@ -142,7 +138,7 @@ function Restrictions({ of: { restrictions } }: { of: SteadyCluster }) {
             {what}
             {remedy !== null && (
               <>
-                . To see it: <code>{remedy}</code>
+                . Run: <code>{remedy}</code>
               </>
             )}
           </Status>

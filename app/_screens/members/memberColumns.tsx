@@ -130,12 +130,12 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
   ]
 }
 
-function Latency({ member: { latencyMs, healthy } }: { member: MemberRow['member'] }) {
+function Latency({ member: { latencyMs, healthy, observed } }: { member: MemberRow['member'] }) {
   if (latencyMs === null) return <Missing words="none" />
   return (
     <span title="Round trip of the last Status call">
       {formatDuration(latencyMs)}
-      {!healthy && <small className="tone-critical">not healthy</small>}
+      {!healthy && observed && <small className="tone-critical">not healthy</small>}
     </span>
   )
 }

@@ -3,6 +3,7 @@ import { ScopeError } from '../../core/errors'
 import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
 import { backupWords, quotaWords, recordWords } from '../../words/clusterWords'
 import { formatBytes, formatDuration, formatSecond, formatSpan } from '../../words/format'
+import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../words/maintenance'
 import { reasonsOf } from '../../words/overviewVerdict'
 import { gravestFirst, heard } from '../../words/severity'
 import type { StatusTone } from '../../words/statusTone'
@@ -101,7 +102,15 @@ function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Termina
     ...lines.map(([name, words]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(words)}\n`),
     indented(alerts.lines(inOrder.slice(0, listedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
+    ...maintenanceProcedures(cluster, members)
+      .filter(({ isUrgent }) => isUrgent)
+      .map(procedureText),
   ].join('')
+}
+
+function procedureText({ title, steps }: Procedure): string {
+  const lines = steps.flatMap(({ text, command }, at) => [`${at + 1}. ${text}`, ...(command ? [`   ${command}`] : [])])
+  return `\n${[title, etcdctlSetup, ...lines].map((line) => `  ${visibleText(line)}\n`).join('')}`
 }
 
 function indented(lines: string, by: number): string {

@@ -31,7 +31,7 @@ export function agreementOf(
   }
   const hash = hashes.get(id)
   if (hash?.agrees === false) {
-    return { agrees: false, difference: `Its data at revision ${hash.revision} is not what the others hold there` }
+    return { agrees: false, difference: `Its data at revision ${hash.revision} differs from the other members` }
   }
   const told = revisions.has(id) && compared > 1 ? true : null
   return { agrees: hash?.agrees ?? told, difference: null }
@@ -55,7 +55,7 @@ export function comparisonRestrictions(
   user: string | undefined,
 ): Restriction[] {
   const remedy = user === undefined ? null : `etcdctl user grant-role ${user} root`
-  const hashes = 'Not permitted: hash checks need root. The members are compared by their revisions alone'
-  const alarms = 'Alarms may be raised that are not shown: only Status tells them all, and it needs root here'
+  const hashes = 'Hash checks require the root role, so members are compared by revision only'
+  const alarms = 'Alarms may be missing, because Status requires the root role on this cluster'
   return [...(hashesDenied ? [{ what: hashes, remedy }] : []), ...(alarmsDenied ? [{ what: alarms, remedy }] : [])]
 }

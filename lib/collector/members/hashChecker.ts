@@ -103,9 +103,9 @@ export class HashChecker {
     if (round.denied) this.#hashes = new Map()
     if (disagrees(round)) {
       const values = [...round.hashes].map(([id, hash]) => `${id} has ${hash.value} at revision ${hash.revision}`)
-      this.#log(`the members do not hold the same keyspace: ${values.join(', ')}`, 'error')
+      this.#log(`the members have different keyspace hashes: ${values.join(', ')}`, 'error')
     }
-    for (const [id, error] of round.failures) this.#log(`member ${id} gave no hash: ${sentenceOf(error)}`)
+    for (const [id, error] of round.failures) this.#log(`failed to get the hash of member ${id}: ${sentenceOf(error)}`)
     const compacted = round.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
     // A member that did not answer this time keeps what it said, with the revision at which it said it.

@@ -93,7 +93,7 @@ export class MemberRecorder {
 
   /** What is refused is tried again with the next look. */
   #drain(): Promise<void> {
-    return this.#troubles.during('member states are not stored', async () => {
+    return this.#troubles.during('failed to store member states', async () => {
       for (let change = this.#changes[0]; change !== undefined; change = this.#changes[0]) {
         await this.#writer.recordLeaderChange(this.#cluster, change)
         this.#changes.shift()

@@ -6,7 +6,10 @@ import { value } from '../values/value'
 
 function etcdOf({ etcd }: WriteScope): EtcdNow {
   if (etcd !== undefined) return etcd
-  throw new ScopeError('UNREACHABLE', 'This process has no connection to etcd: ask the one that records.')
+  throw new ScopeError(
+    'UNREACHABLE',
+    'This process has no connection to etcd. Send the request to the server that records this cluster.',
+  )
 }
 
 /** The longest text of a holder that is shown. */

@@ -56,7 +56,7 @@ async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof cluster
   if (listed) return { ...describeMetric(name, listed.kind), known: false }
   throw new ScopeError(
     'BAD_REQUEST',
-    `metric ${JSON.stringify(name)} is not recorded; see metrics for those that are.`,
+    `metric ${JSON.stringify(name)} is not recorded. The metrics endpoint lists the recorded metrics.`,
     {
       subject: 'metric',
     },

@@ -1,0 +1,161 @@
+import { type Cluster, healthOf, type Member } from '../contract/plain'
+import { hasFreeSpace, wasNeverCompacted } from './clusterHealth'
+
+/** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
+
+interface Step {
+  readonly text: string
+  /** For a POSIX shell. */
+  readonly command?: string
+}
+
+export interface Procedure {
+  readonly title: string
+  /** The cluster rejects writes or serves wrong data until this is done. */
+  readonly isUrgent: boolean
+  readonly steps: readonly Step[]
+}
+
+export const etcdctlSetup =
+  'Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'
+
+/** The procedures that apply now, most urgent first. Without a confirmed quorum, none is known to be safe. */
+export function maintenanceProcedures(cluster: Cluster, members: readonly Member[]): readonly Procedure[] {
+  if (members.length === 0 || cluster.quorum.state !== 'available' || cluster.state === 'archived') return []
+  const sound = members
+    .filter((member) => member.healthy && !member.isLearner && member.agrees !== false)
+    .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
+  const [source] = sound
+  const isCorrupt = hasAlarm(cluster, 'CORRUPT')
+  if (source === undefined || (isCorrupt && cluster.diverged.length === 0)) {
+    const text = 'It is not known which member has the correct data. Compare the members before you replace one.'
+    const steps = [
+      {
+        text,
+        command: etcdctl(
+          members.filter((one) => !one.isLearner),
+          'endpoint',
+          'hashkv',
+        ),
+      },
+      ...(isCorrupt
+        ? [{ ...disarm(members), text: 'Disarm the alarm only when all members have the same data.' }]
+        : []),
+    ]
+    return [{ title: 'Compare the members', isUrgent: true, steps }]
+  }
+  return [
+    ...replaceMember(cluster, members, sound, source),
+    reclaimSpace(cluster, sound, source),
+    { title: 'Back up', isUrgent: false, steps: [snapshot(source)] },
+  ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
+}
+
+/** Covers one member, because membership must change one member at a time. */
+function replaceMember(
+  cluster: Cluster,
+  members: readonly Member[],
+  sound: readonly Member[],
+  source: Member,
+): Procedure[] {
+  const member = members.find((one) => healthOf(one) === 'unhealthy') ?? members.find((one) => one.agrees === false)
+  if (member === undefined || member.peerUrls.length === 0) return []
+  const { id, name, peerUrls, agrees } = member
+  const isUrgent = agrees === false || cluster.foreign.length > 0
+  const title =
+    name === ''
+      ? `Remove ${id} if it will not be started`
+      : `Replace ${name}${isUrgent ? '' : ' if it cannot be restarted'}`
+  if (sound.length < cluster.quorum.needed) {
+    const text = 'Too few other members are known to be healthy to change the membership safely. Recover them first.'
+    return [{ title, isUrgent, steps: [{ text }] }]
+  }
+  const remove = { text: 'Remove the member from the cluster.', command: etcdctl(sound, 'member', 'remove', id) }
+  if (name === '') return [{ title, isUrgent: false, steps: [remove] }]
+  const steps = [
+    snapshot(source),
+    { text: `Stop etcd on ${name} and move its data directory to a safe place.` },
+    remove,
+    {
+      text: 'Add it again as a learner, which does not count towards quorum.',
+      command: etcdctl(sound, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
+    },
+    { text: `Start etcd on ${name} with the settings that the previous command printed.` },
+    {
+      text: 'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
+      command: etcdctl(sound, 'member', 'promote', 'NEW_ID'),
+    },
+    ...(hasAlarm(cluster, 'CORRUPT') && cluster.diverged.every(({ memberId }) => memberId === id)
+      ? [disarm(sound)]
+      : []),
+  ]
+  return [{ title, isUrgent, steps }]
+}
+
+function reclaimSpace(cluster: Cluster, sound: readonly Member[], source: Member): Procedure {
+  const isFull = hasAlarm(cluster, 'NOSPACE')
+  const procedure = (...steps: Step[]) => {
+    return { title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment', isUrgent: isFull, steps }
+  }
+  // A full cluster already rejects writes, so a member that is down is no reason to wait.
+  if (cluster.diverged.length > 0 || (!isFull && sound.length < cluster.quorum.voters)) {
+    return procedure({ text: 'Wait until all voting members are healthy and have the same data.' })
+  }
+  if (isFull && hasFreeSpace(cluster)) return procedure(disarm(sound))
+  const autoCompaction = 'This cluster has never been compacted. Set --auto-compaction-retention on every member.'
+  const stillFull = 'If a database is still near its quota, delete keys and repeat, or raise --quota-backend-bytes.'
+  return procedure(
+    snapshot(source),
+    ...compact(cluster, source),
+    ...sound.map((member) => defragment(member, sound)),
+    { text: `Check the new sizes. ${stillFull}`, command: etcdctl(sound, 'endpoint', 'status', '--write-out=table') },
+    ...(isFull ? [disarm(sound)] : []),
+    ...(wasNeverCompacted(cluster) ? [{ text: autoCompaction }] : []),
+  )
+}
+
+/** Compacts only what is already recorded, so that the history gets no gap. */
+function compact({ storedRevision, compactRevision }: Cluster, source: Member): Step[] {
+  if (storedRevision === null || BigInt(storedRevision) <= BigInt(compactRevision ?? 0)) return []
+  const command = etcdctl([source], longTimeout, 'compaction', '--physical', storedRevision)
+  return [{ text: "Discard etcd's history up to the last revision that etcdscope has recorded.", command }]
+}
+
+function defragment(member: Member, members: readonly Member[]): Step {
+  const isShared = members.some((other) => other !== member && clientUrl(other) === clientUrl(member))
+  const name = member.isLeader && members.length > 1 ? `the leader, ${member.name}, last` : member.name
+  const where = isShared ? " Several members share this URL: replace it with the member's own." : ''
+  return {
+    text: `Defragment ${name}. It serves no requests until the command finishes.${where}`,
+    command: etcdctl([member], longTimeout, 'defrag'),
+  }
+}
+
+function snapshot(source: Member): Step {
+  // The timestamp keeps a repeated procedure from overwriting an earlier snapshot.
+  const command = `${etcdctl([source], 'snapshot', 'save')} "etcd-$(date +%Y%m%d-%H%M%S).db"`
+  return { text: `Save a snapshot from ${source.name}.`, command }
+}
+
+function disarm(members: readonly Member[]): Step {
+  return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
+}
+
+/** etcdctl gives up after 5 s by default while etcd continues, so the next member would be blocked at the same time. */
+const longTimeout = '--command-timeout=10m'
+
+const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') => alarms.some((alarm) => alarm.type === type)
+
+/** Prefers a URL that also works from other hosts. */
+function clientUrl({ clientUrls }: Member): string | undefined {
+  return clientUrls.find((url) => !/^unix|\/\/(localhost:|127\.|0\.0\.0\.0|\[::1?\])/.test(url)) ?? clientUrls[0]
+}
+
+function etcdctl(members: readonly Member[], ...args: string[]): string {
+  const endpoints = new Set(members.flatMap((member) => clientUrl(member) ?? []))
+  return ['etcdctl', `--endpoints=${[...endpoints].join(',')}`, ...args].map(shellQuote).join(' ')
+}
+
+function shellQuote(word: string): string {
+  return /^[\w./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+}
