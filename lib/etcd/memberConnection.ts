@@ -1,37 +1,27 @@
 import { Client, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js'
+import type { Etcd3 } from 'etcd3'
 import type { ClusterSettings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { explainFailure, isStaleToken, needsNoLogin, noAnswer } from './callFailure'
 import { channelCredentials, channelOptions } from './credentials'
 import { parseEndpoint } from './endpoint'
+import { callEtcd3, type Etcd3Call, etcd3Over } from './etcd3Client'
+import {
+  type AlarmResponse,
+  type HashKvResponse,
+  type KeyPermission,
+  type LeaseTimeToLive,
+  type MemberListResponse,
+  toAlarms,
+  toHashKv,
+  toLease,
+  toMemberList,
+  toPermission,
+} from './etcd3Responses'
 import { callDeadlineMs } from './limits'
 import { loginOf } from './login'
 import { openWatchStream, type WatchHandlers, type WatchStream } from './watchStream'
-import {
-  decodeAuthenticateResponse,
-  decodeAuthStatusResponse,
-  decodeNamesResponse,
-  decodeRoleGetResponse,
-  encodeAuthenticateRequest,
-  encodeNameRequest,
-  type KeyPermission,
-} from './wire/auth'
-import { decodeMemberListResponse, encodeMemberListRequest, type MemberListResponse } from './wire/cluster'
-import {
-  decodeLeasesResponse,
-  decodeTimeToLiveResponse,
-  encodeTimeToLiveRequest,
-  type LeaseTimeToLive,
-} from './wire/lease'
-import {
-  type AlarmResponse,
-  decodeAlarmResponse,
-  decodeHashKvResponse,
-  encodeAlarmGetRequest,
-  encodeHashKvRequest,
-  type HashKvResponse,
-} from './wire/maintenance'
 import { decodeRangeResponse, encodeRangeRequest, type RangeRequest, type RangeResponse } from './wire/range'
 import { decodeStatusResponse, type StatusResponse } from './wire/status'
 
@@ -75,63 +65,11 @@ export interface CallOptions {
   readonly signal?: AbortSignal
 }
 
-interface Verb<Request, Response> {
-  readonly path: string
-  /** Most versions answer it to anybody: a login is only made when it is refused without one. */
-  readonly open?: true
-  readonly encode: (request: Request) => Buffer
-  readonly decode: (bytes: Buffer) => Response
-}
+/** One attempt at a unary call. It rejects with a gRPC status, and ends when the signal aborts. */
+type Send<Response> = (token: string | null, signal: AbortSignal) => Promise<Response>
 
-const statusVerb: Verb<null, StatusResponse> = {
-  path: '/etcdserverpb.Maintenance/Status',
-  open: true,
-  encode: () => Buffer.alloc(0),
-  decode: decodeStatusResponse,
-}
-const memberListVerb: Verb<{ readonly linearizable: boolean }, MemberListResponse> = {
-  path: '/etcdserverpb.Cluster/MemberList',
-  open: true,
-  encode: encodeMemberListRequest,
-  decode: decodeMemberListResponse,
-}
-const hashKvVerb = {
-  path: '/etcdserverpb.Maintenance/HashKV',
-  encode: encodeHashKvRequest,
-  decode: decodeHashKvResponse,
-}
-const alarmVerb: Verb<null, AlarmResponse> = {
-  path: '/etcdserverpb.Maintenance/Alarm',
-  encode: encodeAlarmGetRequest,
-  decode: decodeAlarmResponse,
-}
-const rangeVerb = { path: '/etcdserverpb.KV/Range', encode: encodeRangeRequest, decode: decodeRangeResponse }
-const nothing = () => Buffer.alloc(0)
-const leasesVerb: Verb<null, readonly bigint[]> = {
-  path: '/etcdserverpb.Lease/LeaseLeases',
-  encode: nothing,
-  decode: decodeLeasesResponse,
-}
-const timeToLiveVerb = {
-  path: '/etcdserverpb.Lease/LeaseTimeToLive',
-  encode: encodeTimeToLiveRequest,
-  decode: decodeTimeToLiveResponse,
-}
-const authVerb = <Request, Response>(
-  name: string,
-  encode: (request: Request) => Buffer,
-  decode: (bytes: Buffer) => Response,
-): Verb<Request, Response> => ({ path: `/etcdserverpb.Auth/${name}`, encode, decode })
-const authStatusVerb = authVerb<null, boolean>('AuthStatus', nothing, decodeAuthStatusResponse)
-const userListVerb = authVerb<null, readonly string[]>('UserList', nothing, decodeNamesResponse)
-const userGetVerb = authVerb('UserGet', encodeNameRequest, decodeNamesResponse)
-const roleListVerb = authVerb<null, readonly string[]>('RoleList', nothing, decodeNamesResponse)
-const roleGetVerb = authVerb('RoleGet', encodeNameRequest, decodeRoleGetResponse)
-const authenticateVerb = {
-  path: '/etcdserverpb.Auth/Authenticate',
-  encode: encodeAuthenticateRequest,
-  decode: decodeAuthenticateResponse,
-}
+/** Most etcd versions serve these without a login, so we log in only after a rejection. */
+const openMethods: ReadonlySet<string> = new Set(['Status', 'MemberList'])
 
 /** Between two tries of a call with a token that the member may not know yet. */
 const newTokenWaitMs = 250
@@ -149,71 +87,82 @@ export function connectMember(
   )
   const auth = settings.auth
   const login = loginOf(settings)
+  let etcd3: Etcd3 | undefined
+
+  function viaEtcd3<Response>(call: Etcd3Call<Response>): Send<Response> {
+    return (token, signal) => {
+      etcd3 ??= etcd3Over(client.getChannel())
+      return callEtcd3(etcd3, call, token, signal)
+    }
+  }
+
+  function viaCodec<Response>(path: string, request: Buffer, decode: (bytes: Buffer) => Response): Send<Response> {
+    return (token, signal) =>
+      new Promise((resolve, reject) => {
+        const call = client.makeUnaryRequest(
+          path,
+          (bytes) => bytes,
+          decode,
+          request,
+          metadataWith(token),
+          (error, response) => {
+            if (response !== undefined) resolve(response)
+            else reject(error ?? new ScopeError('INTERNAL', `${path} returned no response.`))
+          },
+        )
+        signal.addEventListener('abort', () => call.cancel(), { once: true })
+      })
+  }
 
   async function tokenFor(signal?: AbortSignal): Promise<string | null> {
     if (!auth) return null
     const call = signal ? { signal } : {}
     const authenticate = async () => {
       try {
-        return (await once(authenticateVerb, auth, null, call)).token
+        const request = { name: auth.user, password: auth.password }
+        const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate(request, grpc))
+        return (await once(send, null, call)).token
       } catch (error) {
         // A user for a cluster without auth is no mistake: etcdctl goes on without a token as well.
         if (isServiceError(error) && needsNoLogin(error)) return null
-        throw await explain(authenticateVerb.path, error, call)
+        throw await explain('Authenticate', error, call)
       }
     }
     return await login.token({ authenticate, clock, signal })
   }
 
-  function once<Request, Response>(
-    verb: Verb<Request, Response>,
-    request: Request,
+  async function once<Response>(
+    send: Send<Response>,
     token: string | null,
     { deadlineMs = callDeadlineMs, signal }: CallOptions,
   ): Promise<Response> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(givenUp())
-      const answered = new AbortController()
-      let isLate = false
-      const call = client.makeUnaryRequest(
-        verb.path,
-        verb.encode,
-        verb.decode,
-        request,
-        metadataWith(token),
-        (error, answer) => {
-          answered.abort()
-          signal?.removeEventListener('abort', cancel)
-          if (signal?.aborted) reject(givenUp())
-          else if (isLate) reject(noAnswer(endpoint, deadlineMs))
-          else if (error) reject(error)
-          else if (answer === undefined) reject(new ScopeError('INTERNAL', `${verb.path} was answered with nothing.`))
-          else resolve(answer)
-        },
-      )
-      const cancel = () => call.cancel()
-      signal?.addEventListener('abort', cancel, { once: true })
-      void clock.sleep(deadlineMs, answered.signal).then(() => {
-        if (answered.signal.aborted) return
-        isLate = true
-        call.cancel()
-      })
+    if (signal?.aborted) throw cancelled()
+    const finished = new AbortController()
+    const attempt = new AbortController()
+    const cancel = () => attempt.abort(cancelled())
+    signal?.addEventListener('abort', cancel, { once: true })
+    void clock.sleep(deadlineMs, finished.signal).then(() => {
+      if (!finished.signal.aborted) attempt.abort(noAnswer(endpoint, deadlineMs))
     })
+    try {
+      return await send(token, attempt.signal)
+    } catch (error) {
+      throw attempt.signal.reason ?? error
+    } finally {
+      finished.abort()
+      signal?.removeEventListener('abort', cancel)
+    }
   }
 
-  async function unary<Request, Response>(
-    verb: Verb<Request, Response>,
-    request: Request,
-    options: CallOptions = {},
-  ): Promise<Response> {
+  async function unary<Response>(method: string, send: Send<Response>, options: CallOptions = {}): Promise<Response> {
     let waited = false
     for (let attempt = 1; ; attempt++) {
-      const token = attempt === 1 && verb.open ? login.known : await tokenFor(options.signal)
+      const token = attempt === 1 && openMethods.has(method) ? login.known : await tokenFor(options.signal)
       try {
-        return await once(verb, request, token, options)
+        return await once(send, token, options)
       } catch (error) {
         const isWorthAnother = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
-        if (!isWorthAnother) throw await explain(verb.path, error, options)
+        if (!isWorthAnother) throw await explain(method, error, options)
       }
       // Once: a new token may also have been taken back, as by `auth disable`.
       if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)
@@ -222,30 +171,44 @@ export function connectMember(
     }
   }
 
-  function explain(path: string, error: unknown, { deadlineMs = callDeadlineMs }: CallOptions): Promise<unknown> {
+  function explain(method: string, error: unknown, { deadlineMs = callDeadlineMs }: CallOptions): Promise<unknown> {
     if (!isServiceError(error)) return Promise.resolve(error)
-    const method = path.slice(path.lastIndexOf('/') + 1)
     return explainFailure({ endpoint, settings, method, deadlineMs, error, clock })
   }
 
-  const givenUp = () => new ScopeError('UNREACHABLE', `The call to ${endpoint.authority} was given up.`)
+  const cancelled = () => new ScopeError('UNREACHABLE', `The request to ${endpoint.authority} was cancelled.`)
+  const rpc = <Response>(method: string, options: CallOptions | undefined, call: Etcd3Call<Response>) =>
+    unary(method, viaEtcd3(call), options)
 
   return {
     endpoint: endpointUrl,
     clock,
-    status: (call) => unary(statusVerb, null, call),
-    memberList: ({ linearizable = false, ...call } = {}) => unary(memberListVerb, { linearizable }, call),
-    hashKv: (revision, call) => unary(hashKvVerb, { revision }, call),
-    alarms: (call) => unary(alarmVerb, null, call),
-    range: (request, call) => unary(rangeVerb, request, call),
-    leases: (call) => unary(leasesVerb, null, call),
-    leaseTimeToLive: (id, call) => unary(timeToLiveVerb, id, call),
+    status: (call) =>
+      unary('Status', viaCodec('/etcdserverpb.Maintenance/Status', Buffer.alloc(0), decodeStatusResponse), call),
+    range: (request, call) =>
+      unary('Range', viaCodec('/etcdserverpb.KV/Range', encodeRangeRequest(request), decodeRangeResponse), call),
+    memberList: ({ linearizable = false, ...call } = {}) =>
+      rpc('MemberList', call, (etcd, grpc) => etcd.cluster.memberList({ linearizable }, grpc)).then(toMemberList),
+    hashKv: (revision, call) =>
+      rpc('HashKV', call, (etcd, grpc) => etcd.maintenance.hashKV({ revision: String(revision) }, grpc)).then(toHashKv),
+    alarms: (call) =>
+      rpc('Alarm', call, (etcd, grpc) => etcd.maintenance.alarm({ action: 'Get' }, grpc)).then(toAlarms),
+    async leases(call) {
+      const { leases } = await rpc('LeaseLeases', call, (etcd, grpc) => etcd.leaseClient.leaseLeases(grpc))
+      return leases.map(({ ID }) => BigInt(ID))
+    },
+    leaseTimeToLive: (id, call) =>
+      rpc('LeaseTimeToLive', call, (etcd, grpc) =>
+        etcd.leaseClient.leaseTimeToLive({ ID: String(id), keys: true }, grpc),
+      ).then(toLease),
     access: {
-      isEnabled: (call) => unary(authStatusVerb, null, call),
-      users: (call) => unary(userListVerb, null, call),
-      rolesOf: (user, call) => unary(userGetVerb, user, call),
-      roles: (call) => unary(roleListVerb, null, call),
-      permissionsOf: (role, call) => unary(roleGetVerb, role, call),
+      isEnabled: async (call) => (await rpc('AuthStatus', call, (etcd, grpc) => etcd.auth.authStatus(grpc))).enabled,
+      users: async (call) => (await rpc('UserList', call, (etcd, grpc) => etcd.auth.userList(grpc))).users,
+      rolesOf: async (name, call) =>
+        (await rpc('UserGet', call, (etcd, grpc) => etcd.auth.userGet({ name }, grpc))).roles,
+      roles: async (call) => (await rpc('RoleList', call, (etcd, grpc) => etcd.auth.roleList(grpc))).roles,
+      permissionsOf: async (role, call) =>
+        (await rpc('RoleGet', call, (etcd, grpc) => etcd.auth.roleGet({ role }, grpc))).perm.map(toPermission),
     },
     async openWatch(handlers) {
       const token = await tokenFor()

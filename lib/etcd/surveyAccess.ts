@@ -1,6 +1,6 @@
 import { ScopeError } from '../core/errors'
+import type { KeyPermission } from './etcd3Responses'
 import type { CallOptions, MemberConnection } from './memberConnection'
-import type { KeyPermission } from './wire/auth'
 
 export interface AccessSurvey {
   /** Null: this version of etcd does not say. */

@@ -1,5 +1,5 @@
+import type { LeaseTimeToLive } from './etcd3Responses'
 import type { CallOptions, MemberConnection } from './memberConnection'
-import type { LeaseTimeToLive } from './wire/lease'
 
 export interface LeaseSurvey {
   /** As many as there are; of more than the limit only the first are asked for their keys. */

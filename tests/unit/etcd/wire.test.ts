@@ -1,7 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { decodeAuthenticateResponse, encodeAuthenticateRequest } from '@/lib/etcd/wire/auth'
-import { decodeMemberListResponse, encodeMemberListRequest } from '@/lib/etcd/wire/cluster'
-import { decodeAlarmResponse, decodeHashKvResponse, encodeHashKvRequest } from '@/lib/etcd/wire/maintenance'
 import { decodeRangeResponse, encodeRangeRequest } from '@/lib/etcd/wire/range'
 import { WireError } from '@/lib/etcd/wire/reader'
 import { decodeStatusResponse } from '@/lib/etcd/wire/status'
@@ -215,52 +212,5 @@ describe('unary messages', () => {
       dbSizeQuotaBytes: 2147483648,
       downgrade: { enabled: true, targetVersion: '3.5.0' },
     })
-  })
-
-  it('MemberList with a learner that never started', () => {
-    const members = [
-      { ID: '10276657743932975437', name: 'm1', peerURLs: ['http://a:1'], clientURLs: ['http://a:2', 'http://b:2'] },
-      { ID: '5', peerURLs: ['http://c:1'], isLearner: true },
-    ]
-    expect(decodeMemberListResponse(encodeAs('MemberListResponse', { header, members })).members).toEqual([
-      {
-        id: '8e9e05c52164694d',
-        name: 'm1',
-        peerUrls: ['http://a:1'],
-        clientUrls: ['http://a:2', 'http://b:2'],
-        isLearner: false,
-      },
-      { id: '5', name: '', peerUrls: ['http://c:1'], clientUrls: [], isLearner: true },
-    ])
-    expect(decodeAs('MemberListRequest', encodeMemberListRequest({ linearizable: true }))).toEqual({
-      linearizable: true,
-    })
-  })
-
-  it('HashKV, Alarm, Authenticate', () => {
-    expect(
-      decodeHashKvResponse(encodeAs('HashKVResponse', { header, hash: 4294967295, compact_revision: '6' })),
-    ).toEqual({
-      header: decodedHeader,
-      hash: 4294967295,
-      compactRevision: 6n,
-      hashRevision: null,
-    })
-    expect(decodeAs('HashKVRequest', encodeHashKvRequest({ revision: 8n }))).toEqual({ revision: '8' })
-    const alarms = [
-      { memberID: '1', alarm: 1 },
-      { memberID: '2', alarm: 2 },
-      { memberID: '3', alarm: 9 },
-    ]
-    expect(decodeAlarmResponse(encodeAs('AlarmResponse', { header, alarms })).alarms).toEqual([
-      { memberId: '1', type: 'NOSPACE' },
-      { memberId: '2', type: 'CORRUPT' },
-      { memberId: '3', type: 'UNKNOWN' },
-    ])
-    expect(decodeAs('AuthenticateRequest', encodeAuthenticateRequest({ user: 'ö', password: 'p' }))).toEqual({
-      name: 'ö',
-      password: 'p',
-    })
-    expect(decodeAuthenticateResponse(encodeAs('AuthenticateResponse', { header, token: 'abc.7' })).token).toBe('abc.7')
   })
 })
