@@ -10,7 +10,7 @@ import { probeFailure, socketError } from './failureProbe'
 /** The asked revision lies below the compaction: it can only be had from the record. */
 export class RevisionCompactedError extends ScopeError {
   constructor(endpoint: Endpoint) {
-    super('NOT_COVERED', `${endpoint.authority} has compacted the asked revision.`)
+    super('NOT_COVERED', `${endpoint.authority} has compacted the requested revision.`)
     this.name = 'RevisionCompactedError'
   }
 }
@@ -27,7 +27,7 @@ interface Failure {
 }
 
 export function noAnswer({ authority }: Endpoint, deadlineMs: number): ScopeError {
-  return new ScopeError('UNREACHABLE', `No answer from ${authority} within ${deadlineMs / 1000} s.`)
+  return new ScopeError('UNREACHABLE', `No response from ${authority} within ${deadlineMs / 1000} s.`)
 }
 
 export function foreignCluster(endpointUrl: string, foundId: string, expectedId: string): ScopeError {
@@ -88,7 +88,7 @@ export async function explainFailure(failure: Failure): Promise<ScopeError> {
   if (error.code === code.UNAVAILABLE || error.code === code.CANCELLED || error.code === code.INTERNAL) {
     return new ScopeError('UNREACHABLE', `The connection to ${at} was lost.`, { detail: { cause: error.details } })
   }
-  return new ScopeError('UNREACHABLE', `${at} answered ${failure.method} with: ${error.details}.`)
+  return new ScopeError('UNREACHABLE', `${failure.method} failed on ${at}: ${error.details}.`)
 }
 
 /** What the server itself said, in an error or as the reason of a refused watch; null when the failure lies below it. */
@@ -103,49 +103,53 @@ export function explainAnswer({
   const text = wordsOf(error.details)
   const status = /Received HTTP status code (\d+)/.exec(text)?.[1]
   if (status) {
-    const sentence = `A proxy at ${at} answered ${method} with HTTP status ${status} instead of passing it on to etcd.`
+    const sentence = `A proxy at ${at} returned HTTP status ${status} instead of forwarding ${method} to etcd.`
     return new ScopeError('UNREACHABLE', sentence)
   }
   if (/authentication failed|user name not found|invalid user ID or password/.test(text)) {
-    return new ScopeError('UNAUTHENTICATED', `The password of user ${user} was refused by ${at}.`, {
-      subject: 'ETCDCTL_PASSWORD',
-    })
+    return new ScopeError(
+      'UNAUTHENTICATED',
+      `Authentication failed for user ${user} at ${at}: invalid user name or password.`,
+      {
+        subject: 'ETCDCTL_PASSWORD',
+      },
+    )
   }
   if (isStaleToken(error) && !user) {
-    const sentence = `${at} asks for a user: set ETCDCTL_USER and ETCDCTL_PASSWORD.`
+    const sentence = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`
     return new ScopeError('UNAUTHENTICATED', sentence, { subject: 'ETCDCTL_USER' })
   }
   if (isStaleToken(error)) {
-    return new ScopeError('UNAUTHENTICATED', `${at} refused the login of user ${user} again after a new one.`)
+    return new ScopeError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
   }
   if (error.code === code.PERMISSION_DENIED || /permission denied/.test(text)) {
     return permissionDenied(endpoint, user, method)
   }
   if (/required revision has been compacted/.test(text)) return new RevisionCompactedError(endpoint)
   if (/not supported for learner/.test(text)) {
-    const sentence = `${at} is a learner, which nothing can be recorded from: ETCDCTL_ENDPOINTS needs a voting member.`
+    const sentence = `${at} is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.`
     return new ScopeError('UNSUPPORTED', sentence)
   }
-  if (/no leader/.test(text)) return new ScopeError('UNREACHABLE', `${at} knows no leader at the moment.`)
+  if (/no leader/.test(text)) return new ScopeError('UNREACHABLE', `${at} has no leader.`)
   if (/^request timed out|leader changed/.test(text)) {
     return new ScopeError('UNREACHABLE', `${at} could not reach a quorum: ${text}.`)
   }
   if (error.code === code.UNIMPLEMENTED) {
-    return new ScopeError('UNSUPPORTED', `${at} does not know the call ${method}.`)
+    return new ScopeError('UNSUPPORTED', `${at} does not support ${method}.`)
   }
   if (error.code === code.RESOURCE_EXHAUSTED && /larger than max/.test(text)) {
-    return new ScopeError('UNSUPPORTED', `An answer of ${at} to ${method} is too large.`, {
+    return new ScopeError('UNSUPPORTED', `The ${method} response from ${at} is too large.`, {
       detail: { tooLarge: true },
     })
   }
-  if (text !== error.details) return new ScopeError('UNREACHABLE', `${at} answered ${method} with: ${text}.`)
+  if (text !== error.details) return new ScopeError('UNREACHABLE', `${method} failed on ${at}: ${text}.`)
   return null
 }
 
 function permissionDenied(endpoint: Endpoint, user: string | undefined, method: string): ScopeError {
   const who = user ? `User ${user}` : 'This client'
   const sentence = /Range|Watch/.test(method)
-    ? `${who} may not read the whole key space of ${endpoint.authority}. To allow it to a role of this user, run: etcdctl role grant-permission ROLE read '' --from-key`
-    : `${who} may not call ${method} on ${endpoint.authority}. To allow it, run: etcdctl user grant-role ${user ?? 'USER'} root`
+    ? `${who} lacks permission to read all keys on ${endpoint.authority}. To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read '' --from-key`
+    : `${who} lacks permission to call ${method} on ${endpoint.authority}. To grant it, run: etcdctl user grant-role ${user ?? 'USER'} root`
   return new ScopeError('PERMISSION_DENIED', sentence)
 }

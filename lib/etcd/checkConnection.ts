@@ -25,22 +25,25 @@ type Outcome = Pick<CheckedStep, 'outcome' | 'detail'> & { readonly remedy?: str
 const remedies: readonly [RegExp, string][] = [
   [
     /ENOTFOUND|EAI_AGAIN/,
-    'Check the spelling, and that the machine which runs etcdscope asks a name server that knows it.',
+    'Check the spelling of the host name and the DNS configuration of the machine that runs etcdscope.',
   ],
-  [/ECONNREFUSED/, 'Is etcd running there? Its flag --listen-client-urls must name this address and port.'],
+  [/ECONNREFUSED/, 'Check that etcd is running and that --listen-client-urls includes this address and port.'],
   [
     /ETIMEDOUT|EHOSTUNREACH|ENETUNREACH/,
-    'A firewall or a network policy may keep it away: the port for clients must be open from here.',
+    'Check that firewalls and network policies allow connections from etcdscope to the etcd client port.',
   ],
   [
     /SELF_SIGNED|UNABLE_TO|DEPTH_ZERO|CERT_SIGNATURE/,
-    'Name the CA that signed it in ETCDCTL_CACERT. kubeadm keeps it in /etc/kubernetes/pki/etcd/ca.crt.',
+    'Set ETCDCTL_CACERT to the CA that signed the server certificate. With kubeadm, use /etc/kubernetes/pki/etcd/ca.crt.',
   ],
-  [/ALTNAME/, 'Use a name or an address that stands in the certificate, or have it issued for this one too.'],
-  [/CERT_HAS_EXPIRED/, 'Renew it. kubeadm does so with: kubeadm certs renew etcd-server'],
+  [
+    /ALTNAME/,
+    'Use a host name or IP address listed in the certificate, or reissue the certificate to include this one.',
+  ],
+  [/CERT_HAS_EXPIRED/, 'Renew the server certificate. With kubeadm, run: kubeadm certs renew etcd-server'],
   [
     /ALERT|HANDSHAKE|CERTIFICATE_REQUIRED|ECONNRESET/i,
-    'kubeadm keeps a pair that fits in /etc/kubernetes/pki/etcd/healthcheck-client.crt and .key.',
+    'With kubeadm, use /etc/kubernetes/pki/etcd/healthcheck-client.crt and .key.',
   ],
 ]
 
@@ -54,7 +57,7 @@ export async function checkConnection(
   const connection = connectMember(endpointUrl, settings, clock)
   const tries: Readonly<Record<ConnectionStep, () => Promise<Outcome>>> = {
     name: () => checkName(endpoint, clock),
-    tcp: async () => outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} takes connections`),
+    tcp: async () => outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} accepts connections`),
     tls: () => checkTls(endpoint, settings, clock),
     'sign-in': () => checkSignIn(connection, settings),
     permission: () => checkPermission(connection),
@@ -74,16 +77,16 @@ export async function checkConnection(
 }
 
 async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
-  if (isIP(host) !== 0) return { outcome: 'not-needed', detail: `${host} is an address` }
+  if (isIP(host) !== 0) return { outcome: 'not-needed', detail: `${host} is an IP address` }
   const answered = new AbortController()
   try {
     const slow = clock.sleep(probeDeadlineMs, answered.signal).then(() => {
-      throw Object.assign(new Error('no name server answers'), { code: 'EAI_AGAIN' })
+      throw Object.assign(new Error('DNS lookup timed out'), { code: 'EAI_AGAIN' })
     })
     const found = await Promise.race([lookup(host, { all: true }), slow])
-    return { outcome: 'passed', detail: `${host} is ${found.map(({ address }) => address).join(', ')}` }
+    return { outcome: 'passed', detail: `${host} resolves to ${found.map(({ address }) => address).join(', ')}` }
   } catch (error) {
-    return failed(new ScopeError('UNREACHABLE', `The name ${host} cannot be resolved.`, { cause: error }))
+    return failed(new ScopeError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }))
   } finally {
     answered.abort()
   }
@@ -91,9 +94,12 @@ async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
 
 async function checkTls(endpoint: Endpoint, { tls }: ClusterSettings, clock: Clock): Promise<Outcome> {
   const failure = await securityFailure(endpoint, tls, clock)
-  if (failure === null && !endpoint.secure) return { outcome: 'not-needed', detail: 'It speaks plain http' }
-  const verified = tls?.insecureSkipVerify === true ? 'is not verified, as set' : 'is valid'
-  return outcomeOf(failure, `The certificate ${verified}${tls?.cert ? ', and so is ours' : ''}`)
+  if (failure === null && !endpoint.secure) return { outcome: 'not-needed', detail: 'The endpoint does not use TLS' }
+  const verified = tls?.insecureSkipVerify === true ? 'is not verified (verification is disabled)' : 'is valid'
+  return outcomeOf(
+    failure,
+    `The server certificate ${verified}${tls?.cert ? ', and the client certificate was accepted' : ''}`,
+  )
 }
 
 const oneKey = { ...wholeKeyspace, limit: 1n, keysOnly: true }
@@ -102,12 +108,12 @@ async function checkSignIn(connection: MemberConnection, { auth }: ClusterSettin
   const failure = await failureOf(connection.range(oneKey))
   if (failure !== null && failure.code !== 'PERMISSION_DENIED') return failed(failure)
   return auth === null
-    ? { outcome: 'not-needed', detail: 'It asks for no user' }
-    : { outcome: 'passed', detail: `User ${auth.user} is let in` }
+    ? { outcome: 'not-needed', detail: 'No password is required' }
+    : { outcome: 'passed', detail: `Authenticated as ${auth.user}` }
 }
 
 async function checkPermission(connection: MemberConnection): Promise<Outcome> {
-  return outcomeOf(await failureOf(connection.range(oneKey)), 'Every key may be read')
+  return outcomeOf(await failureOf(connection.range(oneKey)), 'All keys are readable')
 }
 
 async function checkVersion(connection: MemberConnection): Promise<Outcome> {
@@ -117,7 +123,7 @@ async function checkVersion(connection: MemberConnection): Promise<Outcome> {
   } catch (error) {
     // Some versions tell root alone; the record does without it.
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') {
-      return { outcome: 'not-needed', detail: 'Only root may ask for it here' }
+      return { outcome: 'not-needed', detail: 'Reading the version requires the root role' }
     }
     return failed(error)
   }

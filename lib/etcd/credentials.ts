@@ -12,7 +12,7 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
   if ((cert === null) !== (key === null)) {
     throw new ScopeError(
       'BAD_SETTING',
-      'A client certificate needs its key: set ETCDCTL_CERT and ETCDCTL_KEY together.',
+      'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.',
       {
         subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT',
       },
@@ -22,8 +22,7 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
     const rejectUnauthorized = tls?.insecureSkipVerify !== true
     return ChannelCredentials.createSsl(tls?.ca ?? null, key, cert, { rejectUnauthorized })
   } catch (error) {
-    const sentence =
-      'The client certificate, its key or the CA cannot be used: they are not PEM or do not belong together.'
+    const sentence = 'The client certificate, key or CA is not valid PEM, or the key does not match the certificate.'
     throw new ScopeError('BAD_SETTING', sentence, { subject: 'ETCDCTL_CERT', cause: error })
   }
 }

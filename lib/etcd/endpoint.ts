@@ -15,9 +15,13 @@ export interface Endpoint {
 export function parseEndpoint(url: string): Endpoint {
   const parsed = URL.canParse(url) ? new URL(url) : null
   if (!parsed || !/^https?:$/.test(parsed.protocol) || parsed.hostname === '') {
-    throw new ScopeError('BAD_SETTING', `The endpoint "${url}" is not http://host:port or https://host:port.`, {
-      subject: 'ETCDCTL_ENDPOINTS',
-    })
+    throw new ScopeError(
+      'BAD_SETTING',
+      `The endpoint "${url}" is not valid. Use http://host:port or https://host:port.`,
+      {
+        subject: 'ETCDCTL_ENDPOINTS',
+      },
+    )
   }
   const secure = parsed.protocol === 'https:'
   const port = parsed.port === '' ? (secure ? 443 : 80) : Number(parsed.port)

@@ -44,7 +44,7 @@ export async function securityFailure(
   }
   // A plain endpoint on which a TLS handshake works is an https one.
   return secured === null || isCertificateProblem(codeOf(secured))
-    ? new ScopeError('TLS', `${endpoint.authority} speaks https: write https:// before it in ${setting}.`)
+    ? new ScopeError('TLS', `${endpoint.authority} requires TLS. Use https:// in ${setting}.`)
     : null
 }
 
@@ -55,11 +55,11 @@ export function socketError(endpoint: Endpoint, error: Error): ScopeError | null
   const sentence = /ECONNREFUSED/.test(text)
     ? `Connection refused at ${at}.`
     : /ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(text)
-      ? `The name of ${at} cannot be resolved.`
+      ? `The host name of ${at} cannot be resolved.`
       : /EHOSTUNREACH|ENETUNREACH/.test(text)
         ? `There is no route to ${at}.`
         : /ETIMEDOUT/.test(text)
-          ? `No answer from ${at}: the connection timed out.`
+          ? `No response from ${at}: the connection timed out.`
           : /ECONNRESET|EPIPE|socket hang up/.test(text)
             ? `The connection to ${at} was reset.`
             : null
@@ -73,7 +73,7 @@ function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {
       socket.destroy()
       resolve(error)
     }
-    afterSilence(socket, clock, () => done(coded('ETIMEDOUT', 'no answer')))
+    afterSilence(socket, clock, () => done(coded('ETIMEDOUT', 'no response')))
     socket.once('connect', () => done(null))
     socket.once('error', done)
   })
@@ -103,7 +103,7 @@ function tlsFailure(endpoint: Endpoint, tls: TlsSettings | null, clock: Clock): 
       // etcd behind a proxy that ends TLS speaks when it is spoken to. By then a refusal would have come.
       afterSilence(socket, clock, () => socket.write(http2Hello), helloAfterMs)
     })
-    afterSilence(socket, clock, () => done(shaken ? null : coded('ETIMEDOUT', 'no answer')))
+    afterSilence(socket, clock, () => done(shaken ? null : coded('ETIMEDOUT', 'no response')))
     // With TLS 1.3 a missing client certificate is refused after the handshake: the server's first bytes (its HTTP/2
     // settings) or its alert decide.
     socket.once('data', () => done(null))
@@ -148,26 +148,27 @@ function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError
   const code = codeOf(error)
   const text = `${code} ${error.message}`
   const sentence = caProblems.has(code)
-    ? `The certificate of ${at} is not signed by the given CA (ETCDCTL_CACERT).`
+    ? `The certificate of ${at} is not signed by the configured CA (ETCDCTL_CACERT).`
     : code === 'CERT_HAS_EXPIRED'
       ? `The certificate of ${at} has expired.`
       : code === 'CERT_NOT_YET_VALID'
         ? `The certificate of ${at} is not valid yet.`
         : code === 'ERR_TLS_CERT_ALTNAME_INVALID'
-          ? `The certificate of ${at} is for another name: ${error.message.replace(/\.$/, '')}.`
+          ? `The certificate of ${at} does not match the host name: ${error.message.replace(/\.$/, '')}.`
           : /ALERT|HANDSHAKE_FAILURE|CERTIFICATE_REQUIRED|BAD_CERTIFICATE|alert (bad|unknown|certificate)/i.test(text)
-            ? `${at} refused the client certificate: it asks for one signed by its own CA (ETCDCTL_CERT, ETCDCTL_KEY).`
+            ? `${at} requires a client certificate signed by a CA that it trusts (ETCDCTL_CERT, ETCDCTL_KEY).`
             : /WRONG_VERSION_NUMBER|packet length too long/i.test(text)
               ? plainHttpSentence(endpoint, setting)
               : null
   if (sentence) return new ScopeError('TLS', sentence, { cause: error })
   return (
-    socketError(endpoint, error) ?? new ScopeError('TLS', `TLS with ${at} failed: ${error.message}.`, { cause: error })
+    socketError(endpoint, error) ??
+    new ScopeError('TLS', `The TLS handshake with ${at} failed: ${error.message}.`, { cause: error })
   )
 }
 
 function plainHttpSentence(endpoint: Endpoint, setting: string): string {
-  return `${endpoint.authority} does not speak TLS: write http:// before it in ${setting}.`
+  return `${endpoint.authority} does not use TLS. Use http:// in ${setting}.`
 }
 
 /** A TLS server may answer plain http too, but only to say that it is one. */

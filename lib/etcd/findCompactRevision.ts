@@ -33,7 +33,7 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
     }
     void connection.clock.sleep(call.deadlineMs ?? watchOpenDeadlineMs, signal).then(() => {
       if (answered.signal.aborted) return
-      const sentence = `${connection.endpoint} did not tell its compact revision in time.`
+      const sentence = `${connection.endpoint} did not report its compact revision in time.`
       done(() => reject(new ScopeError('UNREACHABLE', sentence)))
     })
     opening.then((stream) => {

@@ -60,7 +60,7 @@ export async function isHeldAlone(header: ResponseHeader, endpoint: string, othe
 /** Why another endpoint is tried. */
 export function heldAlone({ revision }: ResponseHeader, endpoint: string): ScopeError {
   const { authority } = parseEndpoint(endpoint)
-  const sentence = `${authority} is passed over, because other members do not hold what it has up to revision ${revision}.`
+  const sentence = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`
   return new ScopeError('UNREACHABLE', sentence)
 }
 

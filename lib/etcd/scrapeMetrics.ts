@@ -39,7 +39,7 @@ export async function scrapeMetrics(
     return [...parseMetricsText(text, wanted, sparse), ...certificateFamily(endpoint, tls, expirySeconds)]
   } catch (error) {
     if (error instanceof ScopeError && !(error instanceof RefusedPath)) throw error
-    if (signal?.aborted) throw new ScopeError('UNREACHABLE', `The scrape of ${endpoint.authority} was given up.`)
+    if (signal?.aborted) throw new ScopeError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
     if (late.signal.aborted) {
       const sentence = `No metrics from ${endpoint.authority} within ${deadlineMs / 1000} s.`
       throw new ScopeError('UNREACHABLE', sentence, { cause: error })
@@ -59,10 +59,9 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   // though it has just accepted HTTP/2.
   const isGrpcAlone = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
   if (isGrpcAlone || cause instanceof RefusedPath) {
-    const what =
-      cause instanceof RefusedPath ? `answered /metrics with HTTP status ${cause.status}` : 'answers gRPC alone'
+    const what = cause instanceof RefusedPath ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
     const place = host.includes(':') ? `[${host}]` : host
-    const sentence = `${at} ${what}: say where etcd serves its metrics, as in metricsUrls: [http://${place}:2381].`
+    const sentence = `${at} ${what}. Configure etcd's metrics URL, for example metricsUrls: [http://${place}:2381].`
     return new ScopeError('UNREACHABLE', sentence, { subject: 'metricsUrls', cause })
   }
   const sentence = `The metrics of ${at} could not be read: ${cause.message}.`
@@ -73,7 +72,7 @@ class RefusedPath extends ScopeError {
   readonly status: number | undefined
 
   constructor(authority: string, path: string, status: number | undefined) {
-    super('UNREACHABLE', `${authority} answered ${path} with HTTP status ${status}.`)
+    super('UNREACHABLE', `${authority} returned HTTP status ${status} for ${path}.`)
     this.status = status
   }
 }

@@ -101,7 +101,7 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
     compacted: (compactRevision) => settle({ kind: 'compacted', compactRevision }),
     missing: (from, through) => {
       const { authority } = parseEndpoint(connection.endpoint)
-      const sentence = `${authority} left out revisions ${from} to ${through}, though it went on behind them.`
+      const sentence = `The watch at ${authority} skipped revisions ${from} to ${through}.`
       settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', sentence) })
     },
     crowded: () => settle({ kind: 'crowded' }),
@@ -206,13 +206,13 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
     const isSuspicious = (others.newestRevision?.() ?? head ?? 0n) > assembly.through
     if (askedMsAgo < (isSuspicious ? limits.stallMs : limits.idleMs)) continue
     if (applied !== null && applied.revision > assembly.through) {
-      const sentence = `The watch at ${authority} stands still at revision ${assembly.through} while the cluster is at ${applied.revision}.`
+      const sentence = `The watch at ${authority} is stalled at revision ${assembly.through} while the cluster is at ${applied.revision}.`
       return new ScopeError('UNREACHABLE', sentence, { detail: { standsStill: true } })
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {
       // What others had before the question, a member of one history has after it.
-      const sentence = `${authority} ends at revision ${revision}, while most members are at ${head}: it has diverged.`
+      const sentence = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
       return new ScopeError('UNREACHABLE', sentence)
     }
     applied = { revision, atMs: clock.nowMs() }
@@ -225,8 +225,8 @@ function refusal({ connection, settings }: Stay, reason: string): ScopeError {
   const error = { code: status.UNKNOWN, details: reason }
   if (settings.auth && isStaleToken(error)) {
     // The read before the watch was allowed, so the token has expired since: the next stay makes a new one.
-    return new ScopeError('UNREACHABLE', `${endpoint.authority} ended the watch, because the login has expired.`)
+    return new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch because the auth token expired.`)
   }
   const explained = explainAnswer({ endpoint, settings, method: 'Watch', error })
-  return explained ?? new ScopeError('UNREACHABLE', `${endpoint.authority} ended the watch: ${reason}.`)
+  return explained ?? new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch: ${reason}.`)
 }

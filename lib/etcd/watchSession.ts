@@ -204,13 +204,13 @@ class WatchSession {
     let isRecordedPastAlive = false
     for (let look = 0; look < this.#limits.restoredLooks; look++) {
       await clock.sleep(1_000, signal)
-      if (signal.aborted) throw new ScopeError('UNREACHABLE', 'The watch was given up.')
+      if (signal.aborted) throw new ScopeError('UNREACHABLE', 'The watch was cancelled.')
       const goOn = await Promise.all(this.#endpoints.map((endpoint) => this.#goesOnAt(endpoint)))
       const goingOn = goOn.filter((one) => one === true).length
       isRecordedPastAlive = goingOn > 0
       if (goingOn === 0 || goingOn < goOn.filter((one) => one === false).length) continue
       const { authority } = parseEndpoint(connection.endpoint)
-      const sentence = `${authority} is passed over, because it contradicts the record and other members: ${reason}.`
+      const sentence = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
       return { kind: 'passing', error: new ScopeError('UNREACHABLE', sentence) }
     }
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
@@ -249,7 +249,7 @@ class WatchSession {
   /** Null when the record continues with what answered. The header's term is no reason: a follower may report an old one. */
   async #reasonAgainst(connection: MemberConnection, header: ResponseHeader): Promise<string | null> {
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) {
-      return `another cluster answers: its id is ${header.clusterId} instead of ${this.#clusterId}`
+      return `cluster id changed from ${this.#clusterId} to ${header.clusterId}`
     }
     const otherPast = await this.#options.continues?.(connection, header, this.#cursor)
     if (otherPast) return otherPast

@@ -47,7 +47,7 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
     if (ended) return
     ended = true
     parts.explain(error).then(parts.onEnd, (cause: unknown) => {
-      parts.onEnd(new ScopeError('INTERNAL', 'The end of a watch stream could not be explained.', { cause }))
+      parts.onEnd(new ScopeError('INTERNAL', 'The watch stream ended for an unknown reason.', { cause }))
     })
   }
   // A member that is shutting down sends GOAWAY, then waits up to 7 s for open streams before it hands over leadership.

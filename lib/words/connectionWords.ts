@@ -1,11 +1,11 @@
 import type { ConnectionStep } from '../contract/words'
 
-/** What each step of a connection is called, on the screen and in the terminal. */
+/** Labels of the connection check steps, in the UI and the CLI. */
 export const stepWords: Readonly<Record<ConnectionStep, string>> = {
-  name: 'Name',
+  name: 'DNS',
   tcp: 'Connection',
   tls: 'TLS',
-  'sign-in': 'Sign-in',
+  'sign-in': 'Login',
   permission: 'Permission',
   version: 'Version',
 }

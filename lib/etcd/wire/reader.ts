@@ -40,7 +40,7 @@ export class Reader {
   /** Next field's tag (number << 3 | wire type), or 0 at the end of the message. */
   tag(): number {
     if (this.pos >= this.end) {
-      if (this.pos > this.end) throw new WireError('a field reaches beyond its message')
+      if (this.pos > this.end) throw new WireError('a field extends past the end of its message')
       return 0
     }
     const tag = this.uint()
@@ -50,7 +50,7 @@ export class Reader {
 
   #byte(): number {
     const byte = this.#bytes[this.pos++]
-    if (byte === undefined) throw new WireError('it ends within a field')
+    if (byte === undefined) throw new WireError('a field is truncated')
     return byte
   }
 
@@ -126,7 +126,7 @@ export class Reader {
     if (length === 0) return emptyBytes
     const start = this.pos
     this.pos = start + length
-    if (this.pos > this.end) throw new WireError('bytes reach beyond their message')
+    if (this.pos > this.end) throw new WireError('a bytes field extends past the end of its message')
     return this.#bytes.subarray(start, this.pos)
   }
 
@@ -139,7 +139,7 @@ export class Reader {
     const outer = this.end
     const length = this.uint()
     this.end = this.pos + length
-    if (this.end > outer) throw new WireError('a message reaches beyond the one around it')
+    if (this.end > outer) throw new WireError('a nested message extends past the end of its parent')
     return outer
   }
 
@@ -165,8 +165,8 @@ export class Reader {
         this.pos += 4
         break
       default:
-        throw new WireError(`wire type ${tag & 7}`)
+        throw new WireError(`unknown wire type ${tag & 7}`)
     }
-    if (this.pos > this.end) throw new WireError('a field reaches beyond its message')
+    if (this.pos > this.end) throw new WireError('a field extends past the end of its message')
   }
 }
