@@ -1,11 +1,4 @@
-import type {
-  IAlarmResponse,
-  IHashKVResponse,
-  ILeaseTimeToLiveResponse,
-  IMemberListResponse,
-  IPermission,
-  IResponseHeader,
-} from 'etcd3'
+import type { IAlarmResponse, ILeaseTimeToLiveResponse, IMemberListResponse, IPermission, IResponseHeader } from 'etcd3'
 import { hexOfId } from '../core/int64'
 import { emptyHeader, type ResponseHeader } from './wire/header'
 
@@ -23,12 +16,6 @@ export interface ClusterMember {
 export interface MemberListResponse {
   readonly header: ResponseHeader
   readonly members: readonly ClusterMember[]
-}
-
-export interface HashKvResponse {
-  readonly header: ResponseHeader
-  readonly hash: number
-  readonly compactRevision: bigint
 }
 
 export interface AlarmResponse {
@@ -75,10 +62,6 @@ export function toMemberList({ header, members }: IMemberListResponse): MemberLi
       isLearner,
     })),
   }
-}
-
-export function toHashKv({ header, hash, compact_revision }: IHashKVResponse): HashKvResponse {
-  return { header: toHeader(header), hash: Number(hash), compactRevision: BigInt(compact_revision) }
 }
 
 export function toAlarms({ header, alarms }: IAlarmResponse): AlarmResponse {

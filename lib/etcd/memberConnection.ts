@@ -9,12 +9,10 @@ import { parseEndpoint } from './endpoint'
 import { callEtcd3, type Etcd3Call, etcd3Over } from './etcd3Client'
 import {
   type AlarmResponse,
-  type HashKvResponse,
   type KeyPermission,
   type LeaseTimeToLive,
   type MemberListResponse,
   toAlarms,
-  toHashKv,
   toLease,
   toMemberList,
   toPermission,
@@ -22,6 +20,7 @@ import {
 import { callDeadlineMs } from './limits'
 import { loginOf } from './login'
 import { openWatchStream, type WatchHandlers, type WatchStream } from './watchStream'
+import { decodeHashKvResponse, encodeHashKvRequest, type HashKvResponse } from './wire/maintenance'
 import { decodeRangeResponse, encodeRangeRequest, type RangeRequest, type RangeResponse } from './wire/range'
 import { decodeStatusResponse, type StatusResponse } from './wire/status'
 
@@ -190,7 +189,11 @@ export function connectMember(
     memberList: ({ linearizable = false, ...call } = {}) =>
       rpc('MemberList', call, (etcd, grpc) => etcd.cluster.memberList({ linearizable }, grpc)).then(toMemberList),
     hashKv: (revision, call) =>
-      rpc('HashKV', call, (etcd, grpc) => etcd.maintenance.hashKV({ revision: String(revision) }, grpc)).then(toHashKv),
+      unary(
+        'HashKV',
+        viaCodec('/etcdserverpb.Maintenance/HashKV', encodeHashKvRequest({ revision }), decodeHashKvResponse),
+        call,
+      ),
     alarms: (call) =>
       rpc('Alarm', call, (etcd, grpc) => etcd.maintenance.alarm({ action: 'Get' }, grpc)).then(toAlarms),
     async leases(call) {

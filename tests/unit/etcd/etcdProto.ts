@@ -15,6 +15,8 @@ message RangeRequest { bytes key = 1; bytes range_end = 2; int64 limit = 3; int6
 message RangeResponse { ResponseHeader header = 1; repeated KeyValue kvs = 2; bool more = 3; int64 count = 4; }
 message DowngradeInfo { bool enabled = 1; string targetVersion = 2; }
 message StatusResponse { ResponseHeader header = 1; string version = 2; int64 dbSize = 3; uint64 leader = 4; uint64 raftIndex = 5; uint64 raftTerm = 6; uint64 raftAppliedIndex = 7; repeated string errors = 8; int64 dbSizeInUse = 9; bool isLearner = 10; string storageVersion = 11; int64 dbSizeQuota = 12; DowngradeInfo downgradeInfo = 13; }
+message HashKVRequest { int64 revision = 1; }
+message HashKVResponse { ResponseHeader header = 1; uint32 hash = 2; int64 compact_revision = 3; int64 hash_revision = 4; }
 `
 const root = protobuf.parse(source, { keepCase: true }).root
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { decodeHashKvResponse, encodeHashKvRequest } from '@/lib/etcd/wire/maintenance'
 import { decodeRangeResponse, encodeRangeRequest } from '@/lib/etcd/wire/range'
 import { WireError } from '@/lib/etcd/wire/reader'
 import { decodeStatusResponse } from '@/lib/etcd/wire/status'
@@ -212,5 +213,17 @@ describe('unary messages', () => {
       dbSizeQuotaBytes: 2147483648,
       downgrade: { enabled: true, targetVersion: '3.5.0' },
     })
+  })
+
+  it('HashKV', () => {
+    expect(
+      decodeHashKvResponse(encodeAs('HashKVResponse', { header, hash: 4294967295, compact_revision: '6' })),
+    ).toEqual({
+      header: decodedHeader,
+      hash: 4294967295,
+      compactRevision: 6n,
+      hashRevision: null,
+    })
+    expect(decodeAs('HashKVRequest', encodeHashKvRequest({ revision: 8n }))).toEqual({ revision: '8' })
   })
 })
