@@ -11,6 +11,7 @@ import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
 import { watchKinds } from './apiserver/watchKinds'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
+import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import { type MembersView, startMembers } from './members'
@@ -102,11 +103,12 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
   const write = () => troubles.during('failed to store the cluster status', snapshot.write)
   let sampledMs = Number.NEGATIVE_INFINITY
   let sampled = ''
+  const certificateSamples = createCertificateSampler({ settings, membership, clock, signal, log })
   const sample = () =>
     troubles.during('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - momentEveryMs / 2) return
-      const found = recordingSamples(status.view(members.headRevision()))
+      const found = [...recordingSamples(status.view(members.headRevision())), ...certificateSamples()]
       const values = found.map(({ value }) => value).join()
       await writer.writeSamples(cluster, atMs, found, values !== sampled)
       sampled = values

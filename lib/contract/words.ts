@@ -4,7 +4,7 @@
 export const streamPositionHeader = 'etcdscope-stream-position'
 
 /** What must work before a cluster can be recorded, in the order in which one thing needs the other. */
-export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'version'] as const
+export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const
 export type ConnectionStep = (typeof connectionSteps)[number]
 
 export const severities = ['info', 'warning', 'critical'] as const

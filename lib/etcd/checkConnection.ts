@@ -7,7 +7,8 @@ import { ScopeError, sentenceOf } from '../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { codeOf, connectFailure, securityFailure } from './failureProbe'
 import { probeDeadlineMs } from './limits'
-import { connectMember, type MemberConnection } from './memberConnection'
+import { linearizableRead } from './linearizableRead'
+import { connectMember, type MemberConnection, withMember } from './memberConnection'
 import { wholeKeyspace } from './wholeKeyspace'
 
 interface CheckedStep {
@@ -47,12 +48,49 @@ const remedies: readonly [RegExp, string][] = [
   ],
 ]
 
-/** Tries one endpoint step by step, and stops at the first that fails. Writes nothing. */
-export async function checkConnection(
-  endpointUrl: string,
+/** Checks every configured endpoint, and that all of them belong to the same cluster. Writes nothing. */
+export function checkEndpoints(
   settings: ClusterSettings,
   clock: Clock = systemClock,
-): Promise<readonly CheckedStep[]> {
+): Promise<{ endpoint: string; steps: CheckedStep[] }[]> {
+  const readId = (url: string) =>
+    withMember(url, settings, clock, linearizableRead).then(
+      ({ clusterId }) => clusterId,
+      () => null,
+    )
+  let clusterIds: Promise<(string | null)[]> | undefined
+  return Promise.all(
+    settings.endpoints.map(async (endpoint, index) => ({
+      endpoint,
+      steps: await checkEndpoint(endpoint, settings, clock, async () => {
+        clusterIds ??= Promise.all(settings.endpoints.map(readId))
+        return compareClusterIds(await clusterIds, index)
+      }),
+    })),
+  )
+}
+
+/** In a tie both sides fail, because nothing shows which cluster is meant. */
+function compareClusterIds(ids: readonly (string | null)[], index: number): Outcome {
+  const own = ids[index]
+  if (own == null) return { outcome: 'failed', detail: 'The cluster ID could not be read' }
+  const count = (id: string) => ids.filter((other) => other === id).length
+  const rival = ids.find((id) => id !== null && id !== own && count(id) >= count(own))
+  if (rival === undefined) return { outcome: 'passed', detail: `Cluster ID ${own}` }
+  return {
+    outcome: 'failed',
+    detail: `This endpoint belongs to etcd cluster ${own}, but other endpoints belong to cluster ${rival}`,
+    remedy: 'Check the endpoint list. If a member lost its data, stop it, remove it from the cluster and add it again.',
+  }
+}
+
+/** Runs the steps in order, and stops at the first failure. */
+async function checkEndpoint(
+  endpointUrl: string,
+  settings: ClusterSettings,
+  clock: Clock,
+  checkCluster: () => Promise<Outcome>,
+): Promise<CheckedStep[]> {
   const endpoint = parseEndpoint(endpointUrl)
   const connection = connectMember(endpointUrl, settings, clock)
   const tries: Readonly<Record<ConnectionStep, () => Promise<Outcome>>> = {
@@ -61,6 +99,7 @@ export async function checkConnection(
     tls: () => checkTls(endpoint, settings, clock),
     'sign-in': () => checkSignIn(connection, settings),
     permission: () => checkPermission(connection),
+    cluster: checkCluster,
     version: () => checkVersion(connection),
   }
   const checked: CheckedStep[] = []

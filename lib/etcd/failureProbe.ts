@@ -3,6 +3,7 @@ import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node
 import type { TlsSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { expiryMs, parseCertificates } from './certificates'
 import type { Endpoint } from './endpoint'
 import { probeDeadlineMs } from './limits'
 
@@ -40,7 +41,7 @@ export async function securityFailure(
     if (secured && /ECONNRESET|EPIPE/.test(codeOf(secured)) && (await answersPlainHttp(endpoint, clock))) {
       return new ScopeError('TLS', plainHttpSentence(endpoint, setting))
     }
-    return secured ? tlsError(endpoint, secured, setting) : null
+    return secured && (localValidityError(secured, tls, clock.nowMs()) ?? tlsError(endpoint, secured, setting))
   }
   // A plain endpoint on which a TLS handshake works is an https one.
   return secured === null || isCertificateProblem(codeOf(secured))
@@ -141,6 +142,24 @@ const caProblems = new Set([
 
 function isCertificateProblem(code: string): boolean {
   return caProblems.has(code) || code.startsWith('CERT_') || code === 'ERR_TLS_CERT_ALTNAME_INVALID'
+}
+
+/** TLS errors do not say which certificate is out of date, so the configured files are checked first. */
+function localValidityError(error: Error, tls: TlsSettings | null, nowMs: number): ScopeError | null {
+  const [client] = parseCertificates(tls?.cert)
+  const trusted = parseCertificates(tls?.ca)
+  const code = codeOf(error)
+  const invalid = (problem: string, atMs: number) =>
+    new ScopeError('TLS', `${problem} ${new Date(atMs).toISOString()}.`)
+  if (code === 'CERT_HAS_EXPIRED' && trusted.length > 0) {
+    const lastMs = Math.max(...trusted.map(expiryMs))
+    return lastMs < nowMs ? invalid('The CA certificate (ETCDCTL_CACERT) expired at', lastMs) : null
+  }
+  if (client === undefined || !/ALERT|ECONNRESET|EPIPE/.test(code)) return null
+  const subject = "etcdscope's client certificate (ETCDCTL_CERT)"
+  if (expiryMs(client) < nowMs) return invalid(`${subject} expired at`, expiryMs(client))
+  const validFromMs = Date.parse(client.validFrom)
+  return validFromMs > nowMs ? invalid(`${subject} is not valid before`, validFromMs) : null
 }
 
 function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError {

@@ -1,8 +1,7 @@
-import { X509Certificate } from 'node:crypto'
 import { request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import { isIP } from 'node:net'
-import { checkServerIdentity, type SecureContextOptions, TLSSocket } from 'node:tls'
+import { checkServerIdentity, type SecureContextOptions } from 'node:tls'
 import type { TlsSettings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
@@ -35,8 +34,7 @@ export async function scrapeMetrics(
   })
   const stop = signal ? AbortSignal.any([signal, late.signal]) : late.signal
   try {
-    const { text, expirySeconds } = await fetchText(endpoint, '/metrics', tls, stop)
-    return [...parseMetricsText(text, wanted, sparse), ...certificateFamily(endpoint, tls, expirySeconds)]
+    return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop), wanted, sparse)
   } catch (error) {
     if (error instanceof ScopeError && !(error instanceof RefusedPath)) throw error
     if (signal?.aborted) throw new ScopeError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
@@ -77,50 +75,17 @@ class RefusedPath extends ScopeError {
   }
 }
 
-/** When certificates expire: the one that the endpoint showed, and the one that we show. */
-export const certificateExpiryMetric = 'etcdscope_certificate_expiry_time_seconds'
-const ownCertificate = 'client certificate of etcdscope'
-
-function certificateFamily({ authority }: Endpoint, tls: TlsSettings | null, shown: number | null): MetricFamily[] {
-  const own = tls?.cert == null ? null : expiryOf(tls.cert)
-  const series = [
-    ...(shown === null ? [] : [{ labels: { endpoint: authority }, value: shown }]),
-    ...(own === null ? [] : [{ labels: { endpoint: ownCertificate }, value: own }]),
-  ]
-  return series.length === 0 ? [] : [{ name: certificateExpiryMetric, type: 'gauge', series }]
-}
-
-/** Seconds since 1970; null for what is no certificate: connecting with it says why. */
-function expiryOf(pem: Buffer | string): number | null {
-  try {
-    return secondsOf(new X509Certificate(pem).validTo)
-  } catch {
-    return null
-  }
-}
-
-function secondsOf(time: string | undefined): number | null {
-  const ms = Date.parse(time ?? '')
-  return Number.isNaN(ms) ? null : ms / 1000
-}
-
-interface Fetched {
-  readonly text: string
-  /** Of the certificate that the endpoint showed; null without TLS. */
-  readonly expirySeconds: number | null
-}
-
 /** What `/version` says, which needs no user; null for an answer that is none. */
 export async function readServerVersion(
   baseUrl: string,
   tls: TlsSettings | null,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const { text } = await fetchText(parseEndpoint(baseUrl), '/version', tls, signal)
+  const text = await fetchText(parseEndpoint(baseUrl), '/version', tls, signal)
   return /"etcdserver"\s*:\s*"([0-9][0-9A-Za-z.+-]{0,40})"/.exec(text)?.[1] ?? null
 }
 
-function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, signal: AbortSignal): Promise<Fetched> {
+function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, signal: AbortSignal): Promise<string> {
   const { host, port, authority } = endpoint
   const place = { host, port, path, signal, agent: false }
   return new Promise((resolve, reject) => {
@@ -129,8 +94,6 @@ function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, si
     ask.once('response', (answer) => {
       const chunks: Buffer[] = []
       let bytes = 0
-      const { socket } = answer
-      const expirySeconds = socket instanceof TLSSocket ? secondsOf(socket.getPeerCertificate().valid_to) : null
       answer.once('error', reject)
       answer.on('data', (chunk: Buffer) => {
         bytes += chunk.length
@@ -142,7 +105,7 @@ function fetchText(endpoint: Endpoint, path: string, tls: TlsSettings | null, si
         )
       })
       answer.once('end', () => {
-        if (answer.statusCode === 200) return resolve({ text: Buffer.concat(chunks).toString('utf8'), expirySeconds })
+        if (answer.statusCode === 200) return resolve(Buffer.concat(chunks).toString('utf8'))
         reject(new RefusedPath(authority, path, answer.statusCode))
       })
     })

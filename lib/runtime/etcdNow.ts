@@ -1,12 +1,21 @@
+import { Membership } from '../collector/etcd/membership'
 import { etcdctlCluster } from '../config/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdUsersAnswer, LeasesAnswer } from '../contract'
 import type { Clock } from '../core/clock'
 import { type ErrorCode, ScopeError, sentenceOf } from '../core/errors'
-import { checkConnection, connectMember, type MemberConnection, surveyAccess, surveyLeases } from '../etcd'
+import {
+  checkEndpoints,
+  connectMember,
+  foreignCluster,
+  type MemberConnection,
+  surveyAccess,
+  surveyLeases,
+} from '../etcd'
 import { timeOf } from '../query/common/instant'
 import { keyFieldsOf } from '../query/common/keyBytes'
 import type { EtcdNow } from '../query/common/scope'
+import type { RecordReader } from '../store'
 
 /** Of more leases than these only the number is told. */
 const leasesLimit = 500
@@ -20,7 +29,11 @@ const ofTheUser: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHE
 type Access = Awaited<ReturnType<typeof surveyAccess>>
 
 /** Asks etcd with the settings of this process. `clusters`: as they are now; the demo's has its address only later. */
-export function createEtcdNow(clusters: () => readonly ClusterSettings[], clock: Clock): EtcdNow {
+export function createEtcdNow(
+  clusters: () => readonly ClusterSettings[],
+  clock: Clock,
+  reader?: Pick<RecordReader, 'cluster'>,
+): EtcdNow {
   const settingsOf = (name: string) => clusters().find((cluster) => cluster.name === name)
 
   /** The answer of the first endpoint that gives one, or why none does. */
@@ -36,9 +49,14 @@ export function createEtcdNow(clusters: () => readonly ClusterSettings[], clock:
       return { found: null, problem }
     }
     let problem = ''
-    for (const endpoint of settings.endpoints) {
+    const { endpoints, clusterId } = new Membership(
+      settings.endpoints,
+      (await reader?.cluster(name))?.snapshot?.document,
+    )
+    for (const endpoint of endpoints) {
       const connection = connectMember(endpoint, settings, clock)
       try {
+        if (clusterId !== null) await verifyClusterId(connection, clusterId)
         return { found: await work(connection), problem: null }
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : 'INTERNAL'
@@ -84,13 +102,16 @@ export function createEtcdNow(clusters: () => readonly ClusterSettings[], clock:
         const sentence = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
         throw new ScopeError('BAD_REQUEST', sentence, { subject: 'cluster' })
       }
-      const checked = settings.endpoints.map(async (endpoint) => ({
-        endpoint,
-        steps: [...(await checkConnection(endpoint, settings, clock))],
-      }))
-      return { endpoints: await Promise.all(checked) }
+      return { endpoints: await checkEndpoints(settings, clock) }
     },
   }
+}
+
+/** The read is serializable, so it also works without a quorum. */
+async function verifyClusterId(connection: MemberConnection, clusterId: string): Promise<void> {
+  const request = { key: new Uint8Array(1), rangeEnd: new Uint8Array(0), countOnly: true, serializable: true }
+  const { header } = await connection.range(request, { deadlineMs })
+  if (header.clusterId !== clusterId) throw foreignCluster(connection.endpoint, header.clusterId, clusterId)
 }
 
 function accessOf(found: Access | null): Pick<EtcdUsersAnswer, 'enabled' | 'users' | 'roles'> {

@@ -161,7 +161,7 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
     operator,
     audit,
     access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log }),
-    etcd: createEtcdNow(() => watched.clusters, clock),
+    etcd: createEtcdNow(() => watched.clusters, clock, reader),
     notify: { keys: loadSecretKeys(settings), settings: settings.alerts.notify },
     version: options.version,
     startedAtMs: clock.nowMs(),

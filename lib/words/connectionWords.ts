@@ -7,5 +7,6 @@ export const stepWords: Readonly<Record<ConnectionStep, string>> = {
   tls: 'TLS',
   'sign-in': 'Login',
   permission: 'Permission',
+  cluster: 'Cluster',
   version: 'Version',
 }

@@ -22,7 +22,7 @@ export const check = command(
     exitCodes: { 1: 'an endpoint failed a check, or no cluster is configured' },
   },
   async (_, { terminal, env }) => {
-    const { checkConnection } = await import('../../etcd')
+    const { checkEndpoints } = await import('../../etcd')
     const { discoverEndpoints, readSettings } = await import('../../runtime/readSettings')
     const { clusters } = await discoverEndpoints(readSettings(env).settings)
     let failures = 0
@@ -30,9 +30,9 @@ export const check = command(
       const { name, endpoints } = cluster
       if (endpoints.length === 0)
         await terminal.write(`${name} is recorded through its API server and has no etcd endpoints.\n`)
-      for (const endpoint of endpoints) {
+      for (const { endpoint, steps } of await checkEndpoints(cluster)) {
         await terminal.write(`${name}, ${endpoint}\n`)
-        for (const { step, outcome, detail, remedy } of await checkConnection(endpoint, cluster)) {
+        for (const { step, outcome, detail, remedy } of steps) {
           if (outcome === 'not-tried') continue
           const sign = terminal.paint(tones[outcome], signs[outcome])
           await terminal.write(`  ${sign} ${stepWords[step].padEnd(11)} ${visibleText(detail)}\n`)

@@ -1,4 +1,5 @@
 import { compareState } from '../../collector'
+import { Membership } from '../../collector/etcd/membership'
 import type { ClusterSettings } from '../../config/settings'
 import { sentenceOf } from '../../core/errors'
 import { connectMember, linearizableRead } from '../../etcd'
@@ -9,7 +10,8 @@ import type { EtcdComparison } from './source'
 /** The newest recorded state against what etcd itself holds at that revision, by the first endpoint that can tell. */
 export async function compareWithEtcd(settings: ClusterSettings, reader: RecordReader): Promise<EtcdComparison | null> {
   let failure = 'no endpoint is set'
-  for (const endpoint of settings.endpoints) {
+  const snapshot = (await reader.cluster(settings.name))?.snapshot
+  for (const endpoint of new Membership(settings.endpoints, snapshot?.document).endpoints) {
     const connection = connectMember(endpoint, settings)
     try {
       const header = await linearizableRead(connection)

@@ -53,6 +53,10 @@ export class Membership {
     )
   }
 
+  memberAt(endpoint: string): ClusterMember | undefined {
+    return this.#members.find(({ id }) => id === this.#reached.get(normalUrl(endpoint)))
+  }
+
   follow(clusterId: string): void {
     if (clusterId === this.#clusterId) return
     this.#clusterId = clusterId
@@ -96,7 +100,7 @@ export class Membership {
 
   /** One URL per member. A member with a configured endpoint is only read there: it may be a tunnel or a proxy. */
   #discovered(): string[] {
-    const covered = new Set(this.configured.map((url) => this.#reached.get(normalUrl(url))))
+    const covered = new Set(this.configured.map((url) => this.memberAt(url)?.id))
     return this.#members
       .filter(({ id, isLearner }) => !isLearner && !covered.has(id))
       .flatMap(({ id }) => [...this.#reached].find(([, member]) => member === id)?.[0] ?? [])

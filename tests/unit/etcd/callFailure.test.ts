@@ -15,29 +15,23 @@ describe('what a member answers becomes one sentence', () => {
       'etcdserver: authentication failed, invalid user ID or password',
       'Range',
       'UNAUTHENTICATED',
-      'The password of user ann was refused by 10.0.4.13:2379.',
+      'Authentication failed for user ann at 10.0.4.13:2379: invalid user name or password.',
     ],
     [
       status.PERMISSION_DENIED,
       'etcdserver: permission denied',
       'Range',
       'PERMISSION_DENIED',
-      "User ann may not read the whole key space of 10.0.4.13:2379. To allow it to a role of this user, run: etcdctl role grant-permission ROLE read '' --from-key",
+      "User ann lacks permission to read all keys on 10.0.4.13:2379. To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read '' --from-key",
     ],
     [
       status.PERMISSION_DENIED,
       'etcdserver: permission denied',
       'HashKV',
       'PERMISSION_DENIED',
-      'User ann may not call HashKV on 10.0.4.13:2379. To allow it, run: etcdctl user grant-role ann root',
+      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, run: etcdctl user grant-role ann root',
     ],
-    [
-      status.UNAVAILABLE,
-      'etcdserver: no leader',
-      'Watch',
-      'UNREACHABLE',
-      '10.0.4.13:2379 knows no leader at the moment.',
-    ],
+    [status.UNAVAILABLE, 'etcdserver: no leader', 'Watch', 'UNREACHABLE', '10.0.4.13:2379 has no leader.'],
     [
       status.UNAVAILABLE,
       'etcdserver: request timed out, possibly due to previous leader failure',
@@ -64,22 +58,22 @@ describe('what a member answers becomes one sentence', () => {
       'Deadline exceeded after 2s',
       'Status',
       'UNREACHABLE',
-      'No answer from 10.0.4.13:2379 within 2 s.',
+      'No response from 10.0.4.13:2379 within 2 s.',
     ],
-    [status.UNIMPLEMENTED, 'unknown service', 'HashKV', 'UNSUPPORTED', '10.0.4.13:2379 does not know the call HashKV.'],
+    [status.UNIMPLEMENTED, 'unknown service', 'HashKV', 'UNSUPPORTED', '10.0.4.13:2379 does not support HashKV.'],
     [
       status.RESOURCE_EXHAUSTED,
       'Received message larger than max (70000000 vs 67108864)',
       'Range',
       'UNSUPPORTED',
-      'An answer of 10.0.4.13:2379 to Range is too large.',
+      'The Range response from 10.0.4.13:2379 is too large.',
     ],
     [
       status.OUT_OF_RANGE,
       'etcdserver: mvcc: required revision has been compacted',
       'Range',
       'NOT_COVERED',
-      '10.0.4.13:2379 has compacted the asked revision.',
+      '10.0.4.13:2379 has compacted the requested revision.',
     ],
     // As `etcd grpc-proxy` hands it on: the words are the same, the code is not.
     [
@@ -87,35 +81,35 @@ describe('what a member answers becomes one sentence', () => {
       'etcdserver: mvcc: required revision has been compacted',
       'Range',
       'NOT_COVERED',
-      '10.0.4.13:2379 has compacted the asked revision.',
+      '10.0.4.13:2379 has compacted the requested revision.',
     ],
     [
       status.UNKNOWN,
       'auth: permission denied',
       'HashKV',
       'PERMISSION_DENIED',
-      'User ann may not call HashKV on 10.0.4.13:2379. To allow it, run: etcdctl user grant-role ann root',
+      'User ann lacks permission to call HashKV on 10.0.4.13:2379. To grant it, run: etcdctl user grant-role ann root',
     ],
     [
       status.UNAVAILABLE,
       'etcdserver: rpc not supported for learner',
       'Range',
       'UNSUPPORTED',
-      '10.0.4.13:2379 is a learner, which nothing can be recorded from: ETCDCTL_ENDPOINTS needs a voting member.',
+      '10.0.4.13:2379 is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.',
     ],
     [
       status.UNAVAILABLE,
       'etcdserver: too many requests',
       'Range',
       'UNREACHABLE',
-      '10.0.4.13:2379 answered Range with: too many requests.',
+      'Range failed on 10.0.4.13:2379: too many requests.',
     ],
     [
       status.UNAVAILABLE,
       'Received HTTP status code 502',
       'Watch',
       'UNREACHABLE',
-      'A proxy at 10.0.4.13:2379 answered Watch with HTTP status 502 instead of passing it on to etcd.',
+      'A proxy at 10.0.4.13:2379 returned HTTP status 502 instead of forwarding Watch to etcd.',
     ],
   ])('%i %s (%s)', async (code, details, method, expectedCode, sentence) => {
     const error = await explainFailure({ endpoint, settings, method, deadlineMs: 2_000, error: { code, details } })
@@ -126,7 +120,7 @@ describe('what a member answers becomes one sentence', () => {
   it('a member that asks for a user names the settings', async () => {
     const error = { code: status.INVALID_ARGUMENT, details: 'etcdserver: user name is empty' }
     const told = await explainFailure({ endpoint, settings: anonymous, method: 'Range', deadlineMs: 1, error })
-    expect(told.message).toBe('10.0.4.13:2379 asks for a user: set ETCDCTL_USER and ETCDCTL_PASSWORD.')
+    expect(told.message).toBe('10.0.4.13:2379 requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.')
   })
 
   it.each<[number, string, boolean]>([

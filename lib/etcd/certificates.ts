@@ -1,0 +1,79 @@
+import { X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
+import { connect, type DetailedPeerCertificate } from 'node:tls'
+import type { TlsSettings } from '../config/settings'
+import type { Clock } from '../core/clock'
+import { parseEndpoint } from './endpoint'
+import { probeDeadlineMs } from './limits'
+
+export const expiryMs = (certificate: X509Certificate): number => Date.parse(certificate.validTo)
+
+/** The certificates of a PEM file, in order. Blocks that cannot be parsed are skipped. */
+export function parseCertificates(pem: Buffer | null | undefined): X509Certificate[] {
+  const blocks = pem?.toString().match(/-----BEGIN [^-]*CERTIFICATE-----[^-]+-----END [^-]+-----/g) ?? []
+  return blocks.flatMap((block) => {
+    try {
+      return [new X509Certificate(block)]
+    } catch {
+      return []
+    }
+  })
+}
+
+/** The CAs among `known` that a certificate depends on. If a CA was renewed with the same key, the newest copy counts. */
+export function issuersOf(certificate: X509Certificate, known: readonly X509Certificate[]): X509Certificate[] {
+  const isSignedBy = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey)
+  if (isSignedBy(certificate)) return []
+  const [issuer] = known.filter(isSignedBy).sort((a, b) => expiryMs(b) - expiryMs(a))
+  return issuer === undefined
+    ? []
+    : [
+        issuer,
+        ...issuersOf(
+          issuer,
+          known.filter((ca) => ca !== issuer),
+        ),
+      ]
+}
+
+/**
+ * The chain that a TLS server presents, leaf first. Empty if it cannot be reached. The chain is not verified, because
+ * it may be expired or belong to a separate peer CA, so nothing is sent after the handshake.
+ */
+export async function readCertificateChain(
+  url: string,
+  tls: TlsSettings,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<X509Certificate[]> {
+  const { host, port } = parseEndpoint(url)
+  const name = tls.serverName ?? host
+  const socket = connect({
+    host,
+    port,
+    rejectUnauthorized: false,
+    ...(isIP(name) ? {} : { servername: name }),
+    // etcd logs a warning for each handshake without an accepted client certificate.
+    ...(tls.cert && tls.key ? { cert: tls.cert, key: tls.key } : {}),
+  })
+  const chain = new Set<DetailedPeerCertificate>()
+  const readChain = () => {
+    if (chain.size > 0) return
+    for (let next = socket.getPeerCertificate(true); next?.raw && !chain.has(next); next = next.issuerCertificate)
+      chain.add(next)
+  }
+  const closed = new AbortController()
+  // With TLS 1.2, a server that rejects our certificate ends the handshake before `secureConnect`, but after `keylog`.
+  socket.on('keylog', readChain)
+  socket.once('secureConnect', () => {
+    readChain()
+    socket.end()
+  })
+  socket
+    .on('error', () => closed.abort())
+    .once('close', () => closed.abort())
+    .resume()
+  await clock.sleep(probeDeadlineMs, AbortSignal.any([signal, closed.signal]))
+  socket.destroy()
+  return [...chain].map(({ raw }) => new X509Certificate(raw))
+}
