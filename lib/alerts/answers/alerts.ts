@@ -74,8 +74,8 @@ export async function acknowledgeAlert(
 
 export async function oneAlert(scope: Scope, { id }: Pick<InputOf<'alert'>, 'id'>): Promise<AnswerOf<'alert'>> {
   const row = await scope.reader.alert(id)
-  if (row === null) throw new ScopeError('NOT_FOUND', 'There is no such alert.', { subject: 'id' })
+  if (row === null) throw new ScopeError('NOT_FOUND', 'Alert not found.', { subject: 'id' })
   const [item] = await (await alertContext(scope))([row])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'An alert has no answer.')
+  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the alert.')
   return alertItem(row, item.context)
 }

@@ -11,7 +11,9 @@ import { ScopeError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import type { WriteScope } from '../../query/common/scope'
 import type { ChannelHealthRow } from '../../store'
+import { blockedTarget } from '../notify/blockedTarget'
 import { isSecretSet, keepSecrets, splitTarget } from '../notify/channelSecrets'
+import { systemResolve } from '../notify/checkedTarget'
 import { loadChannels, openRow } from '../notify/loadChannels'
 import { templateNames } from '../notify/messageText'
 import type { OpenChannel } from '../notify/openChannel'
@@ -32,7 +34,7 @@ export async function channel(scope: WriteScope, input: InputOf<'channel'>): Pro
 
 export async function createChannel(scope: WriteScope, { body }: InputOf<'createChannel'>): Promise<Channel> {
   const present = await all(scope)
-  if (present.length >= channelsLimit) throw bad('body', `There are ${present.length} channels, which is the limit.`)
+  if (present.length >= channelsLimit) throw bad('body', `The limit of ${channelsLimit} channels has been reached.`)
   return save(scope, `channel-${randomUUID()}`, body, present, scope.nowMs)
 }
 
@@ -40,7 +42,7 @@ export async function changeChannel(scope: WriteScope, { id, body }: InputOf<'ch
   const stored = await writable(scope, id)
   const { target, moved } = keepSecrets(body.target, stored.target)
   if (moved !== null) {
-    throw bad(`target.${moved}`, `target.${moved} was given for another receiver: enter it again for this one.`)
+    throw bad(`target.${moved}`, `target.${moved} must be entered again because the destination has changed.`)
   }
   // Both halves were checked on their own; together they must still be a target.
   const whole = { ...body, target: channelTarget.parse(target) }
@@ -58,7 +60,7 @@ export async function deleteChannel(scope: WriteScope, { id }: InputOf<'deleteCh
 export async function channelOf(scope: WriteScope, idOrName: string): Promise<OpenChannel> {
   const present = await all(scope)
   const found = present.find(({ id }) => id === idOrName) ?? present.find(({ name }) => name === idOrName)
-  if (found === undefined) throw new ScopeError('NOT_FOUND', 'There is no such channel.', { subject: 'id' })
+  if (found === undefined) throw new ScopeError('NOT_FOUND', 'Channel not found.', { subject: 'id' })
   return found
 }
 
@@ -72,7 +74,7 @@ async function writable(scope: WriteScope, id: string): Promise<OpenChannel> {
   if (row === null || row.id !== id) {
     throw new ScopeError(
       'PERMISSION_DENIED',
-      'This channel stands in the settings file: change it there and restart.',
+      'This channel is defined in the configuration file. Edit the file and restart etcdscope.',
       {
         subject: 'id',
       },
@@ -90,7 +92,7 @@ async function save(
 ): Promise<Channel> {
   refuseUnfit(body)
   if (present.some((other) => other.id !== id && other.name === body.name)) {
-    throw bad('name', `name is wrong: there is a channel called ${JSON.stringify(body.name)} already.`)
+    throw bad('name', `A channel named ${JSON.stringify(body.name)} already exists.`)
   }
   const { shown, secrets } = splitTarget(body.target)
   const row = {
@@ -109,7 +111,10 @@ function refuseUnfit({ target, template }: ChannelInput): void {
   if ('url' in target && target.url !== undefined) {
     const { username, password } = new URL(target.url)
     if (username !== '' || password !== '') {
-      throw bad('target.url', 'target.url must hold no user and password: they would be shown with it.')
+      throw bad(
+        'target.url',
+        'target.url must not contain a username or password, because the URL is visible to other users.',
+      )
     }
   }
   const missing = missingField(target)
@@ -119,40 +124,43 @@ function refuseUnfit({ target, template }: ChannelInput): void {
     if (unknown === null) continue
     throw bad(
       `template.${name}`,
-      `template.${name} holds ${unknown}, which is never filled in; known are labels.NAME, ${templateNames.join(', ')}.`,
+      `template.${name} contains the unknown placeholder ${unknown}. Use one of: labels.NAME, ${templateNames.join(', ')}.`,
     )
   }
 }
 
 async function itemOf(scope: WriteScope, one: OpenChannel): Promise<Channel> {
   const [item] = await itemsOf(scope, [one])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'A channel has no answer.')
+  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the channel.')
   return item
 }
 
 async function itemsOf(scope: WriteScope, open: readonly OpenChannel[]): Promise<Channel[]> {
   const { reader } = scope
   const [rows, health, counts] = await Promise.all([reader.channels(), reader.channelHealth(), reader.outboxCounts()])
-  return open.map(({ fault, ...one }) => {
+  const { allowPrivateTargets: allowPrivate, allowTargets: allow } = scope.notify.settings
+  const items = open.map(async ({ fault, ...one }): Promise<Channel> => {
     const row = rows.find(({ id }) => id === one.id)
     const { shown, secrets } = splitTarget(one.target)
     const count = counts.find(({ channelId }) => channelId === one.id)
+    const attempts = health.find(({ channelId }) => channelId === one.id)
+    // Without this check, a saved channel with a blocked address would look fine until its first alert was lost.
+    const isUntried =
+      row !== undefined && row.updatedMs > Math.max(attempts?.lastSentMs ?? 0, attempts?.lastErrorMs ?? 0)
+    const blocked =
+      one.enabled && isUntried ? await blockedTarget(one.target, { allowPrivate, allow }, systemResolve) : null
     return {
       ...one,
       target: shown,
       source: row === undefined ? 'settings' : 'database',
       readOnly: row === undefined,
       secretSet: isSecretSet(one.target.kind, secrets),
-      health: healthOf(
-        health.find(({ channelId }) => channelId === one.id),
-        fault,
-        count?.waiting ?? 0,
-        count?.failed ?? 0,
-      ),
+      health: healthOf(attempts, fault ?? blocked, count?.waiting ?? 0, count?.failed ?? 0),
       createdAt: row === undefined ? null : timeOf(row.createdMs),
       updatedAt: row === undefined ? null : timeOf(row.updatedMs),
     }
   })
+  return Promise.all(items)
 }
 
 function healthOf(

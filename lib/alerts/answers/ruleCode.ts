@@ -75,25 +75,28 @@ export async function importAlertRules(
 function rulesOf(text: string): AlertRuleInput[] {
   const document = parseDocument(text)
   const [broken] = document.errors
-  if (broken !== undefined) throw bad(`yaml cannot be read: ${broken.message.split('\n')[0]}`)
+  if (broken !== undefined) throw bad(`Invalid YAML: ${broken.message.split('\n')[0]}`)
   const read = ruleCode.safeParse(document.toJS({ maxAliasCount: 50 }))
-  if (!read.success) throw bad('yaml has no list alerts.rules, as the export and the settings file have it.')
+  if (!read.success) throw bad('The YAML must contain an alerts.rules list, as in an export or the configuration file.')
   const rules = read.data.alerts.rules.map((written, at) => {
     const rule = alertRuleInput.safeParse(written)
     if (rule.success) return rule.data
     const [issue] = rule.error.issues
     const name = typeof written === 'object' && written !== null && 'name' in written ? ` (${written.name})` : ''
-    throw bad(`alerts.rules[${at}]${name} is wrong at ${issue?.path.join('.') || 'itself'}: ${issue?.message}.`)
+    throw bad(
+      `alerts.rules[${at}]${name} is invalid at ${issue?.path.join('.') || 'the top level'}: ${issue?.message}.`,
+    )
   })
   const twice = rules.find(({ name }, at) => rules.findIndex((one) => one.name === name) !== at)
-  if (twice !== undefined) throw bad(`alerts.rules has two rules called ${twice.name}.`)
+  if (twice !== undefined) throw bad(`alerts.rules has two rules named ${twice.name}.`)
   return rules
 }
 
 function refuse(rule: AlertRuleInput, there: EffectiveRule | undefined, clusters: ReadonlySet<string>): void {
-  if (there?.source === 'settings') throw bad(`${rule.name} stands in the settings file: change it there.`)
+  if (there?.source === 'settings')
+    throw bad(`${rule.name} is defined in the configuration file and can only be changed there.`)
   const unknown = rule.clusters.find((name) => !clusters.has(name))
-  if (unknown !== undefined) throw bad(`${rule.name} is for the cluster ${unknown}, which is not watched.`)
+  if (unknown !== undefined) throw bad(`${rule.name} refers to the unknown cluster ${unknown}.`)
 }
 
 const bad = (sentence: string) => new ScopeError('BAD_REQUEST', sentence, { subject: 'yaml' })

@@ -30,7 +30,7 @@ export async function silence(scope: Scope, input: InputOf<'silence'>): Promise<
 export async function createSilence(scope: WriteScope, { body }: InputOf<'createSilence'>): Promise<Silence> {
   const present = await scope.reader.silences(scope.nowMs)
   if (present.length >= silencesLimit) {
-    throw bad('body', `There are ${present.length} silences, which is the limit: let one end.`)
+    throw bad('body', `The limit of ${present.length} silences has been reached. End one first.`)
   }
   const author = scope.caller.name ?? body.author
   const row = { ...checked(body, scope.nowMs, null), author, id: `silence-${randomUUID()}`, createdMs: scope.nowMs }
@@ -66,11 +66,14 @@ function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): 
   const began = before !== null && body.startsAt === 'now' && before.startsMs <= nowMs
   const startsMs = began ? before.startsMs : startOf(body.startsAt, nowMs)
   const endsMs = endOf(body.endsAt, Math.max(startsMs, nowMs), nowMs)
-  if (endsMs <= startsMs) throw bad('endsAt', 'endsAt must lie behind startsAt.')
-  if (endsMs <= nowMs) throw bad('endsAt', 'endsAt lies in the past: the silence would hold nothing back.')
-  if (endsMs - startsMs > longestMs) throw bad('endsAt', 'endsAt lies more than a year behind startsAt.')
+  if (endsMs <= startsMs) throw bad('endsAt', 'endsAt must be after startsAt.')
+  if (endsMs <= nowMs) throw bad('endsAt', 'endsAt must be in the future.')
+  if (endsMs - startsMs > longestMs) throw bad('endsAt', 'endsAt must be at most one year after startsAt.')
   if (compileMatchers(body.matchers)({})) {
-    throw bad('matchers', 'matchers match an alert without any label: they would silence everything.')
+    throw bad(
+      'matchers',
+      'At least one matcher must require a non-empty label. These matchers could silence every alert.',
+    )
   }
   const { matchers, author, reason } = body
   return { matchers, author, reason, startsMs, endsMs, updatedMs: nowMs }
@@ -79,7 +82,7 @@ function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): 
 function startOf(written: string, nowMs: number): number {
   if ('fault' in readDuration(written)) return parseInstant(written, nowMs, 'startsAt')
   // Elsewhere "1h" is an hour ago; of something that is planned it may as well be in an hour.
-  throw bad('startsAt', 'startsAt may lie ahead or back: write +1h or -1h.')
+  throw bad('startsAt', 'A relative startsAt needs a sign, such as +1h or -1h.')
 }
 
 /** A duration is how long it lasts, with or without its plus. */
@@ -90,13 +93,13 @@ function endOf(written: string, fromMs: number, nowMs: number): number {
 
 async function rowOf(scope: Scope, id: string): Promise<SilenceRow> {
   const row = await scope.reader.silence(id)
-  if (row === null) throw new ScopeError('NOT_FOUND', 'There is no such silence.', { subject: 'id' })
+  if (row === null) throw new ScopeError('NOT_FOUND', 'Silence not found.', { subject: 'id' })
   return row
 }
 
 async function itemOf(scope: Scope, row: SilenceRow): Promise<Silence> {
   const [item] = await itemsOf(scope, [row])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'A silence has no answer.')
+  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the silence.')
   return item
 }
 

@@ -49,7 +49,7 @@ const resolvedKeptMs = 400 * dayMs
 const cancelledKeptMs = 7 * dayMs
 
 /** The part that fails when the engine cannot run. */
-const notEvaluated = 'the rules are not evaluated'
+const notEvaluated = 'cannot evaluate alert rules'
 
 /** Runs until the signal aborts; resolves when everything of it has stopped and the lease is given back. */
 export async function runAlertEngine(options: EngineOptions): Promise<void> {
@@ -60,7 +60,7 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
     try {
       const ownership = await store.acquireAlerts(options.owner, leaseTtlMs, options.isOwnerGone)
       if (ownership === null) {
-        if (!waiting) log('another process evaluates the rules, standing by')
+        if (!waiting) log('another process is evaluating alert rules, standing by')
         waiting = true
         await clock.sleep(leaseRenewMs, signal)
         continue

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { AlertInput, AlertStepInput, ClusterRef } from '../../store'
 import { labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
+import { defaultSummary } from '../rules/defaultSummary'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, valueText } from '../rules/template'
@@ -73,7 +74,7 @@ export function openAlert(
     comparison: rule.comparison,
     unit,
     labels,
-    summary: annotations.summary ?? plainSummary(subject, state, labels),
+    summary: annotations.summary ?? defaultSummary(rule, cluster.name, state, unit),
     annotations,
     runbookUrl: rule.runbookUrl,
     groupKey: groupKeyOf(subject, labels),
@@ -112,14 +113,6 @@ function isAlertState(state: unknown): state is AlertState {
     (fields.phase === 'pending' || fields.phase === 'firing') &&
     (fields.severity === 'info' || fields.severity === 'warning' || fields.severity === 'critical')
   )
-}
-
-function plainSummary({ effective, unit, cluster }: AlertSubject, state: AlertState, labels: AlertInput['labels']) {
-  const { rule } = effective
-  const where = Object.entries(labels).map(([name, value]) => `${name} ${value}`)
-  const subject = where.length === 0 ? cluster.name : `${cluster.name}, ${where.join(', ')}`
-  if (state.value === null) return `${rule.name}: no data of ${subject}`
-  return `${rule.name}: ${valueText(state.value, unit)} ${rule.comparison} ${valueText(state.threshold, unit)} (${subject})`
 }
 
 /** Alerts with the same one are told together: of one rule and cluster, and of each value of the labels it groups by. */

@@ -56,7 +56,7 @@ interface HeldRules {
 
 export async function runRuleLoop(options: LoopOptions): Promise<void> {
   const { clock, signal, troubles, group } = options
-  const part = `the rules about ${group === 'events' ? 'changes' : 'measures'} are not evaluated`
+  const part = `cannot evaluate ${group === 'events' ? 'key change' : 'metric and state'} rules`
   const movements = new Movements(options.reader, clock, options.topics, options.spacingMs)
   const held = new Map<number, HeldRules>()
   while (!signal.aborted) {

@@ -48,7 +48,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestAnswer
   const lastMs = Math.floor(options.toMs / intervalMs) * intervalMs
   const evaluations = Math.max(0, (lastMs - firstMs) / intervalMs + 1)
   if (evaluations > backtestPointsLimit) {
-    const sentence = `The range has ${evaluations} evaluations at this interval; at most ${backtestPointsLimit} can be.`
+    const sentence = `The range needs ${evaluations} evaluations, but the limit is ${backtestPointsLimit}. Use a shorter range or a longer interval.`
     throw new ScopeError('BAD_REQUEST', sentence, { subject: 'intervalMs' })
   }
   const prepared = prepareRule(rule)

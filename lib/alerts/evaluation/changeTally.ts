@@ -53,9 +53,13 @@ export class ChangeTally {
   at(nowMs: number): readonly Measured[] {
     this.#move(nowMs)
     if (this.#entries.length > tallyLimit) {
-      throw new ScopeError('BAD_REQUEST', `More than ${tallyLimit} changes within the window match: narrow the rule.`, {
-        subject: 'measure',
-      })
+      throw new ScopeError(
+        'BAD_REQUEST',
+        `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
+        {
+          subject: 'measure',
+        },
+      )
     }
     const found = [...this.#counts.values()].map(({ labels, count, details }) => ({ labels, value: count, details }))
     return found.length === 0 && this.#of.zero ? [{ labels: {}, value: 0 }] : found
@@ -98,7 +102,7 @@ function detailsOf(change: ChangeRow): Labels {
     resource,
     namespace,
     name,
-    manager: manager ?? 'a writer not named',
+    manager: manager ?? 'an unknown manager',
     op,
     summary,
     revision: String(change.revision),

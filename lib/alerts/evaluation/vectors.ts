@@ -147,7 +147,7 @@ function matched(
 function manyToMany(side: string, key: string): ScopeError {
   return new ScopeError(
     'BAD_REQUEST',
-    `Several values on the ${side} side match one on the other (${key}): name the labels to match on, or aggregate first.`,
+    `Several series on the ${side} side have the same matching labels (${key}). Match on more labels, or aggregate first.`,
     { subject: 'measure' },
   )
 }

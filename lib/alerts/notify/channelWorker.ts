@@ -102,7 +102,7 @@ export class ChannelWorker {
       } catch (error) {
         // The database is busy or gone for a moment; what waits stays there.
         this.#parts.log(
-          `Notifications to ${this.#channel.name} wait: ${error instanceof Error ? error.message : error}`,
+          `Notifications to ${this.#channel.name} are delayed: ${error instanceof Error ? error.message : error}`,
           'warn',
         )
         waitMs = lookMs

@@ -28,11 +28,11 @@ export async function checkedAddresses(
   const bad = addresses.find(({ address }) => !check(bare, address))
   if (bad !== undefined) {
     throw new TargetRefusal(
-      `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address; ` +
-        'the settings alerts.allowTargets and alerts.allowPrivateTargets, or ETCDSCOPE_ALLOW_PRIVATE_TARGETS=1, allow it.',
+      `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so notifications to it are blocked. ` +
+        'Add it to alerts.allowTargets, or set alerts.allowPrivateTargets or ETCDSCOPE_ALLOW_PRIVATE_TARGETS=1.',
     )
   }
-  if (addresses.length === 0) throw new TargetRefusal(`${bare} has no address.`)
+  if (addresses.length === 0) throw new TargetRefusal(`${bare} does not resolve to an IP address.`)
   return addresses
 }
 
@@ -42,7 +42,8 @@ export function pinned(addresses: readonly ResolvedAddress[]): LookupFunction {
     const family = options.family === 'IPv4' ? 4 : options.family === 'IPv6' ? 6 : (options.family ?? 0)
     const fitting = addresses.filter((one) => family === 0 || one.family === family)
     const first = fitting[0]
-    if (first === undefined) return answer(new Error('no checked address of that family'), '', 0)
+    if (first === undefined)
+      return answer(new Error('The host has no allowed address in the requested IP family.'), '', 0)
     if (options.all === true) answer(null, [...fitting])
     else answer(null, first.address, first.family)
   }

@@ -35,6 +35,6 @@ export function openRow(row: ChannelRow, keys: SecretKeys): OpenChannel {
 
 /** Nothing is lost: once the key is back, they open again. */
 export const unreadableSecrets =
-  'Its secrets were encrypted with another key: bring that back in ETCDSCOPE_SECRET_KEY, or enter them again.'
+  'The channel secrets were encrypted with another key. Set ETCDSCOPE_SECRET_KEY to that key, or enter the secrets again.'
 
 const unreadable = { kind: 'webhook' as const, url: 'http://unreadable.invalid/' }

@@ -1,6 +1,6 @@
 import { fillTemplate, valueText } from '../rules/template'
-import { commonOf, isoOf, type NotifiedAlert } from './notification'
-import { alertUrl, type Delivery, type OpenChannel } from './openChannel'
+import { commonOf, detailLines, isoOf, type NotifiedAlert } from './notification'
+import { alertUrl, type Delivery, type OpenChannel, runbookUrlOf } from './openChannel'
 
 /** A message in words, for receivers that show text. */
 export interface MessageText {
@@ -25,11 +25,13 @@ export const templateNames = [
   'severity',
   'status',
   'summary',
+  'health',
   'surroundings',
   'count',
   'startsAt',
   'endsAt',
   'url',
+  'runbookUrl',
 ] as const
 
 export function messageText(channel: OpenChannel, { notification, externalUrl }: Delivery): MessageText {
@@ -46,37 +48,43 @@ export function messageText(channel: OpenChannel, { notification, externalUrl }:
     .replace(/[\p{Cc}\s\u202a-\u202e\u2066-\u2069]+/gu, ' ')
     .trim()
     .slice(0, titleLimit)
+  const isInTitle = ({ summary }: NotifiedAlert) => title === undefined && alerts.length === 1 && line.endsWith(summary)
   const shown = alerts.slice(0, partsLimit)
   return {
     title: line,
-    parts: shown.map((alert) => (body === undefined ? partOf(alert, externalUrl) : filled(body, alert))),
+    parts: shown.map((alert) =>
+      body === undefined ? partOf(alert, externalUrl, isInTitle(alert)) : filled(body, alert),
+    ),
     leftOut: alerts.length - shown.length,
   }
 }
 
 function subjectOf(alerts: readonly NotifiedAlert[]): string {
+  const [only] = alerts.length === 1 ? alerts : []
+  if (only?.summary.startsWith(`${only.cluster}: `)) return only.summary
   const { alertname, cluster } = commonOf(alerts.map((alert) => alert.labels))
   const rules = new Set(alerts.map((alert) => alert.rule)).size
   const subject = alertname ?? `${rules} rules`
   const where = cluster === undefined ? '' : ` on ${cluster}`
-  return alerts.length === 1 ? `${subject}${where}: ${alerts[0]?.summary ?? ''}` : `${subject}${where}`
+  return only === undefined ? `${subject}${where}` : `${subject}${where}: ${only.summary}`
 }
 
-function partOf(alert: NotifiedAlert, externalUrl: string): string {
+function partOf(alert: NotifiedAlert, externalUrl: string, isInTitle: boolean): string {
   const measured = `${valueText(alert.value, alert.unit)}, threshold ${alert.comparison} ${valueText(alert.threshold, alert.unit)}`
-  const acknowledged = alert.acknowledged
+  const { acknowledged, firing, startsMs, endsMs } = alert
+  const period =
+    firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`
+  const runbookUrl = runbookUrlOf(externalUrl, alert)
   return [
-    `${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`,
-    `${alert.rule} on ${alert.cluster}: ${measured}`,
-    alert.firing || alert.endsMs === null
-      ? `since ${isoOf(alert.startsMs)}`
-      : `from ${isoOf(alert.startsMs)} to ${isoOf(alert.endsMs)}`,
-    ...[alert.surroundings, alert.annotations.description].filter((text) => text !== undefined),
+    ...(isInTitle ? [] : [`${firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),
+    ...detailLines(alert),
+    `Details: ${alertUrl(externalUrl, alert)}`,
+    ...(runbookUrl === null ? [] : [`Runbook: ${runbookUrl}`]),
+    `Rule: ${alert.rule} (${alert.severity}) on ${alert.cluster}, value ${measured}`,
+    period,
     ...(acknowledged === null
       ? []
-      : [`acknowledged by ${acknowledged.by}${acknowledged.note === '' ? '' : `: ${acknowledged.note}`}`]),
-    ...(alert.runbookUrl === null ? [] : [`run book: ${alert.runbookUrl}`]),
-    alertUrl(externalUrl, alert),
+      : [`Acknowledged by ${acknowledged.by}${acknowledged.note === '' ? '' : `: ${acknowledged.note}`}`]),
   ].join('\n')
 }
 
@@ -93,10 +101,12 @@ function plainOf(
     severity: alert.severity,
     status: alert.firing ? 'firing' : 'resolved',
     summary: alert.summary,
+    health: alert.health ?? '',
     surroundings: alert.surroundings ?? '',
     count: String(count),
     startsAt: isoOf(alert.startsMs),
     endsAt: alert.endsMs === null ? '' : isoOf(alert.endsMs),
     url: alertUrl(externalUrl, alert),
+    runbookUrl: runbookUrlOf(externalUrl, alert) ?? '',
   }
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { severity } from '../../contract'
 import type { AcknowledgeableAlert } from '../../store'
+import { runbookOf } from '../builtin'
 
 /**
  * What is told, free of any channel's format: the outbox keeps it, each sender writes it in its receiver's way. Alerts
@@ -26,7 +27,9 @@ export const notifiedAlert = z.object({
   startsMs: z.number(),
   endsMs: z.number().nullable(),
   runbookUrl: z.string().nullable(),
-  /** What happened to the members of its cluster as it began. */
+  /** The cluster's health when the notification was queued. */
+  health: z.string().optional(),
+  /** The likely cause or related events. Payloads and channel templates use this name. */
   surroundings: z.string().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
@@ -79,9 +82,26 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
   }
 }
 
-/** For receivers that keep texts by name; those of the rule stand before ours. */
-export function annotationsOf({ summary, surroundings, annotations }: NotifiedAlert): Record<string, string> {
-  return { summary, ...(surroundings === undefined ? {} : { surroundings }), ...annotations }
+/** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
+export function detailLines({ health, surroundings, annotations }: NotifiedAlert): string[] {
+  return [health, surroundings, annotations.description].flatMap((line) => (line ? [line] : []))
+}
+
+/**
+ * Most receivers display only `summary` and `description`, so the description includes the context. The annotations of
+ * a custom rule are passed on unchanged.
+ */
+export function annotationsOf(alert: NotifiedAlert): Record<string, string> {
+  const { summary, health, surroundings, annotations } = alert
+  const isCustom = annotations.description !== undefined && runbookOf(alert.rule) === null
+  const description = isCustom ? '' : detailLines(alert).join('\n')
+  return {
+    summary,
+    ...(health && { health }),
+    ...(surroundings && { surroundings }),
+    ...annotations,
+    ...(description && { description }),
+  }
 }
 
 /** Labels that all alerts have with the same value. */

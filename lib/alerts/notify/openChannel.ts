@@ -1,5 +1,6 @@
 import { type Alert, alertHref, type ChannelInput, type ChannelTarget } from '../../contract'
-import type { Notification } from './notification'
+import { runbookOf } from '../builtin'
+import type { Notification, NotifiedAlert } from './notification'
 import type { Network } from './postJson'
 import type { SendOutcome } from './sendOutcome'
 
@@ -32,3 +33,8 @@ export type Sender<K extends ChannelTarget['kind']> = (
 /** Where this alert is looked at, also after its end. */
 export const alertUrl = (externalUrl: string, alert: Pick<Alert, 'cluster' | 'id'>): string =>
   `${externalUrl}${alertHref(alert)}`
+
+/** The rule's own runbook URL, or else the built-in runbook on the alert page. */
+export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string | null {
+  return alert.runbookUrl ?? (runbookOf(alert.rule) === null ? null : `${alertUrl(externalUrl, alert)}#runbook`)
+}

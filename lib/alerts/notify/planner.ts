@@ -7,7 +7,7 @@ import { type GroupDocument, type GroupMember, type GroupRules, groupDocument, t
 import { isQuiet, quietStepMs } from './quietHours'
 import { resendMs } from './senders/alertmanager'
 import { compileSilences, type Silencing } from './silencing'
-import type { Surroundings } from './surroundings'
+import type { WithContext } from './withContext'
 
 /**
  * From steps of alerts to messages in the outbox. Each step is taken once: the cursor, what channels were told and the
@@ -25,7 +25,7 @@ export interface PlannerParts {
   readonly loadChannels: () => Promise<readonly OpenChannel[]>
   /** A key that no other message ever has. */
   readonly newKey: () => string
-  readonly surroundings: Surroundings
+  readonly contextAt: (nowMs: number) => WithContext
 }
 
 export interface Planned {
@@ -84,10 +84,10 @@ export class Planner {
     const touched = new Map<string, Touched>()
     if (revision !== this.#revision) {
       await this.#reload(nowMs)
-      await this.#compare(touched, nowMs)
+      await this.#compare(touched)
     }
     for (const { kind, alert } of steps) {
-      if (kind !== 'pending' && kind !== 'cancelled') await this.#take(touched, alert, nowMs)
+      if (kind !== 'pending' && kind !== 'cancelled') await this.#take(touched, alert)
     }
     await this.#addDue(touched, nowMs)
     const through = steps.at(-1)?.seq ?? cursor
@@ -116,7 +116,7 @@ export class Planner {
   }
 
   /** What fires against what each channel was told. */
-  async #compare(touched: Map<string, Touched>, nowMs: number): Promise<void> {
+  async #compare(touched: Map<string, Touched>): Promise<void> {
     const firing = await firingAlerts(this.#parts.reader)
     const ids = new Set(firing.map((alert) => alert.id))
     for (const route of this.#routes) {
@@ -127,16 +127,16 @@ export class Planner {
           if (ids.has(alert.id)) continue
           const ended = await this.#parts.reader.alert(alert.id)
           // An alert that the record no longer holds ended long ago.
-          if (ended !== null) await this.#take(touched, ended, nowMs)
+          if (ended !== null) await this.#take(touched, ended)
           else merge(group, { ...alert, firing: false, endsMs: alert.endsMs ?? alert.startsMs }, null)
         }
       }
     }
-    for (const alert of firing) await this.#take(touched, alert, nowMs)
+    for (const alert of firing) await this.#take(touched, alert)
   }
 
   /** Puts an alert as it is now into its group of every channel that it concerns. */
-  async #take(touched: Map<string, Touched>, alert: AcknowledgeableAlert, nowMs: number): Promise<void> {
+  async #take(touched: Map<string, Touched>, alert: AcknowledgeableAlert): Promise<void> {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
     for (const route of this.#routes) {
@@ -146,13 +146,7 @@ export class Planner {
       const wanted = rank[alert.severity] >= rank[route.channel.minSeverity] && route.matches(labels)
       // What a channel was told goes on even when its filters have changed: else nobody would hear of the end.
       if (!member && !wanted) continue
-      const isNew = !member && alert.phase === 'firing'
-      const surroundings = isNew ? await this.#parts.surroundings(alert, nowMs) : null
-      merge(
-        known,
-        { ...notifiedAlertOf(alert), ...(surroundings === null ? {} : { surroundings }) },
-        alert.supersededBy,
-      )
+      merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${groupKey}`, known)
     }
   }
@@ -195,6 +189,7 @@ export class Planner {
     const groups: NotifyGroupRow[] = []
     const removedGroups: { channelId: string; groupKey: string }[] = []
     const notifications = []
+    const withContext = this.#parts.contextAt(nowMs)
     const plans = new Map<Touched, GroupDocument | null>()
     for (const one of touched.values()) {
       const { route, groupKey, document } = one
@@ -212,13 +207,14 @@ export class Planner {
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
       if (message === null) continue
       const groupLabels = groupLabelsOf(message.alerts, channel)
-      const told: Notification = { ...message, groupKey, groupLabels }
+      const alerts = await Promise.all(message.alerts.map(withContext))
+      const notification: Notification = { ...message, alerts, groupKey, groupLabels }
       notifications.push({
         channelId: channel.id,
         groupKey,
         key: this.#parts.newKey(),
         createdMs: nowMs,
-        document: told,
+        document: notification,
         alertIds: message.alerts.map((alert) => alert.id),
       })
       waiting.set(channel.id, { ...outbox, notifications: outbox.notifications + 1 })
@@ -258,10 +254,8 @@ function documentOf(row: NotifyGroupRow): GroupDocument {
 function merge(group: Touched, alert: GroupMember['alert'], supersededBy: string | null): void {
   const { members } = group.document
   const known = members.find((one) => one.alert.id === alert.id)
-  const surroundings = alert.surroundings ?? known?.alert.surroundings
-  const now = surroundings === undefined ? alert : { ...alert, surroundings }
   const next: GroupMember = {
-    alert: known !== undefined && !known.alert.firing ? known.alert : now,
+    alert: known !== undefined && !known.alert.firing ? known.alert : alert,
     told: known?.told ?? false,
     toldAcknowledged: known?.toldAcknowledged ?? false,
     endTold: known?.endTold ?? false,

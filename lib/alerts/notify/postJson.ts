@@ -66,7 +66,7 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
     return outcomeOf(answer, await textOf(answer), target.hostname, network.nowMs())
   } catch (error) {
     if (error instanceof TargetRefusal) return notSent(error.message)
-    if (timeout.aborted) return notSent(`${target.hostname} did not answer within ${network.timeoutMs / 1_000} s.`)
+    if (timeout.aborted) return notSent(`${target.hostname} did not respond within ${network.timeoutMs / 1_000} s.`)
     return notSent(`${target.hostname} cannot be reached: ${connectionFault(error)}.`)
   }
 }
@@ -90,15 +90,15 @@ async function textOf(answer: IncomingMessage): Promise<string> {
 
 function outcomeOf(answer: IncomingMessage, text: string, host: string, nowMs: number): SendOutcome {
   const status = answer.statusCode ?? 0
-  if (status >= 200 && status < 300) return sent(status, `${host} answered ${status}.`)
+  if (status >= 200 && status < 300) return sent(status, `${host} returned HTTP ${status}.`)
   if (status >= 300 && status < 400) {
-    return notSent(`${host} answered ${status}, a redirect, which is not followed: give the final URL.`, { status })
+    return notSent(`${host} returned HTTP ${status}. Redirects are not followed, so use the final URL.`, { status })
   }
   const quoted = text
     .replace(/[\p{Cc}\s]+/gu, ' ')
     .trim()
     .slice(0, quotedCharacters)
-  return notSent(`${host} answered ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
+  return notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
     status,
     refused: refusedStatuses.has(status),
     retryAfterMs: retryAfterMs(answer.headers['retry-after'], nowMs) ?? askedInBody(status, text),

@@ -6,14 +6,16 @@ import type { NotifyWriter, Ownership, RecordReader } from '../../store'
 import { ChannelWorker } from './channelWorker'
 import type { Deliver } from './deliver'
 import type { OpenChannel } from './openChannel'
-import { Planner } from './planner'
-import { readSurroundings } from './surroundings'
+import { Planner, type PlannerParts } from './planner'
+import { contextAt } from './withContext'
 
 export interface NotifierOptions {
   readonly reader: RecordReader
   readonly writer: NotifyWriter
   readonly loadChannels: () => Promise<readonly OpenChannel[]>
   readonly deliver: Deliver
+  /** Defaults to reading health and causes from the database. */
+  readonly contextAt?: PlannerParts['contextAt']
   /** The lease of evaluation; null while this process does not hold it. */
   readonly ownership: () => Ownership | null
   /** Where etcdscope is opened, without a slash at the end. */
@@ -42,9 +44,9 @@ const silencesKeptMs = 30 * 86_400_000
 export function startNotifier(options: NotifierOptions): Notifier {
   const { writer, clock, ownership, log } = options
   const troubles = new Troubles(log)
-  const part = 'notifications wait'
+  const part = 'cannot queue notifications'
   const stop = new AbortController()
-  const planner = new Planner({ ...options, surroundings: readSurroundings(options.reader) })
+  const planner = new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs), ...options })
   const workers = new Map<string, ChannelWorker>()
   let wake = () => {}
   let woken = false

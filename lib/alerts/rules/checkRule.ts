@@ -14,7 +14,7 @@ export function checkRule(rule: AlertRuleInput, recorded: ReadonlySet<string> = 
   checkTexts(rule)
   const { measure } = rule
   if (measure.kind === 'metric' && measure.across === 'each' && measure.by !== undefined && !isQuantile(measure.agg)) {
-    refuse('measure.by', 'labels to keep apart need an aggregation across members')
+    refuse('measure.by', 'grouping labels require an aggregation across members')
   }
   const path = measure.kind === 'expression' ? 'measure.expression' : 'measure'
   checkNode(expressionOf(measure), path, 1, recorded)
@@ -30,7 +30,7 @@ const gravity = { info: 0, warning: 1, critical: 2 } as const
 
 function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
   for (const [at, { value }] of thresholds.entries()) {
-    if (!Number.isFinite(value)) refuse(`thresholds.${at}.value`, 'a threshold is a finite number')
+    if (!Number.isFinite(value)) refuse(`thresholds.${at}.value`, 'the threshold must be a finite number')
   }
   const graver = thresholds.map((one, at) => ({ ...one, at })).sort((a, b) => gravity[a.severity] - gravity[b.severity])
   for (const [index, next] of graver.entries()) {
@@ -46,13 +46,13 @@ function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
     if (nearer) {
       refuse(
         `thresholds.${next.at}.value`,
-        `${next.severity} is graver than ${less.severity}, so its threshold must lie farther ${upward ? 'up' : 'down'} than ${less.value}`,
+        `${next.severity} is more severe than ${less.severity}, so its threshold must be ${upward ? 'above' : 'below'} ${less.value}`,
       )
     }
     if (next.value === less.value && next.forMs <= less.forMs) {
       refuse(
         `thresholds.${next.at}.value`,
-        `${less.severity} could never be told: ${next.severity} fires no later at the same value`,
+        `${less.severity} would never be sent, because ${next.severity} has the same threshold and fires at least as early`,
       )
     }
   }
@@ -73,7 +73,7 @@ function checkTexts({ annotations }: AlertRuleInput): void {
 }
 
 function checkNode(node: AlertExpression, path: string, depth: number, recorded: ReadonlySet<string>): void {
-  if (depth > expressionDepthLimit) refuse(path, `an expression has at most ${expressionDepthLimit} levels`)
+  if (depth > expressionDepthLimit) refuse(path, `an expression can have at most ${expressionDepthLimit} levels`)
   const below = (child: AlertExpression, name: string) => checkNode(child, `${path}.${name}`, depth + 1, recorded)
   switch (node.op) {
     case 'number':
@@ -91,19 +91,21 @@ function checkNode(node: AlertExpression, path: string, depth: number, recorded:
       checkState(node, path)
       return
     case 'aggregate':
-      if (node.by !== undefined && node.without !== undefined) refuse(`${path}.without`, 'give by or without, not both')
+      if (node.by !== undefined && node.without !== undefined)
+        refuse(`${path}.without`, 'set either by or without, not both')
       below(node.of, 'of')
       return
     case 'and':
     case 'or':
     case 'unless':
-      if (isScalar(node.left)) refuse(`${path}.left`, `${node.op} is between measured values, not numbers`)
-      if (isScalar(node.right)) refuse(`${path}.right`, `${node.op} is between measured values, not numbers`)
+      if (isScalar(node.left)) refuse(`${path}.left`, `${node.op} requires series on both sides, not a number`)
+      if (isScalar(node.right)) refuse(`${path}.right`, `${node.op} requires series on both sides, not a number`)
       below(node.left, 'left')
       below(node.right, 'right')
       return
     default:
-      if (isScalar(node.left) && isScalar(node.right)) refuse(path, 'two numbers measure nothing')
+      if (isScalar(node.left) && isScalar(node.right))
+        refuse(path, 'at least one operand must be a metric, a state or a change count')
       below(node.left, 'left')
       below(node.right, 'right')
       return
@@ -121,7 +123,7 @@ function checkMetric(
 ): void {
   const { metric } = node
   const known = metricCatalogue.get(metric)
-  if (known === undefined && !recorded.has(metric)) refuse(`${path}.metric`, `${metric} is no metric that is recorded`)
+  if (known === undefined && !recorded.has(metric)) refuse(`${path}.metric`, `${metric} is not a recorded metric`)
   for (const [at, { op, value }] of node.where.entries()) {
     const fault = op === '=~' || op === '!~' ? regexFault(value) : null
     if (fault !== null) refuse(`${path}.where.${at}.value`, fault)
@@ -129,7 +131,7 @@ function checkMetric(
   const field = path.endsWith('expression') || path.includes('expression.') ? 'fn' : 'agg'
   if (node.op === 'quantile') {
     if (known !== undefined && known.kind !== 'histogram')
-      refuse(`${path}.metric`, `${metric} is a ${known.kind}, and quantiles are of histograms`)
+      refuse(`${path}.metric`, `${metric} is a ${known.kind}, but quantiles require a histogram`)
     return
   }
   if (known === undefined) return
@@ -137,20 +139,21 @@ function checkMetric(
     if (known.kind !== 'gauge')
       refuse(
         `${path}.metric`,
-        `${metric} is a ${known.kind}: ask for its rate or increase${known.kind === 'histogram' ? ', or a quantile' : ''}`,
+        `${metric} is a ${known.kind}. Use rate or increase${known.kind === 'histogram' ? ', or a quantile' : ''}`,
       )
     return
   }
   const counted = ofCounters.includes(node.fn)
   if (known.kind === 'gauge' && counted)
-    refuse(`${path}.${field}`, `${metric} is a gauge, and ${node.fn} is of counters`)
+    refuse(`${path}.${field}`, `${metric} is a gauge, but ${node.fn} requires a counter`)
   if (known.kind !== 'gauge' && !counted)
-    refuse(`${path}.${field}`, `${metric} is a ${known.kind}: ask for its rate or increase`)
-  if (node.fn === 'predict-linear' && node.aheadMs === undefined) refuse(`${path}.aheadMs`, 'how far ahead is missing')
+    refuse(`${path}.${field}`, `${metric} is a ${known.kind}. Use rate or increase`)
+  if (node.fn === 'predict-linear' && node.aheadMs === undefined)
+    refuse(`${path}.aheadMs`, 'predict-linear requires aheadMs')
   if (node.fn !== 'predict-linear' && node.aheadMs !== undefined)
-    refuse(`${path}.aheadMs`, 'only predict-linear looks ahead')
+    refuse(`${path}.aheadMs`, 'aheadMs is only valid with predict-linear')
   if (node.windowMs < leastWindowMs)
-    refuse(`${path}.windowMs`, `a window under ${leastWindowMs / 1000} s holds no two scrapes`)
+    refuse(`${path}.windowMs`, `the window must be at least ${leastWindowMs / 1000} s to contain two scrapes`)
 }
 
 /** Two scrapes at the usual interval. */
@@ -159,11 +162,11 @@ const leastWindowMs = 10_000
 function checkChanges({ where }: Extract<AlertExpression, { op: 'changes' }>, path: string): void {
   for (const [name, value] of Object.entries(where)) {
     if (Array.isArray(value) && value.length === 0)
-      refuse(`${path}.where.${name}`, 'an empty list means nothing; leave it out to mean all')
+      refuse(`${path}.where.${name}`, 'the list must not be empty. Omit it to match everything')
   }
 }
 
 function checkState({ state, windowMs }: Extract<AlertExpression, { op: 'state' }>, path: string): void {
   if (windowMs !== undefined && !windowedStates.has(state))
-    refuse(`${path}.windowMs`, `${state} holds at a moment and has no window`)
+    refuse(`${path}.windowMs`, `${state} does not take a window`)
 }

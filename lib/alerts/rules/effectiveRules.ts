@@ -60,7 +60,8 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
 }
 
 function shadowOf(name: string, inSettings: ReadonlySet<string>, builtin: ReadonlySet<string>): string | null {
-  if (inSettings.has(name)) return 'The settings file has a rule of this name, which is used instead: rename this one.'
-  if (builtin.has(name)) return 'A built-in rule has this name, which is used instead: rename this one.'
+  if (inSettings.has(name))
+    return 'A rule in the configuration file has the same name and takes precedence. Rename this rule.'
+  if (builtin.has(name)) return 'A built-in rule has the same name and takes precedence. Rename this rule.'
   return null
 }

@@ -39,7 +39,7 @@ function matcher(written: LabelMatcher, members: readonly KnownMember[]): LabelM
   const meant = members.filter((one) => matches(labelsOf(one)) !== isNegative)
   const patterns = isPeer ? meant.map(({ id }) => id) : placesOf(meant, members)
   if (patterns.length === 0) {
-    throw new UnknownMember(`no member is known by ${written.name}${written.op}${JSON.stringify(written.value)}`)
+    throw new UnknownMember(`no known member matches ${written.name}${written.op}${JSON.stringify(written.value)}`)
   }
   const value = [...new Set(patterns)].join('|')
   return { name: isPeer ? written.name : 'instance', op: isNegative ? '!~' : '=~', value }

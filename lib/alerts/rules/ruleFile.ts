@@ -28,7 +28,7 @@ export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly K
   }
   const notes: [string, string[]][] = [
     ['Not in this file, because only etcdscope can evaluate them:', left],
-    ['Meant for some clusters, whose jobs etcdscope does not know: add a matcher, or they watch all.', wider],
+    ['These rules are limited to some clusters in etcdscope. Add a job matcher, or they apply to all clusters.', wider],
   ]
   const head = notes
     .filter(([, lines]) => lines.length > 0)

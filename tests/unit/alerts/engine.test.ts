@@ -100,7 +100,7 @@ describe('the engine', () => {
     h.measured = down
     await h.clock.advance(20_000)
     expect(await h.steps()).toEqual(['pending a', 'firing a'])
-    expect(second.told).toEqual(['another process evaluates the rules, standing by'])
+    expect(second.told).toEqual(['another process is evaluating alert rules, standing by'])
     await first.end()
     await h.clock.advance(5_000)
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
@@ -115,7 +115,7 @@ describe('the engine', () => {
     await h.clock.advance(20_000)
     expect(taken).not.toBeNull()
     expect(await h.steps()).toEqual([])
-    expect(first.told).toContain('another process evaluates the rules, standing by')
+    expect(first.told).toContain('another process is evaluating alert rules, standing by')
   })
 
   it('whose write failed does the same round again: each step is stored once, the failure told once', async () => {
@@ -141,7 +141,7 @@ describe('the engine', () => {
     await h.clock.advance(20_000)
     const alerts = await h.record.reader.alerts({}, { limit: 10, after: null })
     expect(alerts.map(({ cluster, phase }) => [cluster.name, phase])).toEqual([['prod', 'firing']])
-    expect(engine.told).toContain('the rules about changes are not evaluated: lab cannot be read')
+    expect(engine.told).toContain('cannot evaluate key change rules: lab cannot be read')
     expect((await h.record.reader.alertEngine()).error).toBe('lab cannot be read')
   })
 

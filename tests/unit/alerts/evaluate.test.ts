@@ -329,7 +329,7 @@ describe('operators between values', () => {
   test('several values on one side are refused, not guessed', () => {
     expect(() =>
       run({ op: 'arithmetic', fn: 'add', left: latest('m'), right: latest('m'), on: ['zone'] }, { m }),
-    ).toThrow('Several values')
+    ).toThrow('Several series')
   })
 
   test('more values than anybody can look at are refused', () => {

@@ -153,7 +153,7 @@ describe('the Prometheus rule file', () => {
   test('leaves out a rule about a peer that nobody knows', () => {
     const where = [{ name: 'to', op: '=', value: 'gone\u0000' }]
     const text = exported({ measure: metric({ metric: 'etcd_network_active_peers', where }) })
-    expect(text).toContain('#   X: no member is known by to="gone\\u0000"\n')
+    expect(text).toContain('#   X: no known member matches to="gone\\u0000"\n')
   })
 
   test.each([

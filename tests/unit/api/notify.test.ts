@@ -188,10 +188,10 @@ describe('channels', () => {
     const body = { name: 'tested', target: hook(receiver.url, { secret: 'canary-hmac' }) }
     const { id } = await answer<Channel>('createChannel', { body })
     const failed = await answer<{ tookMs: number }>('testChannel', { params: { id } })
-    expect(failed).toMatchObject({ ok: false, status: 500, detail: '127.0.0.1 answered 500: you sent ….' })
+    expect(failed).toMatchObject({ ok: false, status: 500, detail: '127.0.0.1 returned HTTP 500: you sent ….' })
     expect((await answer<Channel>('channel', { params: { id } })).health).toMatchObject({
       state: 'failing',
-      lastError: '127.0.0.1 answered 500: you sent ….',
+      lastError: '127.0.0.1 returned HTTP 500: you sent ….',
     })
     expect(await answer('testChannel', { params: { id } })).toMatchObject({ ok: true, status: 200 })
     const { health } = await answer<Channel>('channel', { params: { id } })

@@ -1,5 +1,5 @@
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
-import { alertUrl, type ChannelOf, type Sender } from '../openChannel'
+import { alertUrl, type ChannelOf, runbookUrlOf, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 import { type SendOutcome, sent } from '../sendOutcome'
 
@@ -54,11 +54,12 @@ function alertsUrl(written: string): string {
 }
 
 function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
+  const runbookUrl = runbookUrlOf(externalUrl, alert)
   return {
     labels: nonEmpty(alert.labels),
     annotations: nonEmpty({
       ...annotationsOf(alert),
-      ...(alert.runbookUrl === null ? {} : { runbook_url: alert.runbookUrl }),
+      ...(runbookUrl === null ? {} : { runbook_url: runbookUrl }),
     }),
     startsAt: isoOf(alert.startsMs),
     endsAt: isoOf(alert.firing ? nowMs + holdsMs : (alert.endsMs ?? nowMs)),

@@ -12,7 +12,7 @@ const colours = { info: 0x1565c0, warning: 0xb26a00, critical: 0xb3261e, resolve
 /** An incoming webhook: one line, and one embed an alert. Nothing in it can call people or make a link of its own. */
 export const sendDiscord: Sender<'discord'> = async (channel, delivery, network) => {
   const { url } = channel.target
-  if (url === undefined) return notSent('The URL of the incoming webhook is not set.')
+  if (url === undefined) return notSent('The incoming webhook URL is not set.')
   const { title, parts } = messageText(channel, delivery)
   const { alerts } = delivery.notification
   const room = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))

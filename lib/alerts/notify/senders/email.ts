@@ -74,7 +74,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
     return recipientsOutcome(delivery.key, host, to, info)
   } catch (error) {
     if (error instanceof TargetRefusal) return notSent(error.message)
-    if (deadline.aborted) return notSent(`${host} did not answer within ${network.timeoutMs / 1_000} s.`)
+    if (deadline.aborted) return notSent(`${host} did not respond within ${network.timeoutMs / 1_000} s.`)
     return failureOf(error, host)
   } finally {
     close()
@@ -96,30 +96,33 @@ function recipientsOutcome(key: string, host: string, to: readonly string[], inf
   if (putOff === 0) {
     taken.delete(key)
     const refused = refusals.length
-    return sent(code, `${host} took the mail${refused === 0 ? '' : `, but not for ${refused} of ${to.length}`}.`)
+    return sent(
+      code,
+      `${host} accepted the email${refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`}.`,
+    )
   }
   taken.set(key, new Set([...(taken.get(key) ?? []), ...info.accepted.map(String)]))
   const [oldest] = taken.keys()
   if (taken.size > mailsKept && oldest !== undefined) taken.delete(oldest)
-  return notSent(`${host} puts ${putOff} of ${to.length} recipients off.`, { status: refusals.find(Boolean) ?? 450 })
+  return notSent(`${host} deferred ${putOff} of ${to.length} recipients.`, { status: refusals.find(Boolean) ?? 450 })
 }
 
 const commands: Readonly<Record<string, string>> = {
-  EAUTH: 'it does not accept the user and password',
+  EAUTH: 'authentication failed',
   ETLS: 'it does not offer STARTTLS, or its certificate is not trusted',
-  EENVELOPE: 'it does not accept the sender or a recipient',
-  EMESSAGE: 'it does not accept the message',
+  EENVELOPE: 'the sender or a recipient was rejected',
+  EMESSAGE: 'the message was rejected',
 }
 
 function failureOf(error: unknown, host: string): SendOutcome {
   const code = textOf(error, 'code')
   const status = numberOf(error, 'responseCode')
-  const reason = commands[code] ?? (status === null ? connectionFault(error) : 'it broke the exchange off')
+  const reason = commands[code] ?? (status === null ? connectionFault(error) : 'the SMTP session was aborted')
   // 5xx about this mail is final. 5xx about who we are may be mended, and saving the channel tries again at once:
   // until then seldom, since many servers lock an account out that keeps on trying.
   const isFinal = status !== null && status >= 500
   const refused = isFinal && (code === 'EENVELOPE' || code === 'EMESSAGE')
-  return notSent(`${host} did not take the mail: ${reason}${status === null ? '' : ` (${status})`}.`, {
+  return notSent(`${host} did not accept the email: ${reason}${status === null ? '' : ` (${status})`}.`, {
     ...(status === null ? {} : { status }),
     refused,
     retryAfterMs: isFinal && !refused ? longestRestMs : null,

@@ -1,6 +1,6 @@
 import { messageText } from '../messageText'
 import { isoOf } from '../notification'
-import { alertUrl, type ChannelOf, type Delivery, type Sender } from '../openChannel'
+import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
@@ -49,8 +49,9 @@ function triggerBody(
       links: shown
         .flatMap((alert) => [
           { href: alertUrl(externalUrl, alert), text: alert.rule },
-          ...(alert.runbookUrl === null ? [] : [{ href: alert.runbookUrl, text: `run book of ${alert.rule}` }]),
+          { href: runbookUrlOf(externalUrl, alert), text: `Runbook for ${alert.rule}` },
         ])
+        .filter(({ href }) => href !== null)
         .slice(0, listedAlerts),
       payload: {
         summary: title.slice(0, summaryLimit),
@@ -65,6 +66,7 @@ function triggerBody(
           alerts: shown.map((alert) => ({
             status: alert.firing ? 'firing' : 'resolved',
             summary: alert.summary,
+            health: alert.health,
             surroundings: alert.surroundings,
             labels: alert.labels,
             value: alert.value,

@@ -9,7 +9,7 @@ const partCharacters = 2_800
 /** An incoming webhook: one line of text and one coloured attachment an alert. */
 export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => {
   const { url, channel: room } = channel.target
-  if (url === undefined) return notSent('The URL of the incoming webhook is not set.')
+  if (url === undefined) return notSent('The incoming webhook URL is not set.')
   const { title, parts, leftOut } = messageText(channel, delivery)
   const alerts = delivery.notification.alerts
   return postJson(

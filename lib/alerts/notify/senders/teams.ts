@@ -17,7 +17,7 @@ interface Line {
 /** A workflow that begins with a webhook request: an Adaptive Card. Runs of text, since only they know no Markdown. */
 export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => {
   const { url } = channel.target
-  if (url === undefined) return notSent('The URL of the workflow is not set.')
+  if (url === undefined) return notSent('The workflow URL is not set.')
   const { title, parts } = messageText(channel, delivery)
   const { alerts } = delivery.notification
   const [first] = alerts

@@ -9,7 +9,7 @@ const textLimit = 4_096
 /** Bot API, sendMessage: plain text, without a preview of the links in it. */
 export const sendTelegram: Sender<'telegram'> = async (channel, delivery, network) => {
   const { botToken, chat, url = apiUrl } = channel.target
-  if (botToken === undefined) return notSent('The token of the bot is not set.')
+  if (botToken === undefined) return notSent('The bot token is not set.')
   const { title, parts, leftOut } = messageText(channel, delivery)
   const rest = leftOut === 0 ? [] : [`and ${leftOut} more`]
   return postJson(

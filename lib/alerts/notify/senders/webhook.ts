@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { messageText } from '../messageText'
 import { annotationsOf, commonOf, isoOf } from '../notification'
-import { alertUrl, type ChannelOf, type Delivery, type Sender } from '../openChannel'
+import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 
 /** A message of more alerts is cut; `truncatedAlerts` says by how many. */
@@ -40,7 +40,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
   const { notification, key, externalUrl } = delivery
   const { alerts, groupKey, groupLabels, reason } = notification
   const shown = alerts.slice(0, alertsLimit)
-  const { title, parts } = messageText(channel, delivery)
+  const { title, parts, leftOut } = messageText(channel, delivery)
   return {
     version: '4',
     key,
@@ -48,7 +48,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
     status: alerts.some((alert) => alert.firing) ? 'firing' : 'resolved',
     receiver: channel.name,
     title,
-    ...(channel.template.body === undefined ? {} : { text: parts.join('\n\n') }),
+    text: [...parts, ...(leftOut === 0 ? [] : [`and ${leftOut} more`])].join('\n\n'),
     groupKey,
     groupLabels,
     commonLabels: commonOf(alerts.map((alert) => alert.labels)),
@@ -68,7 +68,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       threshold: alert.threshold,
       comparison: alert.comparison,
       unit: alert.unit,
-      runbookURL: alert.runbookUrl,
+      runbookURL: runbookUrlOf(externalUrl, alert),
       acknowledgedBy: alert.acknowledged?.by ?? null,
     })),
   }

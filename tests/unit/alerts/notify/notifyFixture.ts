@@ -135,6 +135,8 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
           writer,
           loadChannels: async () => current,
           deliver,
+          // Reading the context takes real time, which the fake clock does not wait for. See context.test.ts.
+          contextAt: () => async (alert) => alert,
           ownership: () => owned,
           externalUrl: 'http://etcdscope.test',
           clock,

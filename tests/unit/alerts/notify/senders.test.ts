@@ -63,7 +63,7 @@ describe('a webhook', () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'webhook', url: `${receiver.url}/hook?x=1`, secret: 'sesame' }
     const outcome = await deliver()(openChannel('hook', { target }), delivery({ alerts: [alert, ended] }))
-    expect(outcome).toEqual({ ok: true, status: 200, detail: '127.0.0.1 answered 200.' })
+    expect(outcome).toEqual({ ok: true, status: 200, detail: '127.0.0.1 returned HTTP 200.' })
     const [request] = receiver.requests
     expect(request).toMatchObject({ method: 'POST', path: '/hook?x=1' })
     const timestamp = String(nowMs / 1_000)
@@ -163,7 +163,12 @@ describe('Slack', () => {
     expect(bodyOf(receiver.requests[0])).toMatchObject({
       channel: '#ops',
       text: '[FIRING:1] etcdNoLeader on prod: etcd-1 sees no leader',
-      attachments: [{ color: '#b3261e', text: expect.stringContaining('etcdNoLeader on prod: 0, threshold &lt; 1') }],
+      attachments: [
+        {
+          color: '#b3261e',
+          text: expect.stringContaining('etcdNoLeader (critical) on prod, value 0, threshold &lt; 1'),
+        },
+      ],
     })
     const many = Array.from({ length: 30 }, () => alert)
     await deliver()(openChannel('slack', { target }), delivery({ alerts: many }))
@@ -329,7 +334,11 @@ describe('e-mail', () => {
   it('is sent over SMTP, the key in its Message-ID', async () => {
     const sink = await startSmtpSink()
     const channel = openChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
-    expect(await deliver()(channel, delivery())).toEqual({ ok: true, status: 250, detail: 'mail.test took the mail.' })
+    expect(await deliver()(channel, delivery())).toEqual({
+      ok: true,
+      status: 250,
+      detail: 'mail.test accepted the email.',
+    })
     const [mail] = sink.mails
     expect(mail).toMatchObject({ from: '<scope@example.org>', to: ['<a@example.org>', '<b@example.org>'] })
     expect(mail?.login).toBe(':ann:sesame')
@@ -360,10 +369,10 @@ describe('e-mail', () => {
   })
 
   it.each<[string, string, string, boolean, RegExp]>([
-    ['a refused login', 'AUTH', '535 no', false, /does not accept the user and password \(535\)/],
-    ['a refused recipient', 'RCPT', '550 unknown', true, /does not accept the sender or a recipient \(550\)/],
+    ['a refused login', 'AUTH', '535 no', false, /authentication failed \(535\)/],
+    ['a refused recipient', 'RCPT', '550 unknown', true, /the sender or a recipient was rejected \(550\)/],
     ['a recipient to try later', 'RCPT', '450 busy', false, /\(450\)/],
-    ['a refused message', 'DATA', '554 spam', true, /does not accept the message \(554\)/],
+    ['a refused message', 'DATA', '554 spam', true, /the message was rejected \(554\)/],
     ['a server that is closed', 'GREETING', '421 closed', false, /421/],
   ])('%s is told as such', async (_what, command, answer, refused, detail) => {
     const sink = await startSmtpSink()
@@ -424,10 +433,10 @@ describe('TLS', () => {
     const told = async (host: string, ca: string | null) =>
       (await deliver(undefined, 2_000, ca)(to(host), delivery())).detail
     expect(await told('etcd.test', null)).toMatch(
-      /^etcd\.test cannot be reached: its certificate is of an unknown authority/,
+      /^etcd\.test cannot be reached: its certificate is signed by an unknown CA/,
     )
-    expect(await told('etcd.test', made.otherCa.toString())).toMatch(/of an unknown authority/)
-    expect(await told('another.test', made.ca.toString())).toMatch(/its certificate is of another name/)
+    expect(await told('etcd.test', made.otherCa.toString())).toMatch(/signed by an unknown CA/)
+    expect(await told('another.test', made.ca.toString())).toMatch(/its certificate does not match the hostname/)
     expect(receiver.requests).toEqual([])
     expect(await told('etcd.test', made.ca.toString())).toBe('etcd.test answered 200.')
   })
@@ -452,17 +461,17 @@ describe('whatever the receiver does', () => {
     [
       'a message that is wrong stays wrong',
       { status: 400, body: 'bad\nfield' },
-      { refused: true, detail: '127.0.0.1 answered 400: bad field.' },
+      { refused: true, detail: '127.0.0.1 returned HTTP 400: bad field.' },
     ],
     [
       'a redirect is not followed',
       { status: 307, headers: { location: 'http://127.0.0.1:1/' } },
-      { detail: expect.stringContaining('redirect') },
+      { detail: expect.stringContaining('Redirects are not followed') },
     ],
     [
       'what echoes the secret does not show it',
       { status: 500, body: 'you sent sesame' },
-      { detail: '127.0.0.1 answered 500: you sent ….' },
+      { detail: '127.0.0.1 returned HTTP 500: you sent ….' },
     ],
     [
       'a long answer is cut',
@@ -480,12 +489,12 @@ describe('whatever the receiver does', () => {
     const receiver = await startHttpReceiver()
     receiver.answers.push({ hang: true })
     const outcome = await deliver(undefined, 100)(hook(receiver.url), delivery())
-    expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 did not answer within 0.1 s.' })
+    expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 did not respond within 0.1 s.' })
   })
 
   it('one that is not there is named without the rest of its address', async () => {
     const outcome = await deliver()(hook('http://127.0.0.1:9/token-in-the-path'), delivery())
-    expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 cannot be reached: it refuses the connection.' })
+    expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 cannot be reached: connection refused.' })
   })
 
   it.each([

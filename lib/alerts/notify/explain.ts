@@ -1,0 +1,104 @@
+import type { AlertRuleInput, Cluster } from '../../contract'
+import { causesOf } from '../../query/leaderCauses/causesOf'
+import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store'
+import { wasNeverCompacted } from '../../words/clusterHealth'
+import { formatBytes } from '../../words/format'
+import { windowMsOf } from '../rules/ruleWindow'
+import { topicOf } from '../rules/topicOf'
+import { isoOf, type NotifiedAlert } from './notification'
+
+interface Subject {
+  readonly reader: RecordReader
+  readonly row: ClusterRef
+  readonly cluster: Cluster
+  readonly rule: AlertRuleInput
+  readonly alert: NotifiedAlert
+  readonly nowMs: number
+}
+
+/** A condition becomes true some time after the event behind it, because metrics are scraped at intervals. */
+const detectionLagMs = 2 * 60_000
+/** Ranking the causes of a change takes several queries, and the notification waits for them. */
+const rankedChangesLimit = 10
+
+export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
+
+/** One line of evidence that fits the rule's topic, or null. A database alert never mentions a leader change. */
+export async function explain(subject: Subject): Promise<string | null> {
+  const { cluster, rule } = subject
+  switch (topicOf(rule.measure)) {
+    case 'leadership':
+      return leaderChurnCause(subject)
+    case 'members':
+      return memberEvents(subject)
+    case 'database':
+      return databaseUsage(cluster)
+    case 'recording':
+      return cluster.error === null ? null : `Cause: ${cluster.error}`
+    default:
+      return null
+  }
+}
+
+/** The most frequent cause in the rule's window. Planned changes are the explanation only if there are no others. */
+async function leaderChurnCause(subject: Subject): Promise<string | null> {
+  const changes = await changesBetween(subject, subject.nowMs - windowMsOf(subject.rule.measure), subject.nowMs)
+  const latest = changes.at(-1)
+  if (latest === undefined) return null
+  const notPlanned = changes.filter(({ planned }) => !planned)
+  const candidates = (notPlanned.length > 0 ? notPlanned : changes).slice(-rankedChangesLimit).reverse()
+  const causes = (await Promise.all(candidates.map((change) => firstCause(subject, change)))).filter(
+    (one) => one !== null,
+  )
+  const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
+  const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
+  return [
+    `Likely cause: ${cause?.evidence ?? 'unknown'}.`,
+    ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
+    `Latest change: ${changeSentence(latest)}`,
+  ].join(' ')
+}
+
+/** These events coincide with the start of the alert. They may be its cause or its effect. */
+async function memberEvents(subject: Subject): Promise<string | null> {
+  const { reader, row, rule, alert, nowMs } = subject
+  const pendingMs = rule.thresholds.find(({ severity }) => severity === alert.severity)?.forMs ?? 0
+  const fromMs = alert.startsMs - pendingMs - detectionLagMs
+  const change = (await changesBetween(subject, fromMs, alert.startsMs)).at(-1)
+  const cause = change === undefined ? null : await firstCause(subject, change)
+  const states = (await reader.memberStates(row, fromMs, nowMs)).toSorted((a, b) => a.fromMs - b.fromMs)
+  const down = [...new Map(states.map((one) => [one.memberId, one])).values()].filter(
+    (one) => one.state === 'down' && one.fromMs > fromMs && one.fromMs <= alert.startsMs,
+  )
+  const sentences = [
+    ...down.map((one) => `${one.name} stopped responding at ${utcTime(one.fromMs)}.`),
+    ...(change === undefined ? [] : [changeSentence(change)]),
+    ...(cause === null ? [] : [`${cause.evidence}.`]),
+  ]
+  return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
+}
+
+function databaseUsage(cluster: Cluster): string | null {
+  const { dbSizeBytes, quotaBytes, quota } = cluster
+  if (dbSizeBytes === null || quotaBytes === null) return null
+  return [
+    `Database: ${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used.`,
+    ...(quota.mainPrefix === null ? [] : [`The busiest prefix is ${quota.mainPrefix}.`]),
+    ...(wasNeverCompacted(cluster) ? ['The history has never been compacted.'] : []),
+    ...(quota.reclaimableBytes ? [`Defragmentation would reclaim ${formatBytes(quota.reclaimableBytes)}.`] : []),
+  ].join(' ')
+}
+
+async function changesBetween({ reader, row }: Subject, fromMs: number, toMs: number): Promise<LeaderChangeInput[]> {
+  return (await reader.leaderChanges(row, fromMs, toMs)).toSorted((a, b) => a.atMs - b.atMs)
+}
+
+async function firstCause({ reader, row, nowMs }: Subject, change: LeaderChangeInput) {
+  const [cause] = await causesOf(reader, row, change, nowMs)
+  return cause === undefined || cause.kind === 'unknown' ? null : cause
+}
+
+function changeSentence({ fromName, toName, atMs }: LeaderChangeInput): string {
+  const event = fromName === null || fromName === toName ? 'was elected' : `replaced ${fromName} as`
+  return `${toName} ${event} leader at ${utcTime(atMs)}.`
+}

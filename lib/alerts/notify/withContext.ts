@@ -1,0 +1,60 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Cluster, InputOf } from '../../contract'
+import { cluster as readCluster } from '../../query/service/clusters'
+import type { RecordReader } from '../../store'
+import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
+import { builtInRules } from '../builtin'
+import { effectiveRules } from '../rules/effectiveRules'
+import { explain, utcTime } from './explain'
+import type { NotifiedAlert } from './notification'
+
+export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
+
+const problemsLimit = 3
+const readTimeoutMs = 3_000
+
+/**
+ * Adds the cluster's health and the likely cause to the alerts of one planning round. Both are read when a notification
+ * is queued, so a repeat or a resolution describes its own time. A part that cannot be read in time is omitted,
+ * because a notification without context is better than none.
+ */
+export function contextAt(reader: RecordReader, nowMs: number): WithContext {
+  // A round can contain hundreds of alerts of the same rule and cluster.
+  const [clusters, explanations] = [memo<Cluster>(), memo<string | null>()]
+  let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
+  const explained = async (alert: NotifiedAlert, cluster: Cluster) => {
+    rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
+    const rule = (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
+    const row = await reader.cluster(cluster.name)
+    return rule === undefined || row === null ? null : explain({ reader, row, cluster, rule, alert, nowMs })
+  }
+  return async (alert) => {
+    const cluster = await clusters(alert.cluster, () =>
+      readCluster({ reader, nowMs, version: '' }, { cluster: alert.cluster } as InputOf<'cluster'>),
+    )
+    if (cluster === null) return alert
+    const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs])
+    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster)) : null
+    return {
+      ...alert,
+      health: healthLine(cluster, nowMs),
+      ...(explanation === null ? {} : { surroundings: explanation }),
+    }
+  }
+}
+
+/** The line carries its time, because a receiver that was down gets the notification later. */
+function healthLine(cluster: Cluster, nowMs: number): string {
+  const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
+  return `Current health (${utcTime(nowMs)}): ${findings.map(healthSentence).join('. ')}.`
+}
+
+function memo<T>(): (key: string, read: () => Promise<T>) => Promise<T | null> {
+  const results = new Map<string, Promise<T | null>>()
+  return (key, read) => {
+    const result =
+      results.get(key) ?? Promise.race([read().catch(() => null), delay(readTimeoutMs, null, { ref: false })])
+    results.set(key, result)
+    return result
+  }
+}

@@ -1,0 +1,32 @@
+import type { AlertMeasure, AlertRuleInput } from '../../contract'
+import { plural } from '../../words/format'
+import type { AlertState } from '../evaluation/ruleState'
+import { windowText } from './ruleWindow'
+import { valueText } from './template'
+
+/** For a rule without a summary of its own: "prod: 4 leader changes in the last hour (threshold 3)". */
+export function defaultSummary(
+  { name, measure }: AlertRuleInput,
+  cluster: string,
+  { value, threshold, labels }: Pick<AlertState, 'value' | 'threshold' | 'labels'>,
+  unit: string,
+): string {
+  const series = Object.entries(labels)
+    .filter(([label, text]) => text !== '' && !(label === 'member_id' && labels.member))
+    .map(([label, text]) => `${label} ${text}`)
+  const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
+  if (value === null) return `${cluster}: ${name}: no data${where}`
+  const event = countedEvent(measure)
+  const finding =
+    event === null ? `${name}: ${valueText(value, unit)}` : `${plural(value, event)} in the last ${windowText(measure)}`
+  // Only the rule's name says which keys were counted.
+  const subject = measure.kind === 'changes' ? `${name}: ` : ''
+  return `${cluster}: ${subject}${finding}${where} (threshold ${valueText(threshold, unit)})`
+}
+
+function countedEvent(measure: AlertMeasure): string | null {
+  if (measure.kind === 'changes') return 'change'
+  if (measure.kind !== 'state') return null
+  if (measure.state === 'leader-changes') return 'leader change'
+  return measure.state === 'unplanned-leader-changes' ? 'unplanned leader change' : null
+}
