@@ -19,8 +19,8 @@ const forMs = z
   .max(31 * 86_400_000)
 
 export const ruleThreshold = z.object({
-  severity,
-  value: z.number(),
+  severity: severity.describe('Severity of the alert.'),
+  value: z.number().describe('Threshold, in the unit of the measure.'),
   forMs: forMs.default(0).describe('How long the comparison must be true before the alert fires, in milliseconds.'),
 })
 
@@ -33,10 +33,10 @@ export const ruleName = z
 
 /** A rule as it is written: the body of POST and PUT, and of `alerts.rules` in the settings file. */
 export const alertRuleInput = z.strictObject({
-  name: ruleName,
-  enabled: z.boolean().default(true),
-  measure: alertMeasure,
-  comparison,
+  name: ruleName.describe('Unique rule name. It must begin with a letter.'),
+  enabled: z.boolean().default(true).describe('Whether the rule is evaluated.'),
+  measure: alertMeasure.describe('What the rule measures.'),
+  comparison: comparison.describe('How the measured value is compared with the thresholds.'),
   thresholds: z
     .array(ruleThreshold)
     .min(1)
@@ -52,18 +52,20 @@ export const alertRuleInput = z.strictObject({
     .enum(['keep', 'resolve', 'fire'])
     .default('resolve')
     .describe('What happens to an alert when its series has no data.'),
-  labels: z.record(labelName, text).default({}),
+  labels: z.record(labelName, text).default({}).describe('Labels added to each alert.'),
   annotations: z
     .record(labelName, text)
     .default({})
     .describe(
-      'summary, description, …; {{ value }}, {{ threshold }}, {{ window }}, {{ cluster }} and {{ labels.NAME }} are filled in',
+      'Annotations such as summary and description. ' +
+        'They can use {{ value }}, {{ threshold }}, {{ window }}, {{ cluster }} and {{ labels.NAME }}.',
     ),
   runbookUrl: z
     .url({ protocol: /^https?$/ })
     .max(2_000)
     .nullable()
-    .default(null),
+    .default(null)
+    .describe('URL of the runbook for this alert.'),
 })
 export type AlertRuleInput = z.infer<typeof alertRuleInput>
 

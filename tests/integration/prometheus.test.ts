@@ -127,7 +127,7 @@ it('the queries of the dashboard are PromQL', async () => {
   const queries = some.map((name) => {
     const labels = /ALERTS|members/.test(name) ? { cluster: 'prod' } : {}
     const type = name.endsWith('_total') ? ('counter' as const) : ('gauge' as const)
-    return queryOf({ name, type, help: name, samples: [{ labels, value: 1 }] })
+    return queryOf({ name, type, help: name, labelNames: Object.keys(labels), samples: [{ labels, value: 1 }] })
   })
   const filled = queries.map((query) => query.replace('$cluster', '.*').replace('$__rate_interval', '5m'))
   const rulesOf = filled.map((expr, i) => ({ record: `dashboard:${i}`, expr }))

@@ -1,6 +1,6 @@
 import { settingsChannelName } from '../../contract'
 import type { Scope } from '../common/scope'
-import { type Family, family } from './prometheusText'
+import { type Family, family, withLabel } from './prometheusText'
 
 /** How the channels of notifications are doing, so that somebody else's alerting can watch ours. */
 export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
@@ -11,7 +11,7 @@ export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
   ])
   const names = new Map(channels.map(({ id, name }) => [id, name]))
   const labelsOf = (channelId: string) => ({ channel: names.get(channelId) ?? settingsChannelName(channelId) })
-  return [
+  return withLabel('channel', [
     family('etcdscope_channel_up', 'gauge', 'Whether the last notification was delivered (1 or 0).', [
       ...health.map(({ channelId, failures }) => ({ labels: labelsOf(channelId), value: failures === 0 ? 1 : 0 })),
     ]),
@@ -21,5 +21,5 @@ export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
     family('etcdscope_notifications_given_up', 'gauge', 'Notifications that permanently failed in the last week.', [
       ...counts.map(({ channelId, failed }) => ({ labels: labelsOf(channelId), value: failed })),
     ]),
-  ]
+  ])
 }

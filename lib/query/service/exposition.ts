@@ -4,7 +4,7 @@ import type { Scope } from '../common/scope'
 import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'
 import { health } from './health'
-import { type Family, family, printFamilies, type Sample } from './prometheusText'
+import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
 import { loopSampleMs, type Serving } from './serving'
 
 /** What etcdscope knows of the clusters and of itself, as Prometheus text. Unknown values are left out, never 0. */
@@ -16,17 +16,25 @@ export async function exposedFamilies(scope: Scope, serving: Serving): Promise<r
   const [{ items: clusters }, state] = await Promise.all([listClusters(scope), health(scope)])
   const moves = await leaderMoves(scope)
   return [
-    ...clusterFamilies(clusters),
-    family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', moves),
+    ...withLabel('cluster', clusterFamilies(clusters)),
+    family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', moves, ['cluster', 'planned']),
     ...(await alertFamilies(scope)),
     ...(await channelFamilies(scope)),
     ...processFamilies(scope, serving),
-    family('etcdscope_store_size_bytes', 'gauge', 'Size of the etcdscope database.', [
-      { labels: { engine: state.store.engine }, value: state.store.sizeBytes },
-    ]),
-    family('etcdscope_build_info', 'gauge', 'etcdscope version (the value is always 1).', [
-      { labels: { version: scope.version }, value: 1 },
-    ]),
+    family(
+      'etcdscope_store_size_bytes',
+      'gauge',
+      'Size of the etcdscope database.',
+      [{ labels: { engine: state.store.engine }, value: state.store.sizeBytes }],
+      ['engine'],
+    ),
+    family(
+      'etcdscope_build_info',
+      'gauge',
+      'etcdscope version (the value is always 1).',
+      [{ labels: { version: scope.version }, value: 1 }],
+      ['version'],
+    ),
   ]
 }
 
@@ -40,12 +48,18 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
     reader.alertEngine(),
   ])
   return [
-    family('ALERTS', 'gauge', 'Pending and firing alerts.', [
-      ...open.map(({ labels, rule, phase, severity, cluster }) => ({
-        labels: { ...labels, alertname: rule, alertstate: phase, severity, cluster: cluster.name },
-        value: 1,
-      })),
-    ]),
+    family(
+      'ALERTS',
+      'gauge',
+      'Pending and firing alerts.',
+      [
+        ...open.map(({ labels, rule, phase, severity, cluster }) => ({
+          labels: { ...labels, alertname: rule, alertstate: phase, severity, cluster: cluster.name },
+          value: 1,
+        })),
+      ],
+      ['cluster', 'alertname', 'alertstate', 'severity'],
+    ),
     family(
       'etcdscope_alerts_evaluated_timestamp_seconds',
       'gauge',
@@ -180,6 +194,7 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
           value: cluster.state === state ? 1 : 0,
         })),
       ),
+      ['state'],
     ),
   ]
 }
@@ -199,16 +214,28 @@ function processFamilies(scope: Scope, serving: Serving): Family[] {
     family('process_start_time_seconds', 'gauge', 'Unix start time of the web process.', [
       { labels: {}, value: serving.startedAtMs / 1000 },
     ]),
-    family('etcdscope_event_loop_delay_seconds', 'gauge', 'Event loop delay of the web process since startup.', [
-      { labels: { quantile: '0.5' }, value: delay(50) },
-      { labels: { quantile: '0.99' }, value: delay(99) },
-    ]),
-    family('etcdscope_http_requests_total', 'counter', 'API requests by endpoint and HTTP status.', [
-      ...serving.requests.list().map(({ endpoint, status, count }) => ({
-        labels: { endpoint, status: String(status) },
-        value: count,
-      })),
-    ]),
+    family(
+      'etcdscope_event_loop_delay_seconds',
+      'gauge',
+      'Event loop delay of the web process since startup.',
+      [
+        { labels: { quantile: '0.5' }, value: delay(50) },
+        { labels: { quantile: '0.99' }, value: delay(99) },
+      ],
+      ['quantile'],
+    ),
+    family(
+      'etcdscope_http_requests_total',
+      'counter',
+      'API requests by endpoint and HTTP status.',
+      [
+        ...serving.requests.list().map(({ endpoint, status, count }) => ({
+          labels: { endpoint, status: String(status) },
+          value: count,
+        })),
+      ],
+      ['endpoint', 'status'],
+    ),
     family('etcdscope_stream_subscribers', 'gauge', 'Open event streams.', [
       { labels: {}, value: serving.live.subscribers },
     ]),

@@ -65,7 +65,6 @@ export const queryOf = (family: Family): string => {
 }
 
 function panelOf(family: Family): object {
-  const labels = family.name === 'ALERTS' ? ['cluster', 'alertname', 'severity'] : labelsOf(family)
   return {
     type: 'timeseries',
     title: family.help.replace(/\.$/, ''),
@@ -78,16 +77,13 @@ function panelOf(family: Family): object {
         refId: 'A',
         datasource,
         expr: queryOf(family),
-        legendFormat: labels.map((label) => `{{${label}}}`).join(' ') || family.name,
+        legendFormat: family.labelNames.map((label) => `{{${label}}}`).join(' ') || family.name,
       },
     ],
   }
 }
 
-const labelsOf = ({ samples }: Family) => Object.keys(samples[0]?.labels ?? {})
-/** Those of clusters that have no sample at the moment are named so. */
-const isOfCluster = (family: Family) =>
-  family.name === 'ALERTS' || labelsOf(family).includes('cluster') || /_(cluster|leader|quota|raft)_/.test(family.name)
+const isOfCluster = ({ labelNames }: Family) => labelNames.includes('cluster')
 const isMoment = ({ name }: Family) => /_(timestamp|start_time)_seconds$/.test(name)
 
 function unitOf(family: Family): string {

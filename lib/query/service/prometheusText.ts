@@ -9,11 +9,24 @@ export interface Family {
   readonly name: string
   readonly type: 'gauge' | 'counter'
   readonly help: string
+  /** Declared so that the Grafana dashboard and the metrics reference know them even without samples. */
+  readonly labelNames: readonly string[]
   readonly samples: readonly Sample[]
 }
 
-export function family(name: string, type: Family['type'], help: string, samples: readonly Sample[]): Family {
-  return { name, type, help, samples }
+export function family(
+  name: string,
+  type: Family['type'],
+  help: string,
+  samples: readonly Sample[],
+  labelNames: readonly string[] = [],
+): Family {
+  return { name, type, help, labelNames, samples }
+}
+
+/** Declares a label that all samples of these families have. */
+export function withLabel(name: string, families: readonly Family[]): Family[] {
+  return families.map((one) => ({ ...one, labelNames: [name, ...one.labelNames] }))
 }
 
 /** Families without a known value are left out whole. */

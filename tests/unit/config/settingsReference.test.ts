@@ -1,15 +1,12 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { secretNames } from '@/lib/config/configChannels'
 import { configFile } from '@/lib/config/configSchema'
 import { alertRuleInput, channelInput } from '@/lib/contract'
-
-/**
- * `docs/reference/configuration.md` is made of the schemas that read the file:
- * `npx vitest run --project unit settingsReference --update` writes it anew.
- */
+import { channelKindNames, fieldsOf } from '@/lib/contract/channelKinds'
+import { code, generatedNotice, markdownTable } from '../../support/referencePage'
 
 interface Schema {
-  readonly type?: string
   readonly description?: string
   readonly default?: unknown
   readonly const?: unknown
@@ -18,70 +15,107 @@ interface Schema {
   readonly required?: readonly string[]
   readonly items?: Schema
   readonly oneOf?: readonly Schema[]
-  readonly anyOf?: readonly Schema[]
-  readonly $ref?: string
 }
 
-const jsonOf = (schema: z.ZodType): Schema => z.toJSONSchema(schema, { unrepresentable: 'any' }) as Schema
+interface Key {
+  /** For example, `clusters[].tls.caFile`. */
+  readonly path: string
+  /** Set if the key exists for only one value of `kind`. */
+  readonly kind: string | undefined
+  readonly required: boolean
+  readonly schema: Schema
+}
 
-/** Every key below a schema, with where it stands: `clusters[].tls.caFile`. */
-function rowsOf(schema: Schema, at = '', of = ''): string[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, property]) => {
-    if (property.const !== undefined) return []
-    const path = at === '' ? name : `${at}.${name}`
-    const below = `${path}${property.items ? '[]' : ''}`
-    const inner = property.items ?? property
-    const kinds = inner.oneOf ?? []
+const kindOf = ({ properties }: Schema) => String(properties?.kind?.const)
+
+function keysOf(parent: Schema, prefix = '', kind?: string): Key[] {
+  if (parent.oneOf !== undefined) {
+    const schema = { description: 'Selects which of the following keys apply.', enum: parent.oneOf.map(kindOf) }
+    const variants = parent.oneOf.flatMap((variant) => keysOf(variant, prefix, kindOf(variant)))
+    return [{ path: `${prefix}kind`, kind, required: true, schema }, ...variants]
+  }
+  return Object.entries(parent.properties ?? {}).flatMap(([name, schema]) => {
+    if (schema.const !== undefined) return []
+    const path = prefix + name
+    const required = schema.default === undefined && parent.required?.includes(name) === true
     return [
-      rowOf(path, of, property),
-      ...(kinds.length === 0
-        ? []
-        : [`| \`${path}.kind\` | ${kinds.map((kind) => `\`${kindOf(kind)}\``).join(', ')} |  |`]),
-      ...rowsOf(inner, below, of),
-      ...kinds.flatMap((kind) => rowsOf(kind, below, kindOf(kind))),
+      { path, kind, required, schema },
+      ...keysOf(schema.items ?? schema, `${path}${schema.items ? '[]' : ''}.`, kind),
     ]
   })
 }
 
-/** Schemas of one list differ in a constant. */
-function kindOf({ properties = {} }: Schema): string {
-  return String(Object.values(properties).find(({ const: value }) => value !== undefined)?.const)
+const allKeys = (schema: z.ZodType) => keysOf(z.toJSONSchema(schema, { unrepresentable: 'any' }) as Schema)
+
+/** The schema lets an API update omit stored secrets, but the configuration file must provide them. */
+const requiredTargetKeys = new Set(
+  channelKindNames.flatMap((kind) =>
+    fieldsOf(kind).flatMap(({ name, optional }) => (optional ? [] : `${kind} target.${name}`)),
+  ),
+)
+
+function defaultOf({ path, kind, required, schema: { default: value } }: Key): string {
+  if (required || requiredTargetKeys.has(`${kind} ${path}`)) return '**required**'
+  if (typeof value === 'string') return value
+  const json = JSON.stringify(value ?? null)
+  return ['null', '[]', '{}'].includes(json) ? '' : json
 }
 
-function rowOf(path: string, of: string, property: Schema): string {
-  const choices = property.enum?.map((choice) => `\`${choice}\``).join(', ')
-  const meaning = [property.description, choices].filter((part) => part !== undefined).join(': ')
-  return `| \`${path}\`${of === '' ? '' : ` of ${of}`} | ${escaped(meaning)} | ${escaped(defaultOf(property.default))} |`
+function rowOf(key: Key): string[] {
+  const { path, kind, schema } = key
+  const choices = (schema.items ?? schema).enum?.map(code).join(', ')
+  return [
+    kind === undefined ? code(path) : `${code(path)} (${kind})`,
+    `${schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}`,
+    defaultOf(key),
+  ]
 }
 
-function defaultOf(value: unknown): string {
-  if (value === undefined || (typeof value === 'object' && JSON.stringify(value).length <= 2)) return ''
-  return typeof value === 'string' ? value : JSON.stringify(value)
-}
+const table = (keys: readonly Key[]) => markdownTable(['Key', 'Description', 'Default'], keys.map(rowOf))
 
-const escaped = (text: string) => text.replaceAll('|', '\\|')
-const table = (rows: readonly string[]) => ['| key | meaning | default |', '|---|---|---|', ...rows].join('\n')
+const fileKeys = allKeys(configFile).filter(({ path }) => !/^alerts\.(rules|channels)\[\]/.test(path))
+const ruleKeys = allKeys(alertRuleInput).filter(({ path }) => !path.includes('.expression.'))
+const channelKeys = allKeys(channelInput)
 
-it('docs/reference/configuration.md says what the schemas say', async () => {
-  const page = `# The settings file
+it('every configuration key has a description', () => {
+  const undescribed = [...fileKeys, ...ruleKeys, ...channelKeys].filter(({ schema }) => !schema.description)
+  expect(undescribed.map(({ path }) => path)).toEqual([])
+})
 
-Every key of the YAML file that \`ETCDSCOPE_CONFIG\` names. \`[]\` stands for each entry of a list.
-[Settings](environment.md) shows an example and how durations, sizes and paths are written.
+it('docs/reference/configuration.md matches the schemas', async () => {
+  const sectionOf = ({ path }: Key) => /^(\w+)[.[]/.exec(path)?.[1]
+  const tableOf = (section?: string) => table(fileKeys.filter((key) => sectionOf(key) === section))
+  const nested = [...new Set(fileKeys.map(sectionOf))]
+    .filter(Boolean)
+    .map((name) => `## ${code(name)}\n\n${tableOf(name)}`)
+  const page = `# Configuration file
 
-${table(rowsOf(jsonOf(configFile)).filter((row) => !/`alerts\.(rules|channels)\[\]/.test(row)))}
+${generatedNotice('settingsReference')}
 
-## Each of \`alerts.rules\`
+Set \`ETCDSCOPE_CONFIG\` to the path of a YAML file with these keys. \`[]\` marks the entries of a list. A required key is
+needed only if its parent is present. See [Environment variables](environment.md) for an example and for the format of
+durations, sizes and paths.
 
-An expression (\`measure.kind: expression\`) is written as \`AlertExpression\` in \`/api/v1/openapi.json\`.
+## Top-level keys
 
-${table(rowsOf(jsonOf(alertRuleInput)).filter((row) => !row.includes('.expression.')))}
+${tableOf()}
 
-## Each of \`alerts.channels\`
+${nested.join('\n\n')}
 
-\`url\`, \`secret\`, \`bearerToken\`, \`routingKey\` and \`password\` may be kept out of the file: \`urlFile\` names a file that
-holds it, \`urlEnv\` a variable.
+## \`alerts.rules[]\`
 
-${table(rowsOf(jsonOf(channelInput)))}
+A name in parentheses is the \`kind\` that the key applies to. The format of \`measure.expression\` is defined by
+\`AlertExpression\` in \`/api/v1/openapi.json\`. See [Alerting](../guides/alerting.md) for examples.
+
+${table(ruleKeys)}
+
+## \`alerts.channels[]\`
+
+To keep a secret out of the configuration file, append \`File\` or \`Env\` to its key. For example, \`urlFile\` is the path of
+a file that contains the URL, and \`urlEnv\` is the name of an environment variable. These \`target\` keys support both forms:
+${[...secretNames].map(code).join(', ')}.
+
+${table(channelKeys)}
 `
   await expect(page).toMatchFileSnapshot('../../../docs/reference/configuration.md')
 })

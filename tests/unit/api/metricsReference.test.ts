@@ -1,0 +1,125 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { wantedFamilies, wantedMetric } from '@/lib/collector/members/wantedMetrics'
+import { metricCatalogue } from '@/lib/contract/metricCatalogue'
+import { systemClock } from '@/lib/core/clock'
+import { exposedFamilies } from '@/lib/query/service/exposition'
+import { provideServing, serving } from '@/lib/query/service/serving'
+import { openWriter } from '@/lib/store'
+import { sampleLevels } from '@/lib/store/sql/samples/rollups'
+import { noChannels, openToAll } from '../../support/fakeOperator'
+import { code, generatedNotice, markdownTable } from '../../support/referencePage'
+import { notifyWorld } from '../alerts/notify/notifyFixture'
+import { member } from '../ui/membersFixtures'
+import { ask } from './routes'
+
+/** Serves a database with a live cluster, an alert and a channel. Returns all metrics, with or without samples. */
+async function serveMetrics() {
+  const { reader, operator, databaseUrl, alert } = await notifyWorld()
+  const writer = await openWriter({ databaseUrl, clock: systemClock })
+  onTestFinished(() => writer.close())
+  const nowMs = Date.now()
+  const since = new Date(nowMs).toISOString()
+  await alert('one', 'firing', { labels: {} })
+  await operator.recordChannelTest('hook', { atMs: nowMs, error: null })
+  const document = {
+    ...{ state: 'live', since, error: null, version: '3.5.30', clusterId: 'cafe', endpoint: null, healthy: true },
+    ...{ raftTerm: '118', revision: '900', compactRevision: '1', storedRevision: '900', lagMs: 0, eventsPerSecond: 0 },
+    leader: { memberId: '1b', name: 'etcd-b', since },
+    members: [member('a'), member('b'), member('c')],
+    alarms: [],
+  }
+  await writer.writeSnapshot(await writer.ensureCluster('prod', 'etcd', false), {
+    state: 'live',
+    atMs: nowMs,
+    document,
+  })
+  const version = '1.0.0'
+  const settings = { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] }
+  onTestFinished(
+    provideServing({ access: openToAll, notify: noChannels, reader, operator, version, startedAtMs: nowMs, settings }),
+  )
+  await ask('clusters')
+  return exposedFamilies({ reader, nowMs, version }, serving())
+}
+
+it('every sample on /metrics has the documented type, labels and description', async () => {
+  const documented = new Map((await serveMetrics()).map((family) => [family.name, family]))
+  const text = await (await ask('exposition')).text()
+  const samples = [...text.matchAll(/^(\w+)(\{.*\})? /gm)]
+  expect(samples.map(([, name]) => name)).toEqual(
+    expect.arrayContaining([
+      'ALERTS',
+      'etcdscope_channel_up',
+      'etcdscope_http_requests_total',
+      'etcdscope_collector_state',
+    ]),
+  )
+  for (const [, name = '', labels = ''] of samples) {
+    const family = documented.get(name)
+    expect(text).toContain(`# HELP ${name} ${family?.help}\n# TYPE ${name} ${family?.type}\n`)
+    expect((labels.match(/\w+(?==")/g) ?? []).toSorted(), name).toEqual(family?.labelNames.toSorted())
+  }
+})
+
+it('every scraped metric is in the catalogue with the type that it is stored as', () => {
+  const mismatched = [...wantedFamilies].filter((name) => wantedMetric(name)?.kind !== metricCatalogue.get(name)?.kind)
+  expect(mismatched).toEqual([])
+})
+
+function catalogueTable(includes: (name: string) => boolean): string {
+  const metrics = [...metricCatalogue.values()].filter(({ name }) => includes(name))
+  return markdownTable(
+    ['Metric', 'Type', 'Unit', 'Description'],
+    metrics.map(({ name, kind, unit, help }) => [code(name), kind, unit, help]),
+  )
+}
+
+it('docs/reference/metrics.md matches the exported and collected metrics', async () => {
+  const exported = (await serveMetrics()).map(({ name, type, labelNames, help }) => [
+    code(name),
+    type,
+    labelNames.map(code).join(', '),
+    help,
+  ])
+  const retention = sampleLevels.map(({ widthMs, keptMs }) => [
+    widthMs === 0 ? 'Raw samples' : `${widthMs / 60_000}-minute rollups`,
+    String(keptMs / 86_400_000),
+  ])
+  const isMeasured = (name: string) => name === 'up' || name.startsWith('etcdscope_')
+  const page = `# Metrics
+
+${generatedNotice('metricsReference')}
+
+etcdscope [exports metrics](#exported-metrics) for Prometheus to scrape. It also [collects metrics](#collected-metrics)
+from etcd for its own charts and alert rules.
+
+## Exported metrics
+
+\`GET /metrics\` serves these metrics in the Prometheus text format. If authentication is enabled, scrape it with a viewer
+[API token](../operations/authentication.md) or set \`access.openMetrics: true\`. \`GET /api/v1/grafana-dashboard\` returns a
+Grafana dashboard for them.
+
+A series is omitted while its value is unknown. \`ALERTS\` also has the labels of each alert.
+
+${markdownTable(['Metric', 'Type', 'Labels', 'Description'], exported)}
+
+## Collected metrics
+
+These metrics are stored in the database. Use them in [alert rules](../guides/alerting.md), or query them with
+\`GET /api/v1/clusters/{cluster}/series\`. Per-member series have the labels \`member\` and \`member_id\`. For a counter, the unit
+is that of its rate.
+
+${markdownTable(['Resolution', 'Retention in days'], retention)}
+
+### Measured by etcdscope
+
+${catalogueTable(isMeasured)}
+
+### Scraped from etcd
+
+Not every etcd version provides every metric. A few cumulative values that etcd exposes as gauges are stored as counters.
+
+${catalogueTable((name) => !isMeasured(name) && wantedMetric(name) !== undefined)}
+`
+  await expect(page).toMatchFileSnapshot('../../../docs/reference/metrics.md')
+})
