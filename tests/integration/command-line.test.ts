@@ -132,7 +132,7 @@ it('backup copies one moment of the record while it is written, and the copy is 
   const restored = { env: { DATABASE_URL: `file:${path.join(path.dirname(file), 'restored/etcdscope.db')}` } }
   expect(await runHere(['restore', file], restored)).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/ as in the backup\n$/),
+    out: expect.stringMatching(/ changes restored\n$/),
   })
   expect(await runHere(history, restored)).toEqual(await runHere(history, copy))
   // The keys that lie beside the backup came along.
@@ -142,7 +142,7 @@ it('backup copies one moment of the record while it is written, and the copy is 
   expect(await runHere(['restore', file], restored)).toMatchObject({ code: 1, out: '' })
   writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
   expect((await runHere(['restore', `${file}.gz`], restored)).err).toMatch(
-    /compressed: unpack it with gunzip first\.$/m,
+    /compressed\. Decompress it with gunzip first\.$/m,
   )
 })
 

@@ -124,5 +124,5 @@ describe('a connection that does not come about', () => {
 
 it('says of a cluster without a connection that it has none', async () => {
   const { problem, total } = await now(clusterSettings([])).leases('prod')
-  expect({ total, problem }).toEqual({ total: null, problem: expect.stringContaining('no connection to its etcd') })
+  expect({ total, problem }).toEqual({ total: null, problem: expect.stringContaining('no etcd connection') })
 })

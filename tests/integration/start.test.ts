@@ -48,7 +48,7 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
       'an unwritable data folder',
       [],
       { DATABASE_URL: 'file:./file/etcdscope.db' },
-      /The data folder .*\/file cannot be written/,
+      /The data directory .*\/file is not writable/,
     ],
     [
       'a file that is no database',
@@ -62,7 +62,12 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
       { DATABASE_URL: 'postgresql://me:hush@127.0.0.1:1/scope' },
       /postgresql:\/\/127\.0\.0\.1:1\/scope cannot be opened/,
     ],
-    ['verify without a record', ['verify'], { DATABASE_URL: 'file:./none.db' }, /DATABASE_URL names no database yet/],
+    [
+      'verify without a record',
+      ['verify'],
+      { DATABASE_URL: 'file:./none.db' },
+      /No database exists at .* Set DATABASE_URL/,
+    ],
   ])('%s', (_name, args, env, sentence) => {
     writeFileSync(path.join(folder, 'file'), '')
     writeFileSync(path.join(folder, 'broken.yaml'), '{ clusters: [')
@@ -76,7 +81,7 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
 
   it('a wrong call has a code of its own', () => {
     const { status, stderr } = run(['sevre'], {})
-    expect(stderr).toBe('etcdscope: "sevre" is not a command or option; did you mean "serve"?\n')
+    expect(stderr).toBe('etcdscope: Unknown command "sevre". Did you mean "serve"?\n')
     expect(status).toBe(2)
   })
 
@@ -112,7 +117,7 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
     })
     const status = await new Promise((resolve) => child.once('close', resolve))
     squatter.close()
-    expect(stderr).toBe(`etcdscope: PORT ${port} on 127.0.0.1 is taken by another program; choose another one.\n`)
+    expect(stderr).toBe(`etcdscope: PORT ${port} on 127.0.0.1 is already in use. Choose another port.\n`)
     expect(status).toBe(1)
   })
 })

@@ -82,7 +82,9 @@ it('where settings ask, the log is JSON lines and spans go out by OTLP, both wit
 
   expect(await product.stop()).toBe(0)
   const log = product.output.map((line) => z.looseObject({ process: z.string() }).parse(JSON.parse(line)))
-  expect(log).toContainEqual(expect.objectContaining({ process: 'web', level: 'info', message: 'etcdscope stops.' }))
+  expect(log).toContainEqual(
+    expect.objectContaining({ process: 'web', level: 'info', message: 'etcdscope is shutting down.' }),
+  )
   const told = [...exported().map(({ body }) => body), ...product.output].join('\n')
   expect(told).not.toMatch(/hidden-(?:key|value|path|secret)/)
 })
