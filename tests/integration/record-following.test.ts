@@ -1,3 +1,5 @@
+// @module-tag etcd
+
 import { execFile } from 'node:child_process'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -63,8 +63,9 @@ class EtcdSource implements MemberSource {
     return await this.#answeredAlone(async (connection) => (await connection.range(fresh, { deadlineMs })).header)
   }
 
-  async memberList() {
-    return (await this.#open().memberList({ deadlineMs: memberListDeadlineMs })).members
+  async memberList(clusterId: string) {
+    const { header, members } = await this.#open().memberList({ deadlineMs: memberListDeadlineMs })
+    return header.clusterId === clusterId ? members : []
   }
 
   async hashKv(revision: bigint, signal: AbortSignal) {

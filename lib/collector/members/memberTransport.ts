@@ -48,7 +48,8 @@ export interface MemberSource {
   status(deadlineMs: number): Promise<StatusAnswer>
   /** Of a read that the member answers alone. */
   header(deadlineMs: number): Promise<HeaderAnswer>
-  memberList(): Promise<readonly ListedMember[]>
+  /** Empty if a different cluster responds. */
+  memberList(clusterId: string): Promise<readonly ListedMember[]>
   hashKv(revision: bigint, signal: AbortSignal): Promise<HashAnswer>
   linearizableRead(deadlineMs: number): Promise<void>
   close(): void

@@ -245,7 +245,7 @@ export class StatusPoller {
     for (const { endpoint, clusterId, memberId } of inOrder) {
       if (tries-- === 0) return
       try {
-        const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList()
+        const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList(clusterId)
         if (clusterId !== this.#clusterId) return
         // A gRPC proxy lists itself, without an id.
         const members = (listed ?? []).filter(({ id }) => id !== '0')
