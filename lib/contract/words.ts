@@ -17,6 +17,11 @@ export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'ke
 export const alertStates = [
   'leader-changes', // changes of leader within the window; labels: none
   'unplanned-leader-changes', // of these the ones that nobody asked for and no member restart explains
+  'voting-members', // current voting members
+  'members-down', // voting members that are down or have no leader
+  'quorum-lost', // 1 while quorum is lost
+  'cluster-id-mismatch', // 1 for each endpoint that belongs to another cluster; labels: endpoint
+  'backup-age-hours', // hours since etcd last served a snapshot
   'failures-tolerated', // further member failures until quorum is lost
   'applied-lag', // entries behind the furthest member; labels: member
   'alarm', // 1 for each raised alarm; labels: type, and member unless it is the cluster's

@@ -301,6 +301,8 @@ export interface RecordReader
     cluster: ClusterRef,
     query: {
       metric: string
+      /** Only series that have all of these labels. */
+      labels?: Readonly<Record<string, string>>
       fromMs: number
       toMs: number
       stepMs: number

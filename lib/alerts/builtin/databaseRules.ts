@@ -113,4 +113,26 @@ export const databaseRules: readonly BuiltInRule[] = [
       ],
     },
   ),
+  rule(
+    'etcdBackupTooOld',
+    { kind: 'state', state: 'backup-age-hours' },
+    '>',
+    [['warning', 26, 10 * minute]],
+    {
+      summary: '{{ cluster }}: no etcd snapshot seen for {{ value }}',
+      description: 'No member was seen serving a snapshot to a client in that time.',
+      meaning:
+        'No backup through the Snapshot API was observed. The default threshold suits a daily backup. Disk copies, and snapshots taken while etcdscope was not running, are not detected.',
+      impact: 'A restore would lose every change since the last backup.',
+      diagnosis: [
+        'Check the schedule, log and credentials of the backup job.',
+        'Check the age of the newest backup file.',
+      ],
+      mitigation: [
+        'Run `etcdctl snapshot save`. Maintenance on Members shows the full command.',
+        'Repair the backup job.',
+      ],
+    },
+    { enabled: false },
+  ),
 ]

@@ -1,15 +1,19 @@
-import { type BuiltInRule, minute, rule, second } from './build'
+import { type BuiltInRule, compared, expression, latest, minute, number, rule, second } from './build'
 
 export const leaderRules: readonly BuiltInRule[] = [
   rule(
     'etcdNoLeader',
-    { kind: 'metric', metric: 'etcd_server_has_leader', where: [], agg: 'last', windowMs: 5 * minute, across: 'each' },
+    expression({
+      op: 'unless',
+      left: latest('etcd_server_has_leader'),
+      right: compared(latest('etcd_server_is_learner'), '==', number(1)),
+    }),
     '==',
     [['critical', 0, minute]],
     {
       summary: '{{ cluster }}: {{ labels.member }} has no leader',
       description: 'The member is running, but it is isolated from its peers or the cluster cannot elect a leader.',
-      meaning: 'A running member reports that it has no leader.',
+      meaning: 'A running voting member reports that it has no leader.',
       impact:
         'This member cannot serve writes or linearizable reads. If all members are affected, the cluster is unavailable.',
       diagnosis: [

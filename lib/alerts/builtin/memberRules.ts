@@ -1,81 +1,39 @@
-import {
-  aggregated,
-  type BuiltInRule,
-  both,
-  compared,
-  divided,
-  expression,
-  latest,
-  minute,
-  number,
-  rate,
-  rule,
-  state,
-} from './build'
+import { type BuiltInRule, both, compared, expression, minute, number, rule, second, state } from './build'
 
 export const memberRules: readonly BuiltInRule[] = [
-  rule(
-    'etcdMembersDown',
-    expression({
-      op: 'or',
-      left: compared(aggregated('sum', compared(latest('up'), '==', number(0), true)), '>', number(0)),
-      right: aggregated(
-        'count',
-        compared(
-          aggregated('sum', rate('etcd_network_peer_sent_failures_total', 2 * minute), { by: ['to'] }),
-          '>',
-          number(0.01),
-        ),
-      ),
-    }),
-    '>',
-    [['warning', 0, 20 * minute]],
-    {
-      summary: '{{ cluster }}: {{ value }} member(s) down',
-      description: 'At least one member is not responding, or its peers cannot send messages to it.',
-      meaning: 'A member has been unreachable for longer than a restart normally takes.',
-      impact:
-        'The cluster tolerates fewer failures. It keeps serving requests while a majority of voting members is up.',
-      diagnosis: [
-        'Open Members to see which member is down and since when.',
-        'Check the etcd process, its log, the host and the network between the members.',
-      ],
-      mitigation: [
-        'Restart the member or repair its host.',
-        'If the member cannot be recovered, run `etcdctl member remove` and then `etcdctl member add`. Replace one member at a time.',
-      ],
-    },
-  ),
-  rule(
-    'etcdInsufficientMembers',
-    expression(
-      compared(
-        aggregated('sum', compared(latest('up'), '==', number(1), true)),
-        '<',
-        divided({ op: 'arithmetic', fn: 'add', left: aggregated('count', latest('up')), right: number(1) }, number(2)),
-      ),
-    ),
-    '>=',
-    [['critical', 0, 3 * minute]],
-    {
-      summary: '{{ cluster }}: quorum lost, only {{ value }} member(s) responding',
-      description: 'Without a quorum, the cluster cannot serve writes or linearizable reads.',
-      meaning: 'Fewer than a majority of the voting members are responding.',
-      impact:
-        'Writes and linearizable reads fail. In Kubernetes, running Pods continue, but nothing can be scheduled or changed.',
-      diagnosis: [
-        'Open Members to see which members are down.',
-        'Run `etcdctl endpoint health` from another host to rule out a network problem between etcdscope and the cluster.',
-      ],
-      mitigation: [
-        'Restart the failed members with their existing data until a majority is up.',
-        'If a majority is permanently lost, restore the cluster from a snapshot. Do not use `--force-new-cluster` while the old majority could still return.',
-      ],
-    },
-  ),
+  rule('etcdMembersDown', expression(state('members-down')), '>', [['warning', 0, 20 * minute]], {
+    summary: '{{ cluster }}: {{ value }} member(s) down',
+    description: 'At least one voting member is not responding or is disconnected from its peers.',
+    meaning: 'A member has been unreachable for longer than a restart normally takes.',
+    impact: 'The cluster tolerates fewer failures. It keeps serving requests while a majority of voting members is up.',
+    diagnosis: [
+      'Open Members to see which member is down and since when.',
+      'Check the etcd process, its log, the host and the network between the members.',
+    ],
+    mitigation: [
+      'Restart the member or repair its host.',
+      'If the member cannot be recovered, run `etcdctl member remove` and then `etcdctl member add`. Replace one member at a time.',
+    ],
+  }),
+  rule('etcdInsufficientMembers', expression(state('quorum-lost')), '>', [['critical', 0, 3 * minute]], {
+    summary: '{{ cluster }}: quorum lost',
+    description: 'Without a quorum, the cluster cannot serve writes or linearizable reads.',
+    meaning:
+      'Fewer than a majority of the current voting members respond and have a leader. Learners and removed members do not count.',
+    impact:
+      'Writes and linearizable reads fail. In Kubernetes, running Pods continue, but nothing can be scheduled or changed.',
+    diagnosis: [
+      'Open Members to see which members are down.',
+      'Run `etcdctl endpoint health` from another host to rule out a network problem between etcdscope and the cluster.',
+    ],
+    mitigation: [
+      'Restart the failed members with their existing data until a majority is up.',
+      'If a majority is permanently lost, restore the cluster from a snapshot. Do not use `--force-new-cluster` while the old majority could still return.',
+    ],
+  }),
   rule(
     'etcdQuorumAtRisk',
-    expression(both(state('failures-tolerated'), compared(aggregated('count', latest('up')), '>', number(2)))),
+    expression(both(state('failures-tolerated'), compared(state('voting-members'), '>', number(2)))),
     '<',
     [['warning', 1, 3 * minute]],
     {
@@ -90,6 +48,25 @@ export const memberRules: readonly BuiltInRule[] = [
       ],
     },
   ),
+  // The delay covers a restore: all members have a new cluster ID for a few seconds before the new epoch starts.
+  rule('etcdClusterIdMismatch', { kind: 'state', state: 'cluster-id-mismatch' }, '>', [['critical', 0, 30 * second]], {
+    summary:
+      '{{ cluster }}: {{ labels.endpoint }} belongs to cluster {{ labels.cluster_id }}, expected {{ labels.expected_cluster_id }}',
+    description: 'Clients that use this endpoint read and write the data of a different cluster.',
+    meaning:
+      'An endpoint responds with a different cluster ID. Usually a member lost its data directory and started a new cluster.',
+    impact:
+      'Clients of this endpoint see empty or different data, and their writes do not reach the original cluster. etcdscope does not record from it.',
+    diagnosis: [
+      'Run `etcdctl endpoint status --write-out=fields` against each endpoint and compare the cluster IDs. etcdctl prints them in decimal.',
+      'Check the data directory and the `--initial-cluster` flags of that member.',
+    ],
+    mitigation: [
+      'Stop the member and move its data directory to a safe place. It may contain writes that the original cluster lacks.',
+      'Run `etcdctl member remove` and `etcdctl member add` against the original cluster, then start the member with `--initial-cluster-state=existing`.',
+      "If the endpoint is meant to serve another cluster, remove it from this cluster's endpoints in etcdscope.",
+    ],
+  }),
   rule('etcdMemberLagging', { kind: 'state', state: 'applied-lag' }, '>', [['warning', 5_000, 2 * minute]], {
     summary: '{{ cluster }}: {{ labels.member }} is {{ value }} Raft entries behind',
     description: 'The member applies entries more slowly than the cluster commits them.',

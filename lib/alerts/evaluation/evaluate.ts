@@ -1,6 +1,8 @@
 import type { AlertExpression } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
+import { metricEquivalents } from '../rules/metricEquivalents'
+import { latestPollMs, membershipOf } from './currentMembers'
 import { labelsKey, type Measured } from './measured'
 import { defaultStateWindowMs, lookbackMs } from './needs'
 import { quantiles } from './quantile'
@@ -86,8 +88,11 @@ function read(leaf: Leaf, view: View): readonly Measured[] {
     }
     case 'changes':
       return view.changes(leaf.where, leaf.by, leaf.windowMs)
-    case 'state':
+    case 'state': {
+      const equivalent = metricEquivalents[leaf.state]
+      if (equivalent !== undefined && latestPollMs(view) === null) return vectorOf(equivalent, view)
       return view.state(leaf.state, leaf.windowMs ?? defaultStateWindowMs)
+    }
   }
 }
 
@@ -120,6 +125,8 @@ function latestOf(series: SampleSeries, view: View): number | null {
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
+  // An alarm outlives its member and is still sampled.
+  if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
   return silentSince(view, series.labels.member_id) > newest.atMs ? null : newest.value
 }
 

@@ -1,4 +1,5 @@
 import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
+import { metricEquivalents } from '../rules/metricEquivalents'
 
 /** What an expression reads, so that it is loaded in bulk before anything is evaluated. */
 export interface Needs {
@@ -34,9 +35,12 @@ function add(needs: Needs, node: AlertExpression): void {
     case 'changes':
       needs.changes.push({ where: node.where, by: node.by, windowMs: node.windowMs })
       return
-    case 'state':
+    case 'state': {
       needs.states.push({ state: node.state, windowMs: node.windowMs ?? defaultStateWindowMs })
+      const equivalent = metricEquivalents[node.state]
+      if (equivalent !== undefined) add(needs, equivalent)
       return
+    }
     case 'aggregate':
       add(needs, node.of)
       return

@@ -4,6 +4,7 @@ import type { ClusterRef, RecordReader } from '../../store'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
 import { ChangeTally, groupingBy, selectorTest } from './changeTally'
+import { membershipMetrics } from './currentMembers'
 import type { Measured } from './measured'
 import { lookbackMs, type Needs } from './needs'
 import { SampleStore } from './sampleStore'
@@ -146,7 +147,7 @@ function collect(wanted: readonly Needs[]): Collected {
   // Whether a member answers decides whether its last values still stand.
   const isOfChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
-  if (!isOfChanges) metric('up', lookbackMs)
+  if (!isOfChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
   return { metrics, states, tallies, reads: together(reads) }
 }
 

@@ -3,6 +3,7 @@ import { metricCatalogue } from '../../contract'
 import { durationText } from './durationText'
 import { etcdLabelsOf, etcdLabelsWithout, metricsIn, peersDiffer } from './etcdLabels'
 import { expressionOf } from './expressionOf'
+import { metricEquivalents } from './metricEquivalents'
 import { wordsOf } from './words'
 
 /**
@@ -32,8 +33,9 @@ function isExpressible(node: AlertExpression): boolean {
     case 'number':
       return true
     case 'changes':
-    case 'state':
       return false
+    case 'state':
+      return node.state in metricEquivalents
     case 'latest':
     case 'window':
     case 'quantile':
@@ -52,6 +54,10 @@ function print(node: AlertExpression): string {
   switch (node.op) {
     case 'number':
       return String(node.value)
+    case 'state': {
+      const equivalent = metricEquivalents[node.state]
+      return equivalent === undefined ? '' : print(equivalent)
+    }
     case 'latest':
       return selector(node.metric, node.where)
     case 'window':

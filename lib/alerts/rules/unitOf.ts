@@ -5,6 +5,11 @@ import { type AlertExpression, type AlertStateName, describeMetric, metricCatalo
 const stateUnits: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'count',
   'unplanned-leader-changes': 'count',
+  'voting-members': 'count',
+  'members-down': 'count',
+  'quorum-lost': 'count',
+  'cluster-id-mismatch': 'count',
+  'backup-age-hours': 'hours',
   'failures-tolerated': 'count',
   'applied-lag': 'count',
   alarm: 'count',

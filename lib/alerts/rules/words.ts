@@ -64,6 +64,11 @@ function selectorWords(where: ChangeSelector): string {
 export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'leader changes',
   'unplanned-leader-changes': 'unplanned leader changes',
+  'voting-members': 'current voting members',
+  'members-down': 'voting members that are down or have no leader',
+  'quorum-lost': '1 while quorum is lost',
+  'cluster-id-mismatch': '1 for each endpoint that belongs to another cluster',
+  'backup-age-hours': 'hours since etcd last served a snapshot',
   'failures-tolerated': 'member failures the cluster can tolerate without losing quorum',
   'applied-lag': 'Raft entries by which a member trails the most advanced member',
   alarm: '1 for each raised alarm',

@@ -4,6 +4,7 @@ import { changeCoverage } from '../common/coverage'
 import { timeOf, timeOrNull } from '../common/instant'
 import { type RecordedSnapshot, silenceOf, snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
+import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
 import { quotaForecast } from '../members/quota'
 
@@ -65,7 +66,7 @@ async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
     restrictions: known?.restrictions ?? [],
     alarmsKnown: known?.alarmsKnown ?? true,
     foreign: silence === null ? (known?.foreign ?? []) : [],
-    backup: null,
+    backup: members.length === 0 ? null : await backupOf(scope.reader, row, scope.nowMs),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
 }

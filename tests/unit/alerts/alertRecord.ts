@@ -109,6 +109,19 @@ export class AlertRecord {
           const samples = one.samples.filter(({ atMs }) => atMs > afterMs && atMs <= toMs)
           return metrics.includes(one.metric) && samples.length > 0 ? [{ ...one, samples }] : []
         }),
+      // One point per sample, at the start of its bucket.
+      series: async (_cluster, { metric, labels = {}, fromMs, toMs, stepMs }) =>
+        this.series
+          .filter(
+            (one) =>
+              one.metric === metric && Object.entries(labels).every(([name, value]) => one.labels[name] === value),
+          )
+          .map((one) => ({
+            labels: one.labels,
+            points: one.samples
+              .filter(({ atMs }) => atMs >= fromMs && atMs < toMs)
+              .map(({ atMs, value }) => [atMs - (atMs % stepMs), value] as const),
+          })),
       revisionAt: async () => 99n,
       statusSteps: async (_cluster, _epoch, role) =>
         this.#lanes.filter(({ kind }) => (kind === 'Node') === (role === 'node')),

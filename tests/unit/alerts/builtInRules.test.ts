@@ -68,6 +68,25 @@ function roles(record: AlertRecord, verbs: string[], manager = 'kubectl') {
 
 const kubeSystem = { resource: 'configmaps', namespace: 'kube-system', name: 'coredns', manager: 'kubectl' }
 
+function foreignUntil(record: AlertRecord, end: number) {
+  const labels = { endpoint: 'http://c:2379', cluster_id: 'c2', expected_cluster_id: 'c1' }
+  record.gauge('etcdscope_members', {}, always(3))
+  record.gauge('etcdscope_foreign_endpoint', labels, (m) => (m >= bad && m < end ? 1 : null))
+}
+
+function snapshotsAt(record: AlertRecord, minutes: readonly number[]) {
+  record.gauge('etcd_server_has_leader', memberLabels('a'), always(1))
+  record.counter('grpc_server_handled_total', grpc('OK'), always(1))
+  record.series.push({
+    id: record.series.length + 1,
+    metric: 'grpc_server_handled_total',
+    labels: { ...grpc('OK'), grpc_method: 'Snapshot' },
+    kind: 'counter',
+    bounds: [],
+    samples: minutes.map((m) => ({ atMs: atMinute(m), value: 1, spanMs: 15_000 })),
+  })
+}
+
 interface Case {
   readonly fires: (record: AlertRecord) => void
   /** `severity minute` of each firing, in order of time. */
@@ -85,6 +104,16 @@ const cases: Readonly<Record<string, Case>> = {
     fires: (r) => up(r, { b: from(0, 1), c: from(0, 1) }),
     at: ['critical 33'],
     silent: (r) => up(r, { c: from(0, 1) }),
+  },
+  etcdClusterIdMismatch: {
+    fires: (r) => foreignUntil(r, Number.POSITIVE_INFINITY),
+    at: ['critical 31'],
+    silent: (r) => foreignUntil(r, bad + 0.5),
+  },
+  etcdBackupTooOld: {
+    fires: (r) => snapshotsAt(r, [bad - 0.5 - 26 * 60]),
+    at: ['warning 40'],
+    silent: (r) => snapshotsAt(r, [bad - 0.5 - 26 * 60, bad + 5]),
   },
   etcdNoLeader: {
     fires: (r) => r.gauge('etcd_server_has_leader', memberLabels('c'), from(0, 1)),

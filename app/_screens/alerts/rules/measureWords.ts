@@ -6,6 +6,11 @@ import type { AlertMeasure, AlertRule, AlertRuleInput, AlertStateName } from '@/
 export const stateWords: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'Changes of leader',
   'unplanned-leader-changes': 'Changes of leader without a plan or a restart',
+  'voting-members': 'Current voting members',
+  'members-down': 'Voting members that are down or have no leader',
+  'quorum-lost': 'Quorum is lost',
+  'cluster-id-mismatch': 'Endpoint that belongs to another cluster',
+  'backup-age-hours': 'Hours since etcd last served a snapshot',
   'failures-tolerated': 'Member failures that quorum still tolerates',
   'applied-lag': 'Raft entries behind the furthest member',
   alarm: 'Alarm raised by etcd',

@@ -1,4 +1,5 @@
 import { formatAbout } from '@/lib/words/format'
+import { fromLatestPoll, membershipOf } from '../currentMembers'
 import { labelsKey, type Measured } from '../measured'
 import { lookbackMs } from '../needs'
 import type { SampleSeries } from '../view'
@@ -51,7 +52,18 @@ function labelsOf(series: SampleSeries, names: readonly string[]): Readonly<Reco
 const asIs = (value: number) => value
 const dayMs = 86_400_000
 
-export const appliedLag = newestOf('etcdscope_raft_lag_entries', asIs, ['member'])
+/** Leaves out removed members, and learners, which are expected to lag while they catch up. */
+function ofVoters(state: SampledState): SampledState {
+  return {
+    ...state,
+    at: (view, windowMs) => {
+      const counts = ({ labels }: SampleSeries) => ['voter', 'unknown'].includes(membershipOf(view, labels.member_id))
+      return state.at({ nowMs: view.nowMs, series: (metric) => view.series(metric).filter(counts) }, windowMs)
+    },
+  }
+}
+
+export const appliedLag = ofVoters(newestOf('etcdscope_raft_lag_entries', asIs, ['member']))
 
 /** 1 for each raised alarm. One that is over is a 0, and left out. */
 const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['member', 'type'])
@@ -63,7 +75,20 @@ export const alarm: SampledState = {
       return { ...one, details: { ...one.details, raisedBy: one.labels.member ?? 'etcd' } }
     }),
 }
-export const hashDivergence = newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member'])
+export const hashDivergence = ofVoters(
+  newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']),
+)
+export const votingMembers = newestOf('etcdscope_members', asIs, [])
+export const membersDown = newestOf('etcdscope_members_unhealthy', asIs, [])
+export const quorumLost = newestOf('etcdscope_has_quorum', (hasQuorum) => 1 - hasQuorum, [])
+export const clusterIdMismatch: SampledState = {
+  kind: 'samples',
+  metrics: () => ({ etcdscope_foreign_endpoint: lookbackMs }),
+  at: (view) =>
+    fromLatestPoll(view, 'etcdscope_foreign_endpoint').map(({ labels, value }) => {
+      return { labels: { endpoint: labels.endpoint ?? '' }, value, details: labels }
+    }),
+}
 export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, [])
 
 /** How long a collector may say nothing before its silence counts: some of its intervals, whatever they are. */

@@ -1,4 +1,5 @@
 import { requestsOf } from './auditStates'
+import { backupAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
 import { deletionHangsSeconds } from './deletionState'
 import { writersFight } from './fightState'
@@ -9,10 +10,14 @@ import {
   alarm,
   appliedLag,
   certificateDaysLeft,
+  clusterIdMismatch,
   failuresTolerated,
   hashDivergence,
+  membersDown,
+  quorumLost,
   recordingLag,
   sourceReachable,
+  votingMembers,
 } from './sampledStates'
 import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
@@ -22,6 +27,11 @@ import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workl
 export const stateTable: StateTable = {
   'leader-changes': leaderChanges,
   'unplanned-leader-changes': unplannedLeaderChanges,
+  'voting-members': votingMembers,
+  'members-down': membersDown,
+  'quorum-lost': quorumLost,
+  'cluster-id-mismatch': clusterIdMismatch,
+  'backup-age-hours': backupAgeHours,
   'failures-tolerated': failuresTolerated,
   'applied-lag': appliedLag,
   alarm,

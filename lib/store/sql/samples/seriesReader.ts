@@ -123,12 +123,15 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         .map((row) => ({ metric: textOf(row[0]), kind: wordOf(kindCodes, numberOf(row[1])) }))
     },
 
-    async series(cluster, { metric, fromMs, toMs, stepMs, agg }) {
+    async series(cluster, { metric, labels: wanted = {}, fromMs, toMs, stepMs, agg }) {
       const start = Math.floor(fromMs / stepMs) * stepMs
       const end = Math.ceil(toMs / stepMs) * stepMs
       const segments = segmentsOf(cluster.id, start, end, stepMs)
       const byLabels = new Map<string, Map<number, number>>()
-      for await (const { row, parts } of withRows(ofMetric.all(cluster.id, metric), () => segments)) {
+      const matching = ofMetric
+        .all(cluster.id, metric)
+        .filter((row) => Object.entries(wanted).every(([name, value]) => knownLabels(textOf(row[2]))[name] === value))
+      for await (const { row, parts } of withRows(matching, () => segments)) {
         const kind = wordOf(kindCodes, numberOf(row[1]))
         refuseUnfit(metric, kind, agg)
         const bounds = boundsOf(textOf(row[3]))

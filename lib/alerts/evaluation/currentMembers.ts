@@ -1,0 +1,45 @@
+import { lookbackMs } from './needs'
+import type { StateView } from './states/state'
+import type { SampleSeries } from './view'
+
+/**
+ * A sample stays valid for five minutes, but a removed member must stop counting immediately. The collector writes the
+ * whole member list with one timestamp, so a member that is missing at the latest timestamp has been removed.
+ */
+
+const pollMetric = 'etcdscope_members'
+const votingMetric = 'etcdscope_member_voting'
+export const membershipMetrics = [pollMetric, votingMetric] as const
+
+const newest = (series: SampleSeries, nowMs: number) => series.rows[series.firstAfter(nowMs) - 1]
+
+/** Null if no member list was stored recently, as in imported metrics. */
+export function latestPollMs({ series, nowMs }: StateView): number | null {
+  const atMs = Math.max(...series(pollMetric).flatMap((one) => newest(one, nowMs)?.atMs ?? []))
+  return atMs > nowMs - lookbackMs ? atMs : null
+}
+
+/** The values of a metric that the latest poll wrote. */
+export function fromLatestPoll(view: StateView, metric: string) {
+  const pollMs = latestPollMs(view)
+  return view.series(metric).flatMap((series) => {
+    const sample = newest(series, view.nowMs)
+    return pollMs !== null && sample !== undefined && sample.atMs >= pollMs
+      ? [{ labels: series.labels, value: sample.value }]
+      : []
+  })
+}
+
+const membersByView = new WeakMap<StateView, ReturnType<typeof fromLatestPoll>>()
+
+export function membershipOf(
+  view: StateView,
+  memberId: string | undefined,
+): 'voter' | 'learner' | 'removed' | 'unknown' {
+  const members = membersByView.get(view) ?? fromLatestPoll(view, votingMetric)
+  membersByView.set(view, members)
+  if (memberId === undefined || members.length === 0) return 'unknown'
+  const member = members.find(({ labels }) => labels.member_id === memberId)
+  if (member === undefined) return 'removed'
+  return member.value === 1 ? 'voter' : 'learner'
+}

@@ -1,0 +1,20 @@
+import { backupHistory, scrapeMarker, snapshotTimes } from '@/lib/query/members/backup'
+import { lookbackMs } from '../needs'
+import { newestWithin } from './sampledStates'
+import type { RecordedState } from './state'
+
+/** Hours since the last snapshot, or since the first scrape if none was seen. No value while no member is scraped. */
+export const backupAgeHours: RecordedState = {
+  kind: 'record',
+  metrics: () => ({ [scrapeMarker]: lookbackMs }),
+  async read(reader, cluster, { fromMs, toMs, isNow }) {
+    const before = await backupHistory(reader, cluster, fromMs)
+    const { sinceMs } = isNow ? before : await backupHistory(reader, cluster, toMs)
+    const later = isNow ? [] : await snapshotTimes(reader, cluster, fromMs, toMs)
+    return ({ nowMs, series }) => {
+      const lastMs = later.findLast((atMs) => atMs <= nowMs) ?? before.lastMs ?? sinceMs
+      const isScraped = series(scrapeMarker).some((one) => newestWithin(one, nowMs) !== null)
+      return lastMs === null || !isScraped ? [] : [{ labels: {}, value: Math.max(0, nowMs - lastMs) / 3_600_000 }]
+    }
+  },
+}

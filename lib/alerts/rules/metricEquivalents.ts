@@ -1,0 +1,21 @@
+import type { AlertExpression, AlertStateName } from '../../contract'
+import { aggregated, compared, divided, latest, minute, number, rate } from '../builtin/build'
+
+const members = aggregated('count', latest('up'))
+const withUp = (value: number) => aggregated('sum', compared(latest('up'), '==', number(value), true))
+const sendFailures = aggregated('sum', rate('etcd_network_peer_sent_failures_total', 2 * minute), { by: ['to'] })
+const majority = divided({ op: 'arithmetic', fn: 'add', left: members, right: number(1) }, number(2))
+
+/**
+ * Approximations of the quorum states from etcd's metrics, as in etcd's monitoring mixin. They apply where there is no
+ * member list: in rules exported to Prometheus, and in backtests over imported or older data.
+ */
+export const metricEquivalents: Readonly<Partial<Record<AlertStateName, AlertExpression>>> = {
+  'voting-members': members,
+  'members-down': {
+    op: 'or',
+    left: compared(withUp(0), '>', number(0)),
+    right: aggregated('count', compared(sendFailures, '>', number(0.01))),
+  },
+  'quorum-lost': compared(withUp(1), '<', majority, true),
+}

@@ -1,0 +1,71 @@
+import type { Cluster } from '../../contract'
+import type { ClusterRef, RecordReader } from '../../store/store'
+import { timeOf, timeOrNull } from '../common/instant'
+
+/** When etcd last served a snapshot to a client, from the recorded count of successful Snapshot calls. */
+
+export interface BackupHistory {
+  /** The first scrape in the searched period. Null without any. */
+  readonly sinceMs: number | null
+  readonly lastMs: number | null
+}
+
+/** etcd's snapshot duration histogram is unsuitable: it also counts transfers to lagging members. */
+const snapshots = { metric: 'grpc_server_handled_total', labels: { grpc_method: 'Snapshot', grpc_code: 'OK' } }
+/** Positive in every scrape of a working member. */
+export const scrapeMarker = 'etcd_server_has_leader'
+
+const searchedMs = 90 * 86_400_000
+/** The width of the coarsest rollup, which makes a long search cheap. */
+const coarseStepMs = 600_000
+const fineStepMs = 1_000
+const cachedMs = 5_000
+/** A scrape is stored shortly after its timestamp. */
+const overlapMs = 60_000
+
+const cache = new WeakMap<RecordReader, Map<number, BackupHistory & { readonly atMs: number }>>()
+
+export async function backupOf(reader: RecordReader, cluster: ClusterRef, nowMs: number): Promise<Cluster['backup']> {
+  const { sinceMs, lastMs } = await backupHistory(reader, cluster, nowMs)
+  return sinceMs === null ? null : { lastSnapshotAt: timeOrNull(lastMs), observedSince: timeOf(sinceMs) }
+}
+
+/** After the first call, only the time since the previous call is searched. */
+export async function backupHistory(reader: RecordReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
+  if (!cache.has(reader)) cache.set(reader, new Map())
+  const cached = cache.get(reader)?.get(cluster.id)
+  const known = cached !== undefined && cached.atMs <= atMs ? cached : undefined
+  if (known !== undefined && atMs - known.atMs < cachedMs) return known
+  const fromMs = Math.max(atMs - searchedMs, (known?.atMs ?? 0) - overlapMs)
+  const [sinceMs, lastMs] = await Promise.all([
+    known?.sinceMs ?? find('first', reader, cluster, { metric: scrapeMarker, fromMs, toMs: atMs }),
+    find('last', reader, cluster, { ...snapshots, fromMs, toMs: atMs }),
+  ])
+  const history = { atMs, sinceMs, lastMs: lastMs ?? known?.lastMs ?? null }
+  cache.get(reader)?.set(cluster.id, history)
+  return history
+}
+
+/** Ascending. */
+export function snapshotTimes(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
+  return positiveTimes(reader, cluster, { ...snapshots, fromMs, toMs }, fineStepMs)
+}
+
+type Search = Omit<Parameters<RecordReader['series']>[1], 'agg' | 'stepMs'>
+
+async function find(end: 'first' | 'last', reader: RecordReader, cluster: ClusterRef, search: Search) {
+  const buckets = await positiveTimes(reader, cluster, search, coarseStepMs)
+  for (const fromMs of end === 'first' ? buckets : buckets.reverse()) {
+    const toMs = Math.min(search.toMs, fromMs + coarseStepMs)
+    const times = await positiveTimes(reader, cluster, { ...search, fromMs, toMs }, fineStepMs)
+    // In a backtest, the last bucket may contain only samples after the requested time.
+    const found = times.at(end === 'first' ? 0 : -1)
+    if (found !== undefined) return found
+  }
+  return null
+}
+
+async function positiveTimes(reader: RecordReader, cluster: ClusterRef, search: Search, stepMs: number) {
+  const series = await reader.series(cluster, { ...search, stepMs, agg: 'sum' })
+  return series.flatMap(({ points }) => points.flatMap(([atMs, sum]) => (sum > 0 ? atMs : []))).sort((a, b) => a - b)
+}
