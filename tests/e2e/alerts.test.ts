@@ -81,7 +81,7 @@ describe.each(screens)('the screen $path', ({ path, words }) => {
 
 describe('a rule of one’s own', () => {
   it('is written as a sentence, tried on what was measured, and its threshold moves by keyboard', async () => {
-    const { page, errors } = await openPage('/c/default/alerts/rules/new?back=1h')
+    const { page, errors } = await openPage('/c/default/alerts/rules/new?for=slow-disk&back=1h')
     await page.getByRole('combobox', { name: 'Metric' }).fill('etcd_debugging_mvcc_keys_total')
     await page.getByRole('combobox', { name: 'Aggregation over the window' }).click()
     await page.getByRole('option', { name: 'last', exact: true }).click()
@@ -89,7 +89,7 @@ describe('a rule of one’s own', () => {
     await threshold.fill('100000')
     await page.getByText('Would not have fired in the last hour').waitFor()
     // Below every number of keys there is: it fires as soon as it was measured for long enough.
-    await page.getByRole('textbox', { name: 'How long it must hold' }).fill('0')
+    await page.getByRole('textbox', { name: 'Pending period' }).fill('0')
     await threshold.fill('-1')
     await page.getByText(/Would have fired .* in the last hour/).waitFor()
     await threshold.fill('10')
@@ -105,6 +105,7 @@ describe('a rule of one’s own', () => {
 
   it('is refused at the field that is wrong, and nothing is saved', async () => {
     const { page } = await openPage('/c/default/alerts/rules/new')
+    await page.getByRole('button', { name: 'Slow disk' }).click()
     await page.getByRole('combobox', { name: 'Metric' }).fill('etcd_no_such_metric')
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('Of nothing')
     await page.getByRole('button', { name: 'Save rule' }).click()
@@ -117,12 +118,14 @@ describe('a rule of one’s own', () => {
 
   it('fires at once when the configuration that it names changes, and can be acknowledged', async () => {
     const { page, errors } = await openPage('/c/default/alerts/rules/new')
-    await page.getByRole('radio', { name: 'An expression' }).click()
+    await page.getByRole('radio', { name: 'Expression' }).click()
+    await page.getByRole('combobox', { name: 'Comparison' }).click()
+    await page.getByRole('option', { name: 'above' }).click()
     await page
       .getByRole('textbox', { name: 'Expression, as JSON' })
       .fill('{"op":"changes","where":{"prefix":"/app/config/"},"windowMs":60000}')
     await page.getByRole('textbox', { name: 'Threshold', exact: true }).fill('0')
-    await page.getByRole('textbox', { name: 'How long it must hold' }).fill('0')
+    await page.getByRole('textbox', { name: 'Pending period' }).fill('0')
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('Configuration touched')
     await page.getByRole('button', { name: 'Save rule' }).click()
     await page.waitForURL((url) => !url.pathname.endsWith('/new'))
@@ -147,9 +150,9 @@ describe('a rule of one’s own', () => {
     const { page } = await openPage('/c/default/alerts/rules')
     await page.getByRole('searchbox', { name: 'Find a rule' }).fill('etcdNoLeader')
     await page.getByRole('link', { name: 'etcdNoLeader' }).click()
-    await page.getByRole('textbox', { name: 'How long it must hold' }).first().fill('2 min')
+    await page.getByRole('textbox', { name: 'Pending period' }).first().fill('2 min')
     await page.getByRole('button', { name: 'Save rule' }).click()
-    const reset = page.getByRole('button', { name: /Back to the original/ })
+    const reset = page.getByRole('button', { name: /Reset to default/ })
     await reset.click()
     await reset.click()
     await page.waitForURL(/alerts\/rules(\?|$)/)
@@ -175,11 +178,11 @@ describe('a rule of one’s own', () => {
         .getByLabel('File with rules')
         .setInputFiles({ name: 'rules.yaml', mimeType: 'application/yaml', buffer: Buffer.from(text) })
     await choose(yaml.replace('state: alarm', 'state: alrm'))
-    await page.getByRole('status').filter({ hasText: 'filledFromGit) is wrong at measure' }).waitFor()
-    expect(await page.getByRole('button', { name: 'Take them' }).count()).toBe(0)
+    await page.getByRole('status').filter({ hasText: 'filledFromGit) is invalid at measure' }).waitFor()
+    expect(await page.getByRole('button', { name: 'Apply' }).count()).toBe(0)
     await choose(yaml)
     await page.getByText('rules.yaml adds filledFromGit.').waitFor()
-    await page.getByRole('button', { name: 'Take them' }).click()
+    await page.getByRole('button', { name: 'Apply' }).click()
     await page.getByRole('searchbox', { name: 'Find a rule' }).fill('filledFromGit')
     await page.getByRole('link', { name: 'filledFromGit' }).waitFor()
     const exported = await fetch(`${product.address}/api/v1/alert-rule-code`).then((answer) => answer.text())

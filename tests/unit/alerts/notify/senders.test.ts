@@ -438,7 +438,7 @@ describe('TLS', () => {
     expect(await told('etcd.test', made.otherCa.toString())).toMatch(/signed by an unknown CA/)
     expect(await told('another.test', made.ca.toString())).toMatch(/its certificate does not match the hostname/)
     expect(receiver.requests).toEqual([])
-    expect(await told('etcd.test', made.ca.toString())).toBe('etcd.test answered 200.')
+    expect(await told('etcd.test', made.ca.toString())).toBe('etcd.test returned HTTP 200.')
   })
 })
 
