@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type EndpointName, endpoints } from '@/lib/contract'
 import { provideServing } from '@/lib/query/service/serving'
@@ -58,7 +58,6 @@ beforeAll(async () => {
       spanMs: 5_000,
     },
   ])
-  await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
   const withdraw = provideServing({
     access: openToAll,
     notify: noChannels,
@@ -73,6 +72,11 @@ beforeAll(async () => {
   })
   undo.push(withdraw, store.close)
 })
+// A collector snapshot goes stale after five seconds, so each test needs a fresh one.
+beforeEach(async () => {
+  await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
+})
+
 afterAll(async () => {
   for (const step of undo) await step()
 })
