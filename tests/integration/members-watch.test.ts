@@ -165,7 +165,7 @@ describe('endpoints that are wrong', () => {
     try {
       await until('a view', () => own.watch.view() !== null)
       expect(own.view()).toMatchObject({ clusterId: null, leader: null, healthy: null, revision: null })
-      expect(own.view().error).toMatch(/No member answers: .*127\.0\.0\.1:9/)
+      expect(own.view().error).toMatch(/No member responds: .*127\.0\.0\.1:9/)
     } finally {
       await own.watch.stop()
     }

@@ -54,7 +54,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
           <b className="mono" title={[member.id, ...member.clientUrls].join('\n')}>
             {memberName(member)}
           </b>
-          <small className={role === 'not answering' ? 'tone-critical' : undefined}>
+          <small className={role === 'down' ? 'tone-critical' : undefined}>
             {role === 'leader' ? <b>leader</b> : role}
             {since !== null && (
               <>
@@ -110,7 +110,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
       head: 'Agreement',
       width: 'minmax(90px, 1fr)',
       text: ({ member }) => member.hash?.value ?? '',
-      cell: ({ member, role }) => (role === 'not answering' ? <Missing /> : <Agreement member={member} />),
+      cell: ({ member, role }) => (role === 'down' ? <Missing /> : <Agreement member={member} />),
     },
     {
       id: 'alarms',

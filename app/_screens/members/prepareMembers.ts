@@ -9,7 +9,7 @@ import { memberSeries } from './prepareMemberSeries'
 export interface MemberRow {
   readonly member: Member
   /** Unknown while no collector looks: what it said last is no news of the member. */
-  readonly role: 'leader' | 'learner' | 'follower' | 'not answering' | 'unknown'
+  readonly role: 'leader' | 'learner' | 'follower' | 'down' | 'unknown'
   /** RFC 3339; of a leader, when it is known. */
   readonly since: string | null
   /** Entries behind the newest of all members; null when it does not answer. */
@@ -63,7 +63,7 @@ const now = (member: Member, value: number | null | undefined) => (member.latenc
 
 function roleOf(member: Member): MemberRow['role'] {
   if (member.isLeader) return 'leader'
-  if (member.latencyMs === null) return healthOf(member) === 'unhealthy' ? 'not answering' : 'unknown'
+  if (member.latencyMs === null) return healthOf(member) === 'unhealthy' ? 'down' : 'unknown'
   return member.isLearner ? 'learner' : 'follower'
 }
 
@@ -98,7 +98,7 @@ export interface VersionTrouble {
   readonly losing: readonly Member['knownBugs'][number][]
   readonly others: readonly Member['knownBugs'][number][]
   /** The first release that fixes all of them. */
-  readonly mendedIn: string
+  readonly fixedIn: string
 }
 
 /** One for each version that runs and has known faults: in the middle of an upgrade there are several. */
@@ -115,7 +115,7 @@ export function versionTroubles(members: readonly Member[]): readonly VersionTro
         members: versions.length === 1 ? null : own.map(memberName).join(', '),
         losing: bugs.filter((bug) => needsPatch(version, bug)),
         others: bugs.filter((bug) => !needsPatch(version, bug)),
-        mendedIn: bugs.map((bug) => bug.fixedIn).reduce((a, b) => (byNumber(a, b) < 0 ? b : a)),
+        fixedIn: bugs.map((bug) => bug.fixedIn).reduce((a, b) => (byNumber(a, b) < 0 ? b : a)),
       },
     ]
   })

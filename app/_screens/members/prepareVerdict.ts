@@ -65,18 +65,6 @@ export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]
   ]
 }
 
-/** What to do about members that differ, and about alarms, in the order in which it helps. */
-export function adviceWords({ alarms }: SteadyCluster, members: readonly Member[]): readonly string[] {
-  const differing = members.filter((member) => member.agrees === false)
-  const isMajority = members.some((member) => member.agrees === true)
-  const replace = `Save a snapshot from a member that agrees. Then replace ${namesOf(differing)}: etcdctl member remove, an empty data folder, etcdctl member add`
-  const compare = 'No majority tells which member is right: compare what they hold before you replace one'
-  return [
-    ...(differing.length === 0 ? [] : [isMajority ? replace : compare]),
-    ...(alarms.length === 0 ? [] : ['Writes are refused until the cause is mended and you run: etcdctl alarm disarm']),
-  ]
-}
-
 /**
  * Since when the leader leads: the collector knows it from its own start on, the record of changes also before. Null
  * when neither saw it begin.

@@ -61,7 +61,8 @@ export function memberScrape(
     series,
     overLimit,
     quotaBytes: quota === 0 ? null : quota,
-    compactRevision: compacted !== null && compacted >= 0 ? BigInt(Math.round(compacted)) : null,
+    // etcd reports -1 until the first compaction.
+    compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
     indexLook: indexLookOf(families),
     alarms: scrapedAlarms(familyNamed(families, 'etcd_debugging_server_alarms')?.series ?? []),
   }

@@ -93,7 +93,7 @@ export class MetricsScraper {
         const id = writtenBy(families)
         const writer = id === null ? (member ?? memberAt(url, members)) : members.find((m) => m.id === id)
         if (writer == null) {
-          this.#sayOnce(`${url}/metrics`, 'belongs to no known member')
+          this.#sayOnce(`${url}/metrics`, 'does not belong to a known member')
           return []
         }
         this.#said.delete(`${url}/metrics`)
@@ -113,13 +113,14 @@ export class MetricsScraper {
       return families
     } catch (error) {
       if (error instanceof ScopeError && error.subject === 'metricsUrls') this.#misplaced.set(url, error.message)
-      if (!signal.aborted) this.#sayOnce(`${url}/metrics`, `is not scraped: ${sentenceOf(error)}`)
+      if (!signal.aborted) this.#sayOnce(`${url}/metrics`, `could not be scraped: ${sentenceOf(error)}`)
       return null
     }
   }
 
   #samplesOf(scrape: MemberScrape, member: ScrapedMember): SampleInput[] {
-    if (scrape.overLimit > 0) this.#sayOnce(member.name, `has ${scrape.overLimit} series more than are kept`)
+    if (scrape.overLimit > 0)
+      this.#sayOnce(member.name, `exceeds the series limit: ${scrape.overLimit} series were dropped`)
     if (scrape.quotaBytes !== null) this.#quotaBytes.set(member.id, scrape.quotaBytes)
     this.#alarms.set(member.id, scrape.alarms)
     const previous = this.#previous.get(member.id) ?? null

@@ -134,8 +134,8 @@ describe('the scraper', () => {
     expect((await round()).map((s) => s.labels)).toEqual([{ member: 'm1', member_id: 'a1' }])
     await round()
     expect(logs.sort()).toEqual([
-      'http://h:2/metrics belongs to no known member',
-      'http://h:3/metrics is not scraped: refused',
+      'http://h:2/metrics does not belong to a known member',
+      'http://h:3/metrics could not be scraped: refused',
     ])
   })
 })

@@ -254,7 +254,7 @@ describe('the rows of the table', () => {
     ]
     const rows = prepareMembers(clusterOf(members), members, none, null)
     expect(rows.map((row) => row.raftLag)).toEqual([3n, 0n, null])
-    expect(rows.map((row) => row.role)).toEqual(['follower', 'leader', 'not answering'])
+    expect(rows.map((row) => row.role)).toEqual(['follower', 'leader', 'down'])
   })
 
   it('gives the leader, and nobody else, its since', () => {
@@ -314,8 +314,8 @@ describe('the rows of the table', () => {
       member('c', { version: '3.5.30', knownBugs: [bug('3.5.33')] }),
     ]
     expect(versionTroubles(running)).toMatchObject([
-      { version: '3.5.8', members: 'etcd-a, etcd-b', losing: [old[0]], others: [old[1], old[2]], mendedIn: '3.5.33' },
-      { version: '3.5.30', members: 'etcd-c', losing: [], others: [bug('3.5.33')], mendedIn: '3.5.33' },
+      { version: '3.5.8', members: 'etcd-a, etcd-b', losing: [old[0]], others: [old[1], old[2]], fixedIn: '3.5.33' },
+      { version: '3.5.30', members: 'etcd-c', losing: [], others: [bug('3.5.33')], fixedIn: '3.5.33' },
     ])
     expect(versionTroubles(running.slice(0, 2))).toMatchObject([{ members: null }])
     expect(versionTroubles([member('a'), silent('b')])).toEqual([])

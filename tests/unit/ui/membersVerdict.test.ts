@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { adviceWords, changeWords, prepareVerdict } from '@/app/_screens/members/prepareVerdict'
+import { changeWords, prepareVerdict } from '@/app/_screens/members/prepareVerdict'
 import type { Cluster, LeaderChange, Member } from '@/lib/contract'
 import { clusterOf, type Letter, leaderChange, member, NOW_MS, silent, threeMembers } from './membersFixtures'
 
@@ -220,30 +220,6 @@ describe('the verdict on the members', () => {
   it('names learners', () => {
     const { notes } = verdict([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
     expect(notes).toContain('Non-voting learner: ff')
-  })
-})
-
-describe('the advice', () => {
-  const corrupt: Partial<Cluster> = { alarms: [{ memberId: '0', type: 'CORRUPT' }] }
-  const apart = (...agrees: boolean[]) =>
-    agrees.map((one, at) => member((['a', 'b', 'c'] as const)[at] ?? 'a', { agrees: one }))
-  it.each([
-    { name: 'nothing to do', members: threeMembers(), cluster: {}, starts: [] },
-    {
-      name: 'one differs, and etcd has seen it',
-      members: apart(false, true, true),
-      cluster: corrupt,
-      starts: ['Save a snapshot from a member that agrees. Then replace etcd-a: ', 'Writes are refused until '],
-    },
-    {
-      name: 'no majority',
-      members: apart(false, false),
-      cluster: {},
-      starts: ['No majority tells which member is right'],
-    },
-  ])('$name', ({ members, cluster, starts }) => {
-    const words = adviceWords(clusterOf(members, cluster), members)
-    expect(words.map((sentence, at) => sentence.slice(0, starts[at]?.length))).toEqual(starts)
   })
 })
 
