@@ -173,7 +173,7 @@ describe('a fault of a real cluster', () => {
     expect(change).toMatchObject({ fromName: name, planned: false })
     await memberOf(name).start()
     await alerts.step('MemberDown', 'resolved', fromMs)
-    await firstCause(change, 'member-restart')
+    await firstCause(change, 'crash')
     await settled()
     expect(await stepped('firing', fromMs)).not.toContain('Churn')
   }, 60_000)

@@ -30,6 +30,9 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     cluster = await startEtcd({ version, members: 3 })
     watching = watchMembers(cluster)
     await watching.settled()
+    // The idle connection to the leader is opened after the first poll.
+    const polls = watching.views.length
+    await until('another poll', () => watching.views.length > polls)
   }, 60_000)
 
   it('a killed leader is one unplanned change with its leaderless time, and its lane says down', async () => {
@@ -72,11 +75,11 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
   }, 60_000)
 
-  it('a leader that is stopped gracefully hands over, and the change is unplanned because it went away', async () => {
+  it('a leader that is stopped gracefully hands over, and the change is planned', async () => {
     const old = leaderName()
     await processOf(old).stop()
     await until('the change', () => watching.writer.changes.length > 0)
-    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
+    expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: true, transition: 'shutdown' }])
   }, 60_000)
 
   it('a leader that hangs is voted out: unplanned', async () => {

@@ -10,7 +10,15 @@ import type { MemberLook } from './leaderView'
 import type { MemberRoutes, Route } from './memberRoutes'
 import { MemberSights } from './memberSights'
 import type { ListedMember } from './memberTransport'
-import { askStatus, lookMs, type ReadOutcome, type RouteAnswer, readThrough, type Timing } from './statusRound'
+import {
+  askStatus,
+  expectedLatencyMs,
+  lookMs,
+  type ReadOutcome,
+  type RouteAnswer,
+  readThrough,
+  type Timing,
+} from './statusRound'
 import { UnprivilegedStatus } from './unprivilegedStatus'
 import type { VitalSigns } from './vitals'
 
@@ -265,7 +273,7 @@ export class StatusPoller {
 }
 
 /** Far above any healthy read; what takes longer on this cluster has longer. */
-const readLimitMs = ({ latenciesMs }: Route) => Math.min(5_000, Math.max(lookMs, 4 * Math.max(0, ...latenciesMs)))
+const readLimitMs = ({ latenciesMs }: Route) => Math.min(5_000, Math.max(lookMs, 4 * expectedLatencyMs(latenciesMs)))
 
 function lookOf({ id, name, isLearner, sight, status, askedMs }: KnownMember): MemberLook {
   const own = { memberId: id, name, isLearner }

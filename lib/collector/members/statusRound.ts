@@ -85,7 +85,16 @@ export async function askStatus(
 /** What this member may take: several times what it took lately, so that a distant or loaded one is not silent. */
 function limitOf({ latenciesMs }: Route, answerMs: number | null): number {
   if (answerMs !== null) return answerMs
-  return Math.min(answerBoundsMs.max, Math.max(answerBoundsMs.min, 4 * Math.max(0, ...latenciesMs)))
+  return Math.min(answerBoundsMs.max, Math.max(answerBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)))
+}
+
+/**
+ * The upper quartile, or the latest latency if that is higher. One request that waited for a member to start or resume
+ * must not delay the detection of its next failure.
+ */
+export function expectedLatencyMs(latenciesMs: readonly number[]): number {
+  const sorted = [...latenciesMs].sort((a, b) => a - b)
+  return Math.max(sorted[Math.floor((sorted.length - 1) * 0.75)] ?? 0, latenciesMs.at(-1) ?? 0)
 }
 
 async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Promise<Ask> {
@@ -94,7 +103,7 @@ async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId
   if (open !== null && open.outcome === null) return open
   // Answered since the last look: late, and used now.
   if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
-  const waitMs = Math.min(limitMs, Math.max(lookMs, 2 * Math.max(0, ...route.latenciesMs)))
+  const waitMs = Math.min(limitMs, Math.max(lookMs, 2 * expectedLatencyMs(route.latenciesMs)))
   for (let tries = 1; ; tries++) {
     const ask = begin(route, limitMs, timing, clusterId)
     let standstills: number
