@@ -92,7 +92,7 @@ it(
     expect(await (await fetch(first.address)).text()).toContain('<html')
     expect(first.output).toContain(`data      ${path.join(clone, 'data/etcdscope.db')}`)
     await first.interrupt()
-    expect(first.output).toContain('etcdscope stops.')
+    expect(first.output).toContain('etcdscope is shutting down.')
     await until('every process to end', () => leftBehind(clone).length === 0, 10_000)
     // The clone is somebody else's, which git would refuse.
     const status = ['-c', `safe.directory=${clone}`, 'status', '--porcelain']
@@ -108,7 +108,7 @@ it(
       expect(second.output).toContain('watching  default: http://127.0.0.1:')
       await liveCluster(second.address, 'default')
       await second.endByPid()
-      expect(second.output).toContain('etcdscope stops.')
+      expect(second.output).toContain('etcdscope is shutting down.')
       await until('every process to end', () => leftBehind(clone).length === 0, 10_000)
     } finally {
       await cluster.stop()
@@ -238,7 +238,7 @@ if (isLongRun)
       )
       const page = await fetch(`http://127.0.0.1:${port}/sign-in`)
       expect([page.status, await page.text()]).toEqual([200, expect.stringContaining('<html')])
-      expect(said).toMatch(/sign in {3}http:\S+ makes the first admin/)
+      expect(said).toMatch(/sign in {3}http:\S+ creates the first admin/)
       expect(said).not.toMatch(/EROFS|EACCES|read-only/i)
     } finally {
       child.kill('SIGTERM')

@@ -32,16 +32,19 @@ interface ClusterStatus {
 export const status = question(
   {
     name: 'status',
-    summary: 'how the clusters are: members, leader, quota, record, firing alerts',
+    summary: 'show cluster health, recording state and firing alerts',
     options: {
       ...clusterOption,
-      check: { help: 'exit code 1 when something needs attention, for scripts and probes' },
+      check: { help: 'exit with code 1 if a cluster needs attention' },
     },
     examples: [
-      { line: 'etcdscope status', does: 'every cluster on one screen' },
-      { line: 'etcdscope status --check >/dev/null || page-somebody', does: 'as a check of a monitoring system' },
+      { line: 'etcdscope status', does: 'show the status of all clusters' },
+      {
+        line: 'etcdscope status --check >/dev/null || echo "etcd needs attention"',
+        does: 'use the exit code in a monitoring script',
+      },
     ],
-    exitCodes: { 1: 'with --check: a cluster needs attention or a critical alert fires; otherwise failure' },
+    exitCodes: { 1: 'an error occurred or, with --check, a cluster needs attention or a critical alert is firing' },
   },
   async ({ cluster: named, check }, { source, terminal, asJson, printJson }) => {
     const { items } = await source.ask('clusters', {})
@@ -56,7 +59,7 @@ export const status = question(
       found.push({ cluster, members: members.items, firing })
     }
     if (asJson) await printJson(found)
-    else if (found.length === 0) terminal.note('Nothing has been recorded yet: there is no cluster.')
+    else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
     else await terminal.write(found.map((one) => screenOf(one, terminal)).join('\n'))
     return check && !found.every(isWell) ? 1 : 0
   },
