@@ -4,12 +4,13 @@ import { useState } from 'react'
 import { formatMoment } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
+import { Button, LinkButton } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 import { causeHref, incidentHref, ruleHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { notifiedWords } from './prepareAlerts'
 
-/** What one can do about an alert, and who was told of it. With `wholeRule` a silence takes in all places of its rule. */
+/** An alert's actions and delivery status. With `wholeRule`, a silence covers every alert of its rule. */
 export function AlertActions({ alert, wholeRule = false }: { alert: Alert; wholeRule?: boolean }) {
   const { nowMs } = useRange()
   const [noting, setNoting] = useState(false)
@@ -22,32 +23,20 @@ export function AlertActions({ alert, wholeRule = false }: { alert: Alert; whole
   return (
     <>
       <div className="alert-links">
-        {alert.leaderChangeTerm !== null && (
-          <a className="link" href={incidentHref(cluster, alert.leaderChangeTerm)}>
-            Incident
-          </a>
-        )}
-        {cause !== null && !wholeRule && (
-          <a className="link" href={cause.href}>
-            {cause.words}
-          </a>
-        )}
-        <a className="link" href={ruleHref(cluster, alert.ruleId)}>
-          Rule
-        </a>
-        {maySilence && !isOver && (
-          <a className="link" href={silenceHref(cluster, labels)}>
-            Silence
-          </a>
-        )}
         {mayAcknowledge && !isOver && alert.acknowledged === null && !wholeRule && (
-          <button type="button" className="link" aria-expanded={noting} onClick={() => setNoting(!noting)}>
+          <Button icon="check" aria-expanded={noting} onClick={() => setNoting(!noting)}>
             Acknowledge
-          </button>
+          </Button>
         )}
+        {maySilence && !isOver && <LinkButton href={silenceHref(cluster, labels)}>Silence</LinkButton>}
+        {alert.leaderChangeTerm !== null && (
+          <LinkButton href={incidentHref(cluster, alert.leaderChangeTerm)}>Latest incident</LinkButton>
+        )}
+        {cause !== null && !wholeRule && <LinkButton href={cause.href}>{cause.words}</LinkButton>}
+        <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>
         {alert.runbookUrl !== null && (
-          <a className="link" href={alert.runbookUrl} rel="noreferrer" target="_blank">
-            Run-book
+          <a className="btn" href={alert.runbookUrl} rel="noreferrer" target="_blank">
+            Runbook
           </a>
         )}
         <span className="dim">{stateWords(alert, nowMs)}</span>
@@ -63,6 +52,6 @@ function stateWords(alert: Alert, nowMs: number): string {
     return `acknowledged by ${by} ${formatMoment(Date.parse(at), nowMs)}${note === '' ? '' : `: ${note}`}`
   }
   if (alert.silencedBy !== null) return 'silenced'
-  if (alert.supersededBy !== null) return 'a graver alert of the same rule fires'
+  if (alert.supersededBy !== null) return 'a more severe alert of the same rule is firing'
   return notifiedWords(alert)
 }

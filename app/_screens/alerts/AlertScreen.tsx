@@ -3,25 +3,28 @@
 import { useQuery } from '@tanstack/react-query'
 import { ask } from '@/app/_client/api'
 import { formatMetric } from '@/app/_client/format'
-import { useAlertEvents } from '@/app/_client/queries'
+import { useAlertEvents, useAlertRules, useCluster } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import { Status } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Alert } from '@/lib/contract'
+import { clusterHealth, healthSentence } from '@/lib/words/clusterHealth'
 import { formatAbout } from '@/lib/words/format'
 import { severityTone } from '@/lib/words/severity'
 import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
+import { AlertEvidence } from './AlertEvidence'
 import { AlertTabs } from './AlertTabs'
-import { ChangedBefore } from './ChangedBefore'
 import { chartSpan } from './prepareAlertChart'
 import { subjectWords, summaryWords } from './prepareAlerts'
+import { RunbookPanel } from './RunbookPanel'
 import './alerts.css'
 
-/** One alert, while it fires and afterwards: where the messages lead. */
+/** The page that notifications link to. It stays available after the alert has resolved. */
 export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   const query = useQuery({
     queryKey: ['alerts', cluster, 'alert', id],
@@ -45,51 +48,69 @@ function Shown({ alert }: { alert: Alert }) {
   const lasted = formatAbout(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isOver = alert.endsAt !== null
   const subject = subjectWords(alert.labels)
+  const rules = useAlertRules(null)
+  const rule = rules.data?.find(({ id }) => id === alert.ruleId)
+  const runbook = rule?.runbook ?? null
+  // A built-in rule's runbook annotation repeats the mitigation, unless a user has edited it.
+  const annotations = Object.entries(alert.annotations).filter(
+    ([name, text]) => name !== 'summary' && text !== '' && text !== runbook?.mitigation.join(' '),
+  )
   return (
     <div className="stack">
       <Verdict
         tone={isOver ? 'ok' : severityTone[alert.severity]}
-        sentence={`${alert.rule}: ${isOver ? `over, fired for ${lasted}` : `fires for ${lasted}`}`}
-        reasons={summaryWords(alert)}
+        sentence={summaryWords(alert)}
+        reasons={`${alert.rule}: ${alert.state} ${isOver ? 'after' : 'for'} ${lasted}`}
         actions={<AlertTabs cluster={alert.cluster} tab="firing" />}
       />
+      <div className="panel alert-status">
+        <CurrentHealth name={alert.cluster} nowMs={nowMs} />
+        <AlertActions alert={alert} />
+      </div>
       <div className="alerts-grid">
-        <Panel title="What was measured">
-          <AlertChart alert={alert} heightPx={180} />
-          <AlertActions alert={alert} />
-        </Panel>
         <div className="stack">
-          <Panel title="The alert">
+          {!rules.isPending && <AlertEvidence alert={alert} rule={rule} />}
+          <Panel title="Measured value">
+            <AlertChart alert={alert} heightPx={180} />
+          </Panel>
+        </div>
+        <div className="stack">
+          {runbook !== null && <RunbookPanel runbook={runbook} />}
+          <Panel title="Details">
             <dl className="kv">
               <dt>Severity</dt>
               <dd>{alert.severity}</dd>
-              {subject !== '' && <dt>Of</dt>}
+              {subject !== '' && <dt>Labels</dt>}
               {subject !== '' && <dd>{subject}</dd>}
               <dt>Value</dt>
               <dd>
-                {alert.value === null ? 'not measured now' : formatMetric(alert.value, alert.unit)}, fires{' '}
-                {alert.comparison} {formatMetric(alert.threshold, alert.unit)}
+                {alert.value === null ? 'no data' : formatMetric(alert.value, alert.unit)}, threshold {alert.comparison}{' '}
+                {formatMetric(alert.threshold, alert.unit)}
               </dd>
-              <dt>Holds since</dt>
+              <dt>Active since</dt>
               <dd>
                 <Time value={alert.activeAt} as="second" />
               </dd>
-              <dt>{isOver ? 'Fired' : 'Fires'} since</dt>
-              <dd>
-                <Time value={alert.startsAt} as="second" />
-              </dd>
-              {isOver && <dt>Ended</dt>}
+              {alert.state !== 'pending' && (
+                <>
+                  <dt>Fired</dt>
+                  <dd>
+                    <Time value={alert.startsAt} as="second" />
+                  </dd>
+                </>
+              )}
+              {isOver && <dt>Resolved</dt>}
               {isOver && (
                 <dd>
                   <Time value={alert.endsAt} as="second" />
                 </dd>
               )}
-              {Object.entries(alert.annotations)
-                .filter(([name, text]) => name !== 'summary' && text !== '')
-                .map(([name, text]) => [<dt key={`${name}-name`}>{name}</dt>, <dd key={name}>{text}</dd>])}
+              {annotations.map(([name, text]) => [
+                <dt key={`${name}-name`}>{name === 'description' ? 'Description' : name}</dt>,
+                <dd key={name}>{text}</dd>,
+              ])}
             </dl>
           </Panel>
-          <ChangedBefore alert={alert} />
           <Steps alert={alert} />
         </div>
       </div>
@@ -97,19 +118,29 @@ function Shown({ alert }: { alert: Alert }) {
   )
 }
 
+function CurrentHealth({ name, nowMs }: { name: string; nowMs: number }) {
+  const cluster = useCluster(name).data
+  const health = cluster === undefined ? null : clusterHealth(cluster, nowMs)
+  return (
+    <Status tone={health?.tone ?? 'unknown'}>
+      Current health: {health === null ? 'unknown' : healthSentence(health)}
+    </Status>
+  )
+}
+
 const stepWords = {
-  pending: 'condition holds',
-  firing: 'fires',
-  resolved: 'over',
-  cancelled: 'condition ended before it fired',
-  acknowledged: 'acknowledged',
+  pending: 'Pending',
+  firing: 'Firing',
+  resolved: 'Resolved',
+  cancelled: 'Ended before it fired',
+  acknowledged: 'Acknowledged',
 } as const
 
 function Steps({ alert }: { alert: Alert }) {
   const query = useAlertEvents({ alert: alert.id, cluster: alert.cluster, limit: 50 })
   return (
-    <Panel title="Step by step" flush>
-      {queryState(query, { failed: 'Its steps could not be read' }) ?? (
+    <Panel title="Timeline" flush>
+      {queryState(query, { failed: 'The timeline could not be read' }) ?? (
         <ul className="alert-rows">
           {query.data?.items.map(({ id, at, kind, by, note, value }) => (
             <li key={id}>

@@ -29,8 +29,8 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
   const range = `${new Date(fromMs).toISOString()}..${new Date(toMs).toISOString()}`
   return (
     <Panel
-      title="Changed before"
-      note={namespace ?? 'everywhere'}
+      title="Changes before the alert"
+      note={namespace ?? 'all namespaces'}
       actions={
         <LinkButton href={screenHref(cluster, 'history', { range, ...(namespace === undefined ? {} : { namespace }) })}>
           All changes
@@ -40,7 +40,7 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
       {queryState(query, {
         failed: 'The changes could not be read',
         isEmpty: changes.length === 0,
-        empty: { title: 'Nothing was configured in the half hour before' },
+        empty: { title: 'No configuration changes in the preceding 30 minutes' },
       }) ?? (
         <ul className="moment-list">
           {changes.map((change) => (

@@ -1,0 +1,33 @@
+'use client'
+
+import { useMembers } from '@/app/_client/queries'
+import { useRefusal } from '@/app/_client/session'
+import type { Alert, AlertRule } from '@/lib/contract'
+import { GrowthPanel } from '../GrowthPanel'
+import { MaintenancePanel } from '../members/MaintenancePanel'
+import { AlertLeaderChanges } from './AlertLeaderChanges'
+import { ChangedBefore } from './ChangedBefore'
+
+/** An alert outlives a deleted rule, whose window is then unknown. */
+const FALLBACK_WINDOW_MS = 3_600_000
+
+/** The evidence that fits the rule's topic. Key writes say nothing about an election, so they are not shown with one. */
+export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule | undefined }) {
+  const maySeeMembers = useRefusal('members') === null
+  const topic = rule?.topic ?? (alert.leaderChangeTerm === null ? 'keys' : 'leadership')
+  if (topic === 'keys') return <ChangedBefore alert={alert} />
+  if (!maySeeMembers) return null
+  if (topic === 'leadership')
+    return <AlertLeaderChanges alert={alert} windowMs={rule?.windowMs ?? FALLBACK_WINDOW_MS} />
+  return (
+    <>
+      {topic === 'database' && <GrowthPanel cluster={alert.cluster} rows={5} />}
+      {(topic === 'database' || topic === 'members') && <Maintenance cluster={alert.cluster} />}
+    </>
+  )
+}
+
+function Maintenance({ cluster }: { cluster: string }) {
+  const members = useMembers(cluster).data
+  return members === undefined ? null : <MaintenancePanel name={cluster} members={members} />
+}

@@ -1,0 +1,68 @@
+'use client'
+
+import { useState } from 'react'
+import { classificationCounts, leaderChangeLabels, leaderlessText } from '@/app/_charts/leaderChangeLabels'
+import { formatMoment } from '@/app/_client/format'
+import { useLeaderChanges } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { Button } from '@/app/_ui/Button'
+import { Time } from '@/app/_ui/Figures'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState } from '@/app/_ui/States'
+import { StatusMark } from '@/app/_ui/StatusMark'
+import type { Alert } from '@/lib/contract'
+import { incidentHref } from '@/lib/contract/plain'
+import { causeWords } from '../members/Causes'
+
+const SHOWN = 12
+
+/** The changes that triggered the alert, and those that happened while it was active. Newest first. */
+export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs: number }) {
+  const { nowMs } = useRange()
+  const [showsAll, setShowsAll] = useState(false)
+  const fromMs = Date.parse(alert.activeAt) - windowMs
+  const query = useLeaderChanges(alert.cluster, { from: String(fromMs), to: alert.endsAt ?? 'now' })
+  const changes = query.data ?? []
+  const shown = showsAll ? changes : changes.slice(0, SHOWN)
+  return (
+    <Panel
+      title="Leader changes"
+      note={`${classificationCounts(changes).join(', ')} since ${formatMoment(fromMs, nowMs)}`}
+      foot={
+        shown.length < changes.length ? (
+          <Button onClick={() => setShowsAll(true)}>Show all {changes.length}</Button>
+        ) : undefined
+      }
+      flush
+    >
+      {queryState(query, {
+        failed: 'Leader changes could not be read',
+        isEmpty: changes.length === 0,
+        empty: { title: 'No leader change was recorded in this period' },
+      }) ?? (
+        <ul className="alert-list">
+          {shown.map((change) => (
+            <li key={`${change.at} ${change.term}`}>
+              <StatusMark tone={leaderChangeLabels[change.classification].tone} />
+              <div>
+                <div className="alert-head">
+                  <b>
+                    <a className="link" href={incidentHref(alert.cluster, change.term)}>
+                      {change.fromName ?? 'unknown'} → {change.toName}:{' '}
+                      {causeWords(change.causes[0]?.kind ?? 'unknown')}
+                    </a>
+                  </b>
+                  <Time value={change.at} as="moment" nowMs={nowMs} />
+                </div>
+                <p className="alert-summary">{change.causes[0]?.evidence}</p>
+                <small>
+                  {leaderChangeLabels[change.classification].title}, {leaderlessText(change)}
+                </small>
+              </div>
+            </li>
+          ))}
+        </ul>
+      )}
+    </Panel>
+  )
+}
