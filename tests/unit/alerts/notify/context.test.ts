@@ -1,0 +1,254 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { builtInRules, builtInTopics } from '@/lib/alerts/builtin'
+import { blockedTarget } from '@/lib/alerts/notify/blockedTarget'
+import { systemResolve } from '@/lib/alerts/notify/checkedTarget'
+import { createDeliver } from '@/lib/alerts/notify/deliver'
+import { annotationsOf, type NotifiedAlert } from '@/lib/alerts/notify/notification'
+import { runbookUrlOf } from '@/lib/alerts/notify/openChannel'
+import { contextAt } from '@/lib/alerts/notify/withContext'
+import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
+import { topicOf } from '@/lib/alerts/rules/topicOf'
+import { alertRuleInput } from '@/lib/contract'
+import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakeReader'
+import { startHttpReceiver } from '@/tests/support/httpReceiver'
+import { minuteMs, openChannel } from './notifyFixture'
+
+const now = '2026-03-01T03:00:00.000Z'
+const nowMs = Date.parse(now)
+const externalUrl = 'https://etcdscope.example.com'
+const mib = 1024 ** 2
+const churn = alertRuleInput.parse({
+  name: 'Leader churn',
+  measure: { kind: 'state', state: 'leader-changes', windowMs: 60 * minuteMs },
+  comparison: '>',
+  thresholds: [{ severity: 'warning', value: 3 }],
+})
+const groupLabels = { alertname: churn.name, cluster: 'prod' }
+const alert: NotifiedAlert = {
+  id: '4f1c-mm75',
+  fingerprint: '4f1c',
+  rule: churn.name,
+  cluster: 'prod',
+  severity: 'warning',
+  firing: true,
+  labels: { ...groupLabels, severity: 'warning' },
+  annotations: {},
+  summary: defaultSummary(churn, 'prod', { value: 4, threshold: 3, labels: {} }, 'count'),
+  value: 4,
+  threshold: 3,
+  comparison: '>',
+  unit: 'count',
+  startsMs: nowMs,
+  endsMs: null,
+  runbookUrl: null,
+  acknowledged: null,
+}
+
+/** Three healthy members, after two crashes, a freeze and a planned handover. */
+function recordOf(snapshot: object = {}) {
+  const members = ['m1', 'm2', 'm3'].map((name, at) => ({
+    id: `a${at + 1}`,
+    name,
+    clientUrls: [],
+    peerUrls: [],
+    isLeader: name === 'm2',
+    isLearner: false,
+    version: '3.5.30',
+    healthy: true,
+    latencyMs: 1,
+    error: null,
+    raftTerm: '5',
+    raftIndex: '20',
+    raftAppliedIndex: '20',
+    revision: '12',
+    dbSizeBytes: 60 * mib,
+    dbSizeInUseBytes: 50 * mib,
+    quotaBytes: 64 * mib,
+    hash: null,
+    seenAt: now,
+    knownBugs: [],
+  }))
+  const document = {
+    state: 'live',
+    since: now,
+    error: null,
+    version: '3.5.30',
+    clusterId: 'cafe',
+    leader: { memberId: 'a2', name: 'm2', since: now },
+    raftTerm: '5',
+    revision: '12',
+    compactRevision: '0',
+    storedRevision: '12',
+    lagMs: 0,
+    eventsPerSecond: null,
+    healthy: true,
+    members,
+    alarms: [],
+    endpoint: 'http://etcd.test:2379',
+    ...snapshot,
+  }
+  const record = emptyRecord()
+  record.clusters = [clusterRow({ snapshot: { state: 'live', atMs: nowMs, document } })]
+  record.rows.push(changeRow('/reports/daily/1', 1))
+  const move = {
+    fromMemberId: 'a1',
+    fromName: 'm1',
+    toMemberId: 'a2',
+    toName: 'm2',
+    leaderlessMs: 900,
+    elections: 1,
+    revision: null,
+  }
+  for (const [at, transition] of (['crash', 'crash', 'unresponsive', 'transfer'] as const).entries()) {
+    const atMs = nowMs - (31 - 10 * at) * minuteMs
+    record.leaderChanges.push({ ...move, atMs, term: BigInt(at + 2), transition, planned: transition === 'transfer' })
+  }
+  return record
+}
+
+function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf()) {
+  const rules = [{ id: 'r1', name: churn.name, source: 'database' as const, document: churn, updatedMs: 0 }]
+  const leaderChanges = async (_cluster: unknown, fromMs: number, toMs: number) =>
+    record.leaderChanges.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
+  return contextAt(
+    { ...fakeReader(record), leaderChanges, alertRules: async () => rules },
+    nowMs,
+  )({ ...alert, ...overrides })
+}
+
+describe('a notification', () => {
+  it('gives the finding, health, most frequent cause and link, as documented in the guide', async () => {
+    const receiver = await startHttpReceiver()
+    const deliver = createDeliver({
+      check: () => true,
+      resolve: systemResolve,
+      timeoutMs: 60_000,
+      nowMs: () => nowMs,
+      ca: null,
+    })
+    await deliver(openChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), {
+      key: 'k',
+      externalUrl,
+      notification: {
+        reason: 'firing',
+        groupKey: 'g',
+        groupLabels,
+        stillFiring: true,
+        firingSeverities: ['warning'],
+        alerts: [await withContext()],
+      },
+    })
+    const payload = JSON.parse(receiver.requests[0]?.body ?? '')
+    const documented = JSON.parse(/```json\n(.*?)```/s.exec(readFileSync('docs/guides/alerting.md', 'utf8'))?.[1] ?? '')
+    expect(payload).toMatchObject(documented)
+    const [{ annotations, generatorURL }] = documented.alerts
+    expect(payload.text.split('\n').slice(0, 3)).toEqual([
+      annotations.health,
+      annotations.surroundings,
+      `Details: ${generatorURL}`,
+    ])
+  })
+
+  it('about the database gives size, quota and prefix instead of a leader change', async () => {
+    expect((await withContext({ rule: 'etcdExcessiveDatabaseGrowth' })).surroundings).toBe(
+      'Database: 60 MiB of 64 MiB used. The busiest prefix is /reports/daily/. The history has never been compacted. Defragmentation would reclaim 10 MiB.',
+    )
+  })
+
+  it('about stopped recording gives the exact cause', async () => {
+    const error = 'The client certificate has expired.'
+    const stopped = await withContext(
+      { rule: 'etcdscopeSourceUnreachable' },
+      recordOf({ state: 'reconnecting', error }),
+    )
+    expect(stopped.surroundings).toBe(`Cause: ${error}`)
+    expect(stopped.health).toContain('Not recorded')
+  })
+
+  it('about members lists only the events near the start of the alert', async () => {
+    const record = recordOf()
+    record.memberStates.push({
+      memberId: 'a3',
+      name: 'm3',
+      state: 'down',
+      term: null,
+      fromMs: nowMs - minuteMs,
+      toMs: nowMs,
+    })
+    expect((await withContext({ rule: 'etcdQuorumAtRisk' }, record)).surroundings).toContain(
+      'm3 stopped responding at 02:59:00 UTC. m2 replaced m1 as leader at 02:59:00 UTC.',
+    )
+    const earlier = await withContext({ rule: 'etcdQuorumAtRisk', startsMs: nowMs - 80 * minuteMs }, record)
+    expect(earlier.surroundings).toBeUndefined()
+  })
+
+  it.each([{ firing: false }, { rule: 'RBACWidened' }, { rule: 'Deleted rule' }])(
+    'has health but no cause for %j',
+    async (overrides) => {
+      expect(await withContext(overrides)).toEqual({
+        ...alert,
+        ...overrides,
+        health: expect.stringContaining('3 of 3'),
+      })
+    },
+  )
+
+  it('is sent without context if the database cannot be read', async () => {
+    expect(await withContext({}, { ...recordOf(), broken: new Error('the database is busy') })).toEqual(alert)
+  })
+
+  it("adds context to a built-in description, but not to a custom rule's", () => {
+    const described = { ...alert, health: 'Healthy.', annotations: { description: 'Text.' } }
+    expect(annotationsOf(described)).toMatchObject({ description: 'Text.', health: 'Healthy.' })
+    expect(annotationsOf({ ...described, rule: 'etcdNoLeader' }).description).toBe('Healthy.\nText.')
+  })
+
+  it('links the runbook of every built-in rule, unless the rule has its own URL', () => {
+    for (const { name } of builtInRules) {
+      expect(runbookUrlOf('', { ...alert, rule: name })).toBe('/c/prod/alerts/firing/4f1c-mm75#runbook')
+    }
+    expect(runbookUrlOf('', { ...alert, rule: 'etcdAlarm', runbookUrl: externalUrl })).toBe(externalUrl)
+    expect(runbookUrlOf('', alert)).toBeNull()
+  })
+})
+
+it.each([
+  ['Members and quorum', 'members'],
+  ['Database', 'database'],
+  ['Certificates', 'certificates'],
+  ['Recording', 'recording'],
+  ['Kubernetes workloads', 'keys'],
+  ['Configuration and security', 'keys'],
+])('the built-in rules under %s have the topic %s', (group, topic) => {
+  expect(new Set(builtInTopics[group]?.map(({ rule }) => topicOf(rule.measure)))).toEqual(new Set([topic]))
+})
+
+it.each([
+  [
+    { kind: 'state', state: 'unplanned-leader-changes' },
+    1,
+    {},
+    '1 unplanned leader change in the last 15 minutes (threshold 0)',
+  ],
+  [{ kind: 'changes', where: {} }, 2, { key: '/a' }, 'Custom: 2 changes in the last minute for key /a (threshold 0)'],
+  [
+    { kind: 'state', state: 'applied-lag' },
+    7,
+    { member: 'm1', member_id: 'a1' },
+    'Custom: 7 for member m1 (threshold 0)',
+  ],
+  [{ kind: 'state', state: 'applied-lag' }, null, {}, 'Custom: no data'],
+])('generates a summary for %j', (measure, value, labels, expected) => {
+  const rule = alertRuleInput.parse({ ...churn, name: 'Custom', measure })
+  expect(defaultSummary(rule, 'prod', { value, threshold: 0, labels }, 'count')).toBe(`prod: ${expected}`)
+})
+
+it('reports a blocked channel address without a delivery', async () => {
+  const target = { kind: 'webhook', url: 'https://hooks.test/secret' } as const
+  const policy = { allowPrivate: false, allow: [] }
+  const loopback = async () => [{ address: '127.0.0.1', family: 4 }]
+  expect(await blockedTarget(target, policy, loopback)).toMatch(/^hooks\.test is 127\.0\.0\.1, .*alerts\.allowTargets/)
+  expect(await blockedTarget(target, { ...policy, allow: ['hooks.test'] }, loopback)).toBeNull()
+  expect(await blockedTarget(target, policy, () => Promise.reject(new Error('ENOTFOUND')))).toBeNull()
+})
