@@ -17,6 +17,7 @@ export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'ke
 export const alertStates = [
   'leader-changes', // changes of leader within the window; labels: none
   'unplanned-leader-changes', // of these the ones that nobody asked for and no member restart explains
+  'recent-leader-changes', // the same over a fixed 15 minutes, with an equivalent in PromQL
   'voting-members', // current voting members
   'members-down', // voting members that are down or have no leader
   'quorum-lost', // 1 while quorum is lost

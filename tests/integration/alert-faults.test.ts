@@ -174,8 +174,8 @@ describe('a fault of a real cluster', () => {
     await memberOf(name).start()
     await alerts.step('MemberDown', 'resolved', fromMs)
     await firstCause(change, 'crash')
+    await churnNames(change)
     await settled()
-    expect(await stepped('firing', fromMs)).not.toContain('Churn')
   }, 60_000)
 
   it('SIGSTOP of the leader: member down, then churn with its term, and the freeze stands first', async () => {

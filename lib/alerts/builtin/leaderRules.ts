@@ -27,20 +27,15 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfLeaderChanges',
-    {
-      kind: 'metric',
-      metric: 'etcd_server_leader_changes_seen_total',
-      where: [],
-      agg: 'increase',
-      windowMs: 15 * minute,
-      across: 'max',
-    },
+    // etcd's own counter rises with every handover and restart, so it would page for a rolling upgrade.
+    { kind: 'state', state: 'recent-leader-changes' },
     '>=',
     [['warning', 4, 5 * minute]],
     {
       summary: '{{ cluster }}: {{ value }} leader changes in the last {{ window }} (threshold {{ threshold }})',
-      description: "This count comes from etcd's own metric and includes planned changes.",
-      meaning: 'A member has seen many leader changes in a short time.',
+      description: 'Frequent elections interrupt writes.',
+      meaning:
+        'The leader has changed many times in a short period. etcdscope excludes planned changes. The rule exported to Prometheus counts all changes.',
       impact: 'Writes pause during each election, and requests in flight can fail.',
       diagnosis: ['Review the leader changes on the alert page or on Members. Each one links to its likely causes.'],
       mitigation: [
@@ -62,7 +57,7 @@ export const leaderRules: readonly BuiltInRule[] = [
       description:
         'Planned handovers and rolling restarts are not counted. The latest change was from {{ labels.from }} to {{ labels.to }}.',
       meaning:
-        'The cluster keeps electing new leaders, and maintenance does not explain it. A leader in a crash loop counts.',
+        'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count.',
       impact:
         'Writes pause during each election. Clients see timeouts, and Kubernetes controllers can lose their leases.',
       diagnosis: [

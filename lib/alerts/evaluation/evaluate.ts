@@ -23,9 +23,13 @@ export function evaluate(expression: AlertExpression, view: View): readonly Meas
   const answer = operandOf(expression, view)
   const values = 'scalar' in answer ? [{ labels: {}, value: answer.scalar }] : answer.vector
   if (values.length > seriesLimit) {
-    throw new ScopeError('BAD_REQUEST', `The measure gives ${values.length} values; at most ${seriesLimit} can be.`, {
-      subject: 'measure',
-    })
+    throw new ScopeError(
+      'BAD_REQUEST',
+      `The measure returns ${values.length} series, but the limit is ${seriesLimit}.`,
+      {
+        subject: 'measure',
+      },
+    )
   }
   return values
 }

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Cluster, InputOf } from '../../contract'
-import { cluster as readCluster } from '../../query/service/clusters'
+import type { Cluster } from '../../contract'
+import { clusterOf } from '../../query/common/scope'
+import { clusterItem } from '../../query/service/clusters'
 import type { RecordReader } from '../../store'
 import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
 import { builtInRules } from '../builtin'
@@ -19,19 +20,18 @@ const readTimeoutMs = 3_000
  * because a notification without context is better than none.
  */
 export function contextAt(reader: RecordReader, nowMs: number): WithContext {
+  const scope = { reader, nowMs, version: '' }
   // A round can contain hundreds of alerts of the same rule and cluster.
   const [clusters, explanations] = [memo<Cluster>(), memo<string | null>()]
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
   const explained = async (alert: NotifiedAlert, cluster: Cluster) => {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
     const rule = (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
-    const row = await reader.cluster(cluster.name)
-    return rule === undefined || row === null ? null : explain({ reader, row, cluster, rule, alert, nowMs })
+    const row = await clusterOf(scope, cluster.name)
+    return rule === undefined ? null : explain({ reader, row, cluster, rule, alert, nowMs })
   }
   return async (alert) => {
-    const cluster = await clusters(alert.cluster, () =>
-      readCluster({ reader, nowMs, version: '' }, { cluster: alert.cluster } as InputOf<'cluster'>),
-    )
+    const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
     if (cluster === null) return alert
     const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs])
     const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster)) : null

@@ -7,10 +7,17 @@ const sendFailures = aggregated('sum', rate('etcd_network_peer_sent_failures_tot
 const majority = divided({ op: 'arithmetic', fn: 'add', left: members, right: number(1) }, number(2))
 
 /**
- * Approximations of the quorum states from etcd's metrics, as in etcd's monitoring mixin. They apply where there is no
+ * Approximations of states from etcd's metrics, as in etcd's monitoring mixin. They apply where there is no
  * member list: in rules exported to Prometheus, and in backtests over imported or older data.
  */
 export const metricEquivalents: Readonly<Partial<Record<AlertStateName, AlertExpression>>> = {
+  'recent-leader-changes': aggregated('max', {
+    op: 'window',
+    fn: 'increase',
+    metric: 'etcd_server_leader_changes_seen_total',
+    where: [],
+    windowMs: 15 * minute,
+  }),
   'voting-members': members,
   'members-down': {
     op: 'or',

@@ -5,6 +5,7 @@ import { type AlertExpression, type AlertStateName, describeMetric, metricCatalo
 const stateUnits: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'count',
   'unplanned-leader-changes': 'count',
+  'recent-leader-changes': 'count',
   'voting-members': 'count',
   'members-down': 'count',
   'quorum-lost': 'count',

@@ -64,6 +64,8 @@ function selectorWords(where: ChangeSelector): string {
 export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'leader changes',
   'unplanned-leader-changes': 'unplanned leader changes',
+  'recent-leader-changes':
+    "unplanned leader changes in the last 15 minutes (all leader changes where only etcd's metrics are available)",
   'voting-members': 'current voting members',
   'members-down': 'voting members that are down or have no leader',
   'quorum-lost': '1 while quorum is lost',

@@ -19,7 +19,7 @@ export async function cluster(scope: Scope, input: InputOf<'cluster'>): Promise<
   return clusterItem(scope, await clusterOf(scope, input.cluster))
 }
 
-async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
+export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluster> {
   const snapshot = snapshotOf(row, scope.nowMs)
   const silence = await explained(scope, silenceOf(row, snapshot, scope.nowMs))
   const known = snapshot?.document ?? null

@@ -600,6 +600,27 @@ describe('the rules that every installation has', () => {
     expect(await firingsOf('etcdUnexplainedLeaderChurn', fires)).toEqual(['warning 36'])
   })
 
+  test.each([
+    ['shutdown', [], []],
+    ['transfer', [], []],
+    ['crash', ['warning 36'], ['warning 32']],
+  ] as const)('four leader changes by %s during restarts', async (transition, upstream, churn) => {
+    const fill = (r: AlertRecord) => {
+      cases.etcdHighNumberOfLeaderChanges?.fires(r)
+      r.gauge('etcdscope_members', {}, always(3))
+      lives(r, { a: bad + 0.3, b: bad + 0.5, c: bad + 0.7 })
+      for (const [at, member] of [...members, 'a'].entries()) {
+        r.leaderChange(bad + 0.2 * (at + 1), {
+          fromMemberId: `id-${member}`,
+          transition,
+          planned: transition !== 'crash',
+        })
+      }
+    }
+    expect(await firingsOf('etcdHighNumberOfLeaderChanges', fill)).toEqual(upstream)
+    expect(await firingsOf('etcdUnexplainedLeaderChurn', fill)).toEqual(churn)
+  })
+
   test('a frozen leader that comes back with its process makes the change unplanned', async () => {
     const fires = (r: AlertRecord) => {
       const process = (m: number) => (m >= bad && m < bad + 2 ? null : start / 1000 - 86_400)

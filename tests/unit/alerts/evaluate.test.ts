@@ -334,7 +334,7 @@ describe('operators between values', () => {
 
   test('more values than anybody can look at are refused', () => {
     const many = Array.from({ length: 1_001 }, (_, at) => gauge({ at: String(at) }, [0, 1]))
-    expect(() => run(latest('m'), { m: many })).toThrow('at most 1000')
+    expect(() => run(latest('m'), { m: many })).toThrow('the limit is 1000')
   })
 
   test('rules that ask the same are answered once', () => {

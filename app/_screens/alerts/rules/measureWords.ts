@@ -1,11 +1,12 @@
 import { formatDuration, formatMetric } from '@/app/_client/format'
-import type { AlertMeasure, AlertRule, AlertRuleInput, AlertStateName } from '@/lib/contract'
+import type { AlertMeasure, AlertRule, AlertStateName } from '@/lib/contract'
 
 /** Rules in words. Pure. */
 
 export const stateWords: Readonly<Record<AlertStateName, string>> = {
-  'leader-changes': 'Changes of leader',
-  'unplanned-leader-changes': 'Changes of leader without a plan or a restart',
+  'leader-changes': 'Leader changes',
+  'unplanned-leader-changes': 'Unplanned leader changes',
+  'recent-leader-changes': 'Unplanned leader changes in the last 15 minutes',
   'voting-members': 'Current voting members',
   'members-down': 'Voting members that are down or have no leader',
   'quorum-lost': 'Quorum is lost',
@@ -16,22 +17,22 @@ export const stateWords: Readonly<Record<AlertStateName, string>> = {
   alarm: 'Alarm raised by etcd',
   'hash-divergence': 'Member whose data differs from the others',
   'quota-hours-left': 'Hours until the database reaches its quota',
-  'certificate-days-left': 'Days until a certificate ends',
+  'certificate-days-left': 'Days until a certificate expires',
   'writer-share': 'Share of all bytes that one manager writes',
   'recording-lag-seconds': 'Age of the oldest revision not yet recorded',
-  'gap-revisions': 'Revisions lost in gaps of the record',
+  'gap-revisions': 'Revisions lost in gaps',
   'source-reachable': 'Cluster is recorded',
-  'workload-unconverged-seconds': 'Time since a workload was last as desired',
-  'rollout-failed': 'Rollout that failed',
-  'deletion-hangs-seconds': 'Time since a deletion was asked for that has not happened',
-  'writers-fight': 'Times that one manager took a field back from another',
-  'node-not-ready': 'Node that is not ready',
+  'workload-unconverged-seconds': 'Time a workload has not converged',
+  'rollout-failed': 'Failed rollout',
+  'deletion-hangs-seconds': 'Time stuck in deletion',
+  'writers-fight': 'Field manager conflicts',
+  'node-not-ready': 'Node not ready',
   'secret-age-days': 'Days since a Secret changed',
-  'outside-writes': 'Writes that did not come through the apiserver',
-  'rbac-widened': 'Changes that let a subject do more',
-  'requests-refused': 'Requests of one user that were refused',
-  'sessions-opened': 'Shells and tunnels that one user opened',
-  'secrets-read': 'Reads of Secrets by one user',
+  'outside-writes': 'Writes that bypassed the API server',
+  'rbac-widened': 'RBAC changes that grant more permissions',
+  'requests-refused': 'Denied requests per user',
+  'sessions-opened': 'Exec and port-forward sessions per user',
+  'secrets-read': 'Secret reads per user',
 }
 
 export function measureWords(measure: AlertMeasure, expression: string): string {
@@ -84,25 +85,4 @@ export function thresholdWords(rule: Pick<AlertRule, 'comparison' | 'thresholds'
       return `${rule.comparison} ${formatMetric(value, rule.unit)}${held} (${severity})`
     })
     .join(', ')
-}
-
-/** What a rule is called whose writer has not named it: "More than 3 changes of leader over 1 h". */
-export function ruleName({
-  measure,
-  comparison,
-  thresholds,
-}: Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>): string {
-  const what = measure.kind === 'expression' ? 'an expression' : measureWords(measure, '')
-  const [first] = thresholds
-  const limit = first === undefined ? '' : `${limitWords[comparison]} ${first.value}: `
-  return `${limit}${what}`.replace(/^./, (letter) => letter.toUpperCase()).slice(0, 120)
-}
-
-const limitWords = {
-  '>': 'more than',
-  '>=': 'at least',
-  '<': 'less than',
-  '<=': 'at most',
-  '==': 'exactly',
-  '!=': 'not',
 }

@@ -22,7 +22,11 @@ interface StateDefaults {
 const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
   'leader-changes': { value: 3, windowMs: HOUR_MS },
   'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },
+  'recent-leader-changes': { value: 3 },
   'failures-tolerated': { comparison: '<', value: 1, forMs: 10 * MINUTE_MS },
+  'voting-members': { comparison: '<', value: 3, forMs: 10 * MINUTE_MS },
+  'members-down': { forMs: 10 * MINUTE_MS },
+  'backup-age-hours': { value: 26 },
   'applied-lag': { value: 5_000, forMs: 2 * MINUTE_MS },
   'quota-hours-left': { comparison: '<', value: 48, forMs: 10 * MINUTE_MS },
   'certificate-days-left': { comparison: '<', value: 30 },

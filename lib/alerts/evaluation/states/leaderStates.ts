@@ -4,9 +4,9 @@ import type { SampleSeries } from '../view'
 import type { RecordedState, StateView } from './state'
 
 /**
- * Changes of leader within the window, all of them or those that nobody asked for. A change is explained when it was
- * planned, or when the old leader's process ended: a restart, also one that is still under way. A leader that comes
- * back with the process it had was frozen or cut off, and counts; so does one that ends again and again.
+ * Counts all leader changes in the window, or only the unplanned ones. A planned handover never counts as unplanned, and
+ * an observed failure always does. Without either observation, as in older or imported data, a restart of the old
+ * leader is taken as maintenance unless that member is in a crash loop.
  */
 
 const processStart = 'process_start_time_seconds'
@@ -21,6 +21,7 @@ const scrapedApartMs = 60_000
 /** A rolling restart ends each process once, a second try twice; more within this time is a crash loop. */
 const crashLoopMs = 3_600_000
 const crashLoopRestarts = 3
+const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
 
 export const leaderChanges = counted(() => true)
 export const unplannedLeaderChanges = counted((change, view) => !isExplained(change, view))
@@ -57,6 +58,7 @@ function detailsOf(found: readonly LeaderChangeInput[]): Pick<Measured, 'details
 
 export function isExplained(change: LeaderChangeInput, view: StateView): boolean {
   if (change.planned) return true
+  if (failures.has(change.transition)) return false
   const memberId = change.fromMemberId
   if (memberId === null) return false
   const heldMs = change.atMs - change.leaderlessMs - clockSlackMs

@@ -27,6 +27,7 @@ import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workl
 export const stateTable: StateTable = {
   'leader-changes': leaderChanges,
   'unplanned-leader-changes': unplannedLeaderChanges,
+  'recent-leader-changes': unplannedLeaderChanges,
   'voting-members': votingMembers,
   'members-down': membersDown,
   'quorum-lost': quorumLost,
