@@ -91,7 +91,7 @@ describe('members of a real cluster', () => {
     try {
       await until('unhealthy', () => !watching.member(name).healthy)
       expect(Date.now() - from).toBeLessThan(4_000)
-      expect(watching.member(name).error).toMatch(/answer/)
+      expect(watching.member(name).error).toMatch(/respon/)
       await until('up is 0', () => samplesOf('up', name).some((s) => s.value === 0))
       expect(watching.view()).toMatchObject({ healthy: true, error: null })
       expect(watching.writer.changes).toEqual([])

@@ -569,6 +569,24 @@ describe('the rules that every installation has', () => {
     expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', refused, true)).toEqual(firings)
   })
 
+  test.each([
+    { role: 'voter', fires: true },
+    { role: 'learner', fires: false },
+    { role: 'removed member', fires: false },
+  ])('a lagging $role without a leader fires alerts: $fires', async ({ role, fires }) => {
+    const fill = (r: AlertRecord) => {
+      const ofC = (metric: string, value: (m: number) => number) =>
+        r.gauge(metric, memberLabels('c'), (m) => (role === 'removed member' && m > bad ? null : value(m)))
+      r.gauge('etcdscope_members', {}, always(2)).gauge('etcdscope_member_voting', memberLabels('a'), always(1))
+      ofC('etcdscope_member_voting', always(Number(role !== 'learner')))
+      ofC('etcd_server_is_learner', always(Number(role === 'learner')))
+      ofC('etcd_server_has_leader', from(0, 1))
+      ofC('etcdscope_raft_lag_entries', from(9_000, 0))
+    }
+    expect(await firingsOf('etcdNoLeader', fill)).toEqual(fires ? ['critical 31'] : [])
+    expect(await firingsOf('etcdMemberLagging', fill)).toEqual(fires ? ['warning 32'] : [])
+  })
+
   test('an alarm of the whole cluster fires without a member', async () => {
     const corrupt = (r: AlertRecord) => r.gauge('etcdscope_alarm', { member_id: '0', type: 'CORRUPT' }, from(1, 0))
     expect(await firingsOf('etcdAlarm', corrupt)).toEqual(['critical 30'])
