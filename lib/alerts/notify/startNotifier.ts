@@ -46,7 +46,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
   const troubles = new Troubles(log)
   const part = 'cannot queue notifications'
   const stop = new AbortController()
-  const planner = new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs), ...options })
+  const planner = new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, troubles), ...options })
   const workers = new Map<string, ChannelWorker>()
   let wake = () => {}
   let woken = false

@@ -1,5 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '../../contract'
+import type { Troubles } from '../../core/troubles'
 import { clusterOf } from '../../query/common/scope'
 import { clusterItem } from '../../query/service/clusters'
 import type { RecordReader } from '../../store'
@@ -12,17 +12,19 @@ import type { NotifiedAlert } from './notification'
 export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
 
 const problemsLimit = 3
-const readTimeoutMs = 3_000
+/** The first read of a cause also loads Prisma, which takes seconds on a busy machine. */
+const readTimeoutMs = 15_000
 
 /**
  * Adds the cluster's health and the likely cause to the alerts of one planning round. Both are read when a notification
  * is queued, so a repeat or a resolution describes its own time. A part that cannot be read in time is omitted,
  * because a notification without context is better than none.
  */
-export function contextAt(reader: RecordReader, nowMs: number): WithContext {
+export function contextAt(reader: RecordReader, nowMs: number, troubles: Troubles): WithContext {
   const scope = { reader, nowMs, version: '' }
   // A round can contain hundreds of alerts of the same rule and cluster.
-  const [clusters, explanations] = [memo<Cluster>(), memo<string | null>()]
+  const clusters = bestEffort<Cluster>(troubles, 'cannot add cluster health to a notification')
+  const explanations = bestEffort<string | null>(troubles, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
   const explained = async (alert: NotifiedAlert, cluster: Cluster) => {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
@@ -49,11 +51,23 @@ function healthLine(cluster: Cluster, nowMs: number): string {
   return `Current health (${utcTime(nowMs)}): ${findings.map(healthSentence).join('. ')}.`
 }
 
-function memo<T>(): (key: string, read: () => Promise<T>) => Promise<T | null> {
+/** Reads once per key. A failure or a timeout is logged and results in null. */
+function bestEffort<T>(troubles: Troubles, failure: string) {
   const results = new Map<string, Promise<T | null>>()
-  return (key, read) => {
-    const result =
-      results.get(key) ?? Promise.race([read().catch(() => null), delay(readTimeoutMs, null, { ref: false })])
+  const attempt = async (read: () => Promise<T>): Promise<T | null> => {
+    let timer: NodeJS.Timeout | undefined
+    const timeout = new Promise<never>((_resolve, reject) => {
+      timer = setTimeout(() => reject(new Error('the database did not respond in time')), readTimeoutMs)
+    })
+    let value: T | null = null
+    await troubles.during(failure, async () => {
+      value = await Promise.race([read(), timeout])
+    })
+    clearTimeout(timer)
+    return value
+  }
+  return (key: string, read: () => Promise<T>) => {
+    const result = results.get(key) ?? attempt(read)
     results.set(key, result)
     return result
   }

@@ -10,6 +10,7 @@ import { contextAt } from '@/lib/alerts/notify/withContext'
 import { defaultSummary } from '@/lib/alerts/rules/defaultSummary'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
 import { alertRuleInput } from '@/lib/contract'
+import { Troubles } from '@/lib/core/troubles'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '@/tests/support/fakeReader'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
 import { minuteMs, openChannel } from './notifyFixture'
@@ -107,13 +108,14 @@ function recordOf(snapshot: object = {}) {
   return record
 }
 
-function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf()) {
+function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf(), logged: string[] = []) {
   const rules = [{ id: 'r1', name: churn.name, source: 'database' as const, document: churn, updatedMs: 0 }]
   const leaderChanges = async (_cluster: unknown, fromMs: number, toMs: number) =>
     record.leaderChanges.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
   return contextAt(
     { ...fakeReader(record), leaderChanges, alertRules: async () => rules },
     nowMs,
+    new Troubles((line) => logged.push(line)),
   )({ ...alert, ...overrides })
 }
 
@@ -195,7 +197,9 @@ describe('a notification', () => {
   )
 
   it('is sent without context if the database cannot be read', async () => {
-    expect(await withContext({}, { ...recordOf(), broken: new Error('the database is busy') })).toEqual(alert)
+    const logged: string[] = []
+    expect(await withContext({}, { ...recordOf(), broken: new Error('the database is busy') }, logged)).toEqual(alert)
+    expect(logged[0]).toContain('cannot add cluster health to a notification: the database is busy')
   })
 
   it("adds context to a built-in description, but not to a custom rule's", () => {
