@@ -24,13 +24,15 @@ export function wordsOf(node: AlertExpression): string {
       return `${node.fn}${apart} of (${wordsOf(node.of)})`
     }
     case 'arithmetic':
-      return `(${wordsOf(node.left)}) ${signs[node.fn]} (${wordsOf(node.right)})`
+      return `${operand(node.left)} ${signs[node.fn]} ${operand(node.right)}`
     case 'compare':
-      return `(${wordsOf(node.left)}) ${node.fn} (${wordsOf(node.right)})`
+      return `${operand(node.left)} ${node.fn} ${operand(node.right)}`
     default:
-      return `(${wordsOf(node.left)}) ${node.op} (${wordsOf(node.right)})`
+      return `${operand(node.left)} ${node.op} ${operand(node.right)}`
   }
 }
+
+const operand = (node: AlertExpression) => (node.op === 'number' ? wordsOf(node) : `(${wordsOf(node)})`)
 
 const signs = { add: '+', subtract: '−', multiply: '×', divide: '÷' } as const
 

@@ -2,9 +2,10 @@ import { expect, test } from 'vitest'
 import { builtInTopics } from '@/lib/alerts/builtin'
 import type { BuiltInRule } from '@/lib/alerts/builtin/build'
 import { durationText } from '@/lib/alerts/rules/durationText'
+import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { printMeasure } from '@/lib/alerts/rules/promql'
 import { unitOf } from '@/lib/alerts/rules/unitOf'
-import { stateMeanings, windowedStates } from '@/lib/alerts/rules/words'
+import { stateMeanings, windowedStates, wordsOf } from '@/lib/alerts/rules/words'
 import { alertState } from '@/lib/contract'
 
 const generated =
@@ -25,7 +26,9 @@ function ruleRow({ rule }: BuiltInRule): string[] {
       `${severity}: \`${rule.comparison} ${value}\`${forMs > 0 ? ` for ${durationText(forMs)}` : ''}`,
   )
   const link = `[${rule.name}](../operations/runbooks.md#${rule.name.toLowerCase()})`
-  return [link, promql ? `\`${text}\`` : text, thresholds.join('<br>'), rule.enabled ? 'enabled' : 'disabled']
+  const measure = expressionOf(rule.measure)
+  const derived = measure.op === 'state' ? `${wordsOf(measure)}<br>Exported as ` : ''
+  return [link, promql ? `${derived}\`${text}\`` : text, thresholds.join('<br>'), rule.enabled ? 'enabled' : 'disabled']
 }
 
 test('the alert reference matches the built-in rules and states', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
-import { newRule, newRuleFrom } from '@/app/_screens/alerts/rules/draft'
+import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/rules/draft'
 import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
 import { lookbackSpan, usualLookback } from '@/app/_screens/alerts/rules/prepareBacktest'
 import { kindConditions, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
@@ -31,6 +31,12 @@ describe('the rule editor', () => {
       const rule = { ...condition, name: defaultName(condition.measure, []) }
       expect(() => checkRule(alertRuleInput.parse(rule)), rule.name).not.toThrow()
     }
+  })
+
+  it.each(templates)('suggests a valid critical threshold for $title', ({ id }) => {
+    const rule = newRuleFrom(id)
+    const critical = { severity: 'critical', value: suggestedThreshold(rule, 'critical'), forMs: 0 } as const
+    expect(() => checkRule({ ...rule, thresholds: [...rule.thresholds, critical] })).not.toThrow()
   })
 
   it('offers a window for exactly the states that have one', () => {

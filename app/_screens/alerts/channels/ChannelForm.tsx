@@ -91,7 +91,8 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
     >
       {channel !== null && (
         <p className="test-answer">
-          <Status tone={stateOf(channel).tone}>{stateOf(channel).word}</Status>{' '}
+          <Status tone={stateOf(channel).tone}>{stateOf(channel).word}</Status>
+          {': '}
           <span className="mid">
             {[sentWords(channel, nowMs), troubleWords(channel, nowMs)].filter((words) => words !== '').join('. ')}
           </span>

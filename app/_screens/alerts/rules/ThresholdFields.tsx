@@ -6,7 +6,7 @@ import { durationMs } from '@/app/_client/urlState'
 import { Button, IconButton } from '@/app/_ui/Button'
 import { Select } from '@/app/_ui/Select'
 import { comparisons, severities } from '@/lib/contract/plain'
-import { freeSeverity } from './draft'
+import { freeSeverity, suggestedThreshold } from './draft'
 import { type FieldProps, InlineText } from './fields'
 import { figureText, parseFigure } from './figure'
 
@@ -28,6 +28,7 @@ export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldP
         onChange={(next) => change({ comparison: next })}
       />
       <Read
+        key={unit}
         label="Threshold"
         value={threshold.value}
         textOf={(value) => figureText(value, unit)}
@@ -62,7 +63,9 @@ export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldP
         <Button
           icon="plus"
           onClick={() =>
-            change({ thresholds: [...thresholds, { ...threshold, severity: free, value: threshold.value * 2 }] })
+            change({
+              thresholds: [...thresholds, { ...threshold, severity: free, value: suggestedThreshold(draft, free) }],
+            })
           }
         >
           {free}

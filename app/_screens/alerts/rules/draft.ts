@@ -47,6 +47,13 @@ export function freeSeverity(draft: AlertRuleInput): Severity | null {
   return severities.find((one) => draft.thresholds.every(({ severity }) => severity !== one)) ?? null
 }
 
+/** A starting value for an added severity: stricter than the others for critical, more lenient otherwise. */
+export function suggestedThreshold({ comparison, thresholds }: AlertRuleInput, severity: Severity): number {
+  const values = thresholds.map(({ value }) => value)
+  const isHigher = comparison.startsWith('<') !== (severity === 'critical')
+  return isHigher ? Math.max(...values) * 2 || 1 : Math.min(...values) / 2
+}
+
 /** `a, b` as a list; an empty text is no list. */
 export function listOf(text: string): string[] | undefined {
   const items = text

@@ -47,7 +47,9 @@ export function measureWords(measure: AlertMeasure, expression: string): string 
       return `${withWindow(`${measure.metric} ${measure.agg}`, windowed)}, ${across}`
     }
     case 'expression':
-      return shortExpression(expression)
+      return measure.expression.op === 'state'
+        ? withWindow(stateWords[measure.expression.state], measure.expression.windowMs)
+        : shortExpression(expression)
   }
 }
 

@@ -23,7 +23,7 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
       id: 'name',
       narrow: 'title',
       head: 'Rule',
-      width: 'minmax(220px, 1.6fr)',
+      width: 'minmax(220px, 3.4fr)',
       sort: ({ name }) => name,
       cell: (rule) => (
         <div>
