@@ -58,10 +58,15 @@ function replaceMember(
   sound: readonly Member[],
   source: Member,
 ): Procedure[] {
-  const member = members.find((one) => healthOf(one) === 'unhealthy') ?? members.find((one) => one.agrees === false)
+  const isForeign = (one: Member) =>
+    !one.healthy && cluster.foreign.some(({ endpoint }) => one.clientUrls.includes(endpoint))
+  const member =
+    members.find(isForeign) ??
+    members.find((one) => healthOf(one) === 'unhealthy') ??
+    members.find((one) => one.agrees === false)
   if (member === undefined || member.peerUrls.length === 0) return []
   const { id, name, peerUrls, agrees } = member
-  const isUrgent = agrees === false || cluster.foreign.length > 0
+  const isUrgent = agrees === false || isForeign(member)
   const title =
     name === ''
       ? `Remove ${id} if it will not be started`

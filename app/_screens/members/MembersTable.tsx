@@ -108,21 +108,21 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
 
 /** What may lose data is named; of the rest only how much there is, the table's popover lists it. */
 function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
-  const { version, members, losing, others, fixedIn } = trouble
+  const { version, members, losing, others, fixedIn, fixedCount } = trouble
+  const remedy = fixedIn === null ? 'No patch release has a fix' : `${fixedIn} fixes ${fixedCount}`
   const who = `${version}${members === null ? '' : ` (${members})`}`
   const [gravest] = losing
   if (gravest === undefined) {
     return (
       <Status tone="warn">
-        {who} has {plural(others.length, 'known bug')}, fixed in {fixedIn}
+        {who} has {plural(others.length, 'known bug')}. {remedy}
       </Status>
     )
   }
   return (
     <Status tone="critical">
       <b>{who} may lose data</b> because of {plural(losing.length, 'known bug')}
-      {others.length === 0 ? '' : ` and has ${others.length} more`}, all fixed in {fixedIn}. Most severe:{' '}
-      {gravest.title}
+      {others.length === 0 ? '' : ` and has ${others.length} more`}. {remedy}. Most severe: {gravest.title}
     </Status>
   )
 }

@@ -87,7 +87,6 @@ function behind(newest: bigint | null, index: string | null): bigint | null {
  * release still has is listed, but does not make the version critical.
  */
 export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
-  const line = (release: string) => release.split('.', 2).join('.')
   return losesData && (line(fixedIn) === line(version) || byNumber(version, '3.4') < 0)
 }
 
@@ -97,8 +96,9 @@ export interface VersionTrouble {
   readonly members: string | null
   readonly losing: readonly Member['knownBugs'][number][]
   readonly others: readonly Member['knownBugs'][number][]
-  /** The first release that fixes all of them. */
-  readonly fixedIn: string
+  /** The patch release that fixes the most of them, and how many. Null if all need a newer minor version. */
+  readonly fixedIn: string | null
+  readonly fixedCount: number
 }
 
 /** One for each version that runs and has known faults: in the middle of an upgrade there are several. */
@@ -109,17 +109,21 @@ export function versionTroubles(members: readonly Member[]): readonly VersionTro
     const own = running.filter((member) => member.version === version)
     const bugs = own[0]?.knownBugs ?? []
     if (bugs.length === 0) return []
+    const patches = bugs.map((bug) => bug.fixedIn).filter((release) => line(release) === line(version))
     return [
       {
         version,
         members: versions.length === 1 ? null : own.map(memberName).join(', '),
         losing: bugs.filter((bug) => needsPatch(version, bug)),
         others: bugs.filter((bug) => !needsPatch(version, bug)),
-        fixedIn: bugs.map((bug) => bug.fixedIn).reduce((a, b) => (byNumber(a, b) < 0 ? b : a)),
+        fixedIn: patches.toSorted(byNumber).at(-1) ?? null,
+        fixedCount: patches.length,
       },
     ]
   })
 }
+
+const line = (release: string) => release.split('.', 2).join('.')
 
 /** Versions part by part as numbers: 3.10 is above 3.9. */
 const byNumber = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true })

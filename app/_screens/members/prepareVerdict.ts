@@ -80,7 +80,7 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
   const since = leaderSince(cluster, changes)
-  if (since === null) return { name: name || memberId, words: `since before recording started${term}` }
+  if (since === null) return { name: name || memberId, words: `since before the collector started${term}` }
   const sinceMs = Date.parse(since)
   const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatMoment(sinceMs, nowMs)
   return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }

@@ -17,7 +17,8 @@ export const memberRules: readonly BuiltInRule[] = [
   }),
   rule('etcdInsufficientMembers', expression(state('quorum-lost')), '>', [['critical', 0, 3 * minute]], {
     summary: '{{ cluster }}: quorum lost',
-    description: 'Without a quorum, the cluster cannot serve writes or linearizable reads.',
+    description:
+      'Without a quorum, the cluster cannot serve writes or linearizable reads. This alert also fires if etcdscope cannot reach any member.',
     meaning:
       'Fewer than a majority of the current voting members respond and have a leader. Learners and removed members do not count.',
     impact:
@@ -51,7 +52,7 @@ export const memberRules: readonly BuiltInRule[] = [
   // The delay covers a restore: all members have a new cluster ID for a few seconds before the new epoch starts.
   rule('etcdClusterIdMismatch', { kind: 'state', state: 'cluster-id-mismatch' }, '>', [['critical', 0, 30 * second]], {
     summary:
-      '{{ cluster }}: {{ labels.endpoint }} belongs to cluster {{ labels.cluster_id }}, expected {{ labels.expected_cluster_id }}',
+      '{{ cluster }}: endpoint {{ labels.endpoint }} belongs to cluster {{ labels.cluster_id }}, expected {{ labels.expected_cluster_id }}',
     description: 'Clients that use this endpoint read and write the data of a different cluster.',
     meaning:
       'An endpoint responds with a different cluster ID. Usually a member lost its data directory and started a new cluster.',

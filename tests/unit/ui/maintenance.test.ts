@@ -49,6 +49,14 @@ describe('maintenance procedures', () => {
     expect(first?.commands.join(' ')).not.toContain('http://1a')
   })
 
+  it.each([
+    ['http://1c', 'Replace etcd-c'],
+    ['http://elsewhere', 'Replace etcd-c if it cannot be restarted'],
+  ])('with another cluster at %s: %s', (endpoint, title) => {
+    const foreign = [{ endpoint, clusterId: 'c2' }]
+    expect(proceduresOf([member('a'), member('b'), silent('c')], { foreign })[0]?.title).toBe(title)
+  })
+
   it('remove no member when the rest is not a sound majority', () => {
     expect(proceduresOf([member('a', { agrees: false }), member('b'), silent('c')])[0]?.commands).toEqual([])
     const split = proceduresOf([member('a', { agrees: false }), member('b', { agrees: false })])

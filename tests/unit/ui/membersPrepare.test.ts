@@ -5,6 +5,7 @@ import { bridged, largest, memberSeries, ratePerSecond, summed } from '@/app/_sc
 import { prepareMembers, versionTroubles } from '@/app/_screens/members/prepareMembers'
 import { standstillsOf, unobserved, withLeaderless } from '@/app/_screens/members/prepareStates'
 import type { Cluster } from '@/lib/contract'
+import { knownBugs } from '@/lib/etcd/knownBugs'
 import {
   answer,
   clusterOf,
@@ -301,6 +302,11 @@ describe('the rows of the table', () => {
     expect(alarmsOf({ alarms: [{ memberId: '0', type: 'CORRUPT' }] })).toEqual([['CORRUPT'], ['CORRUPT']])
     expect(alarmsOf({})).toEqual([[], []])
     expect(alarmsOf({ alarmsKnown: false })).toEqual([null, null])
+  })
+
+  it('recommends a patch release even if one bug needs a newer minor version', () => {
+    const running = member('a', { version: '3.5.30', knownBugs: [...knownBugs('3.5.30')] })
+    expect(versionTroubles([running])).toMatchObject([{ losing: [], fixedIn: '3.5.33', fixedCount: 2 }])
   })
 
   it('names the bugs of each version that runs: half patched there are several', () => {

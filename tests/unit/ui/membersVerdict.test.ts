@@ -208,7 +208,7 @@ describe('the verdict on the members', () => {
       { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
       { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
     ])('does not invent a beginning: $name', ({ changes }) => {
-      expect(words(changes)).toBe('since before recording started, term 118')
+      expect(words(changes)).toBe('since before the collector started, term 118')
     })
   })
 
