@@ -111,7 +111,7 @@ describe('an address that etcd keeps for something else', () => {
     const session = watch({ settings: clusterSettings([learner, ...cluster.endpoints]) })
     await cluster.etcdctl('put', 'a', '1')
     await expectComplete(session, cluster, '3.5')
-    expect(lost(session)).toEqual([expect.stringMatching(/is a learner, which nothing can be recorded from/)])
+    expect(lost(session)).toEqual([expect.stringMatching(/is a learner and cannot serve a watch/)])
   })
 
   it('leases and users are asked of the next member', async () => {
@@ -133,11 +133,11 @@ describe('an address that etcd keeps for something else', () => {
       const cluster = await start({ version: '3.5', httpUrl, ...(tls ? { tls } : {}) })
       const given = tls ? clientTls(cluster) : null
       await expect(scrapeMetrics(cluster.endpoints[0] ?? '', given)).rejects.toThrow(
-        /answers gRPC alone: say where etcd serves its metrics, as in metricsUrls: \[http:\/\/127\.0\.0\.1:2381\]\.$/,
+        /serves only gRPC\. Configure etcd's metrics URL, for example metricsUrls: \[http:\/\/127\.0\.0\.1:2381\]\.$/,
       )
       expect((await scrapeMetrics(httpUrl, given)).length).toBeGreaterThan(50)
       await expect(scrapeMetrics(httpUrl.replace('http:', 'https:'), given)).rejects.toThrow(
-        /does not speak TLS: write http:\/\/ before it in metricsUrls\.$/,
+        /does not use TLS\. Use http:\/\/ in metricsUrls\.$/,
       )
     },
   )

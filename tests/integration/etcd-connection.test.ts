@@ -165,7 +165,7 @@ describe('an endpoint that cannot be used is named with its cause', () => {
   it('the name does not exist', async () => {
     const { code, message } = await failureOf(open(clusterSettings(['http://no-such-host.invalid:2379'])).status())
     expect(code).toBe('UNREACHABLE')
-    expect(message).toBe('The name of no-such-host.invalid:2379 cannot be resolved.')
+    expect(message).toBe('The host name of no-such-host.invalid:2379 cannot be resolved.')
   })
 
   it('somebody else listens and never answers', async () => {
@@ -181,7 +181,7 @@ describe('an endpoint that cannot be used is named with its cause', () => {
       const call = open(clusterSettings([`http://127.0.0.1:${port}`])).status({ deadlineMs: 500 })
       expect(await failureOf(call)).toEqual({
         code: 'UNREACHABLE',
-        message: `No answer from 127.0.0.1:${port} within 0.5 s.`,
+        message: `No response from 127.0.0.1:${port} within 0.5 s.`,
       })
     } finally {
       server.close()
@@ -227,27 +227,27 @@ describe('TLS', () => {
       'a CA that did not sign it',
       () =>
         clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { ca: cluster.certificates?.otherCa ?? null }) }),
-      /^The certificate of 127\.0\.0\.1:\d+ is not signed by the given CA \(ETCDCTL_CACERT\)\.$/,
+      /^The certificate of 127\.0\.0\.1:\d+ is not signed by the configured CA \(ETCDCTL_CACERT\)\.$/,
     ],
     [
       'no CA at all',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { ca: null }) }),
-      /is not signed by the given CA/,
+      /is not signed by the configured CA/,
     ],
     [
       'no client certificate',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { cert: null, key: null }) }),
-      /asks for one signed by its own CA \(ETCDCTL_CERT, ETCDCTL_KEY\)\.$/,
+      /requires a client certificate signed by a CA that it trusts \(ETCDCTL_CERT, ETCDCTL_KEY\)\.$/,
     ],
     [
       'another name in the certificate',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { serverName: 'other.test' }) }),
-      /^The certificate of 127\.0\.0\.1:\d+ is for another name/,
+      /^The certificate of 127\.0\.0\.1:\d+ does not match the host name/,
     ],
     [
       'plain http to https',
       () => clusterSettings([`http://127.0.0.1:${portOf(cluster)}`]),
-      /^127\.0\.0\.1:\d+ speaks https: write https:\/\/ before it in (ETCDCTL_ENDPOINTS|metricsUrls)\.$/,
+      /^127\.0\.0\.1:\d+ requires TLS\. Use https:\/\/ in (ETCDCTL_ENDPOINTS|metricsUrls)\.$/,
     ],
   ])('%s: calls, scrapes and the watch all say so', async (_, settingsOf, sentence) => {
     const settings = settingsOf()
@@ -268,7 +268,7 @@ describe('TLS', () => {
     try {
       const settings = clusterSettings([`https://127.0.0.1:${portOf(plain)}`], { tls: clientTls(cluster) })
       const { code, message } = await failureOf(open(settings).status())
-      expect([code, message]).toEqual(['TLS', expect.stringMatching(/does not speak TLS: write http:\/\/ before it/)])
+      expect([code, message]).toEqual(['TLS', expect.stringMatching(/does not use TLS\. Use http:\/\//)])
     } finally {
       await plain.stop()
     }
@@ -333,20 +333,20 @@ describeEachEtcd('login at etcd %s', (version) => {
       'a wrong password',
       { user: 'root', password: 'wrong' },
       'UNAUTHENTICATED',
-      /^The password of user root was refused by /,
+      /^Authentication failed for user root at /,
     ],
     [
       'an unknown user',
       { user: 'nobody', password: 'x' },
       'UNAUTHENTICATED',
-      /^The password of user nobody was refused by /,
+      /^Authentication failed for user nobody at /,
     ],
-    ['no user', null, 'UNAUTHENTICATED', /asks for a user: set ETCDCTL_USER and ETCDCTL_PASSWORD\.$/],
+    ['no user', null, 'UNAUTHENTICATED', /requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD\.$/],
     [
       'a user who may read only part',
       { user: 'reader', password: 'reads' },
       'PERMISSION_DENIED',
-      /^User reader may not read the whole key space of .* run: etcdctl role grant-permission ROLE read '' --from-key$/,
+      /^User reader lacks permission to read all keys on .* run: etcdctl role grant-permission ROLE read '' --from-key$/,
     ],
   ])('%s ends the watch with one sentence, free of the password', async (_, who, code, sentence) => {
     const watch = watching({ settings: clusterSettings(cluster.endpoints, who ? { auth: who } : {}) })

@@ -138,7 +138,9 @@ describe('an endpoint that contradicts the record', () => {
     expect(watch.items.find((item) => item.kind === 'connection' && item.state === 'lost')).toMatchObject({
       endpoint: other.endpoints[0],
       error: {
-        message: expect.stringMatching(/ is passed over, because it contradicts the record and other members: /),
+        message: expect.stringMatching(
+          / was skipped because its data conflicts with the recorded history and the other members: /,
+        ),
       },
     })
   })

@@ -56,12 +56,12 @@ describeEachEtcd('etcd %s with users', (version) => {
     ])
     const refused = await now(as('ann', 'for ann')).users('prod')
     expect(refused).toMatchObject({ enabled: null, users: [], roles: [] })
-    expect(refused.problem).toContain('User ann may not call UserList')
+    expect(refused.problem).toContain('User ann lacks permission to call UserList')
   })
 
   it.each([
-    ['no user', '', '', 'sign-in', 'asks for a user'],
-    ['a wrong password', 'ann', 'wrong', 'sign-in', 'The password of user ann was refused'],
+    ['no user', '', '', 'sign-in', 'requires authentication'],
+    ['a wrong password', 'ann', 'wrong', 'sign-in', 'Authentication failed for user ann'],
     ['a user who may not read all', 'ann', 'for ann', 'permission', 'role grant-permission ROLE read'],
     ['root', 'root', 'for root', null, 'etcd 3.'],
   ])('lets %s as far as it goes', async (_, user, password, failing, words) => {

@@ -159,7 +159,7 @@ describeEachEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
       const lost = await watch
         .item('connection')
         .then(() => watch.items.find((i) => i.kind === 'connection' && i.state === 'lost'))
-      expect(lost?.kind === 'connection' ? lost.error?.message : '').toMatch(/^No answer from .* within 5 s\.$/)
+      expect(lost?.kind === 'connection' ? lost.error?.message : '').toMatch(/^No response from .* within 5 s\.$/)
     } finally {
       await watch.stop()
       await silent.stop()
