@@ -1,4 +1,4 @@
-// @module-tag etcd
+// @module-tag etcd-3-5
 
 import { execFile } from 'node:child_process'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
