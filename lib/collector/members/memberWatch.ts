@@ -136,11 +136,13 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
       try {
-        // A read could delay the first poll after a disconnect, which times the handover. Later reads show whether the
+        // A read could delay the first polls after a disconnect, which time the handover. Later reads show whether the
         // disconnected leader still leads.
         const isLeaving =
           leaderConnection.disconnect !== null && latest?.leader?.holds && latest.leader.successor === null
-        const result = await poller.poll(isLeaving ? quickLooks > 1 : quickLooks % quickLooksPerRead === 0)
+        const result = await poller.poll(
+          isLeaving ? quickLooks >= quickLooksPerRead : quickLooks % quickLooksPerRead === 0,
+        )
         take(result)
         const samples = samplesOf(result)
         if (isNews(samples)) await store(samples)

@@ -151,12 +151,14 @@ export const eventRules: readonly EventRule[] = [
       if (change.elections < 2 || wasSilent(signals) || change.transition === 'isolated') return null
       // Without pre-vote, a disconnected member keeps raising its term and deposes the leader when it returns.
       const rejoined = members.filter(
-        ({ memberId, leaderless }) =>
-          memberId !== change.fromMemberId && leaderless.some(({ fromMs, toMs }) => fromMs < heldMs && toMs > heldMs),
+        ({ memberId, leaderless, lives }) =>
+          memberId !== change.fromMemberId &&
+          (leaderless.some(({ fromMs, toMs }) => fromMs < heldMs && toMs > heldMs) ||
+            lives.some(({ startMs }) => startMs > heldMs - pollSlackMs && startMs < change.atMs)),
       )
       if (rejoined.length === 0) return null
       const names = listWords(rejoined.map(({ name }) => name))
-      const evidence = `${names} had lost contact with the leader, and the term then rose by ${countWords(change.elections)}. Without --pre-vote, a returning member forces an election`
+      const evidence = `${names} had restarted or lost contact with the leader, and the term then rose by ${countWords(change.elections)}. Without --pre-vote, a returning member forces an election`
       return { score: 0.85, evidence }
     },
   },

@@ -49,6 +49,8 @@ export async function readSignals(
       name,
       now.flatMap(({ labels, points }) => {
         const memberId = labels.member_id ?? ''
+        // Links to learners and removed members cannot cause an election.
+        if (labels.to !== undefined && !members.some(({ name }) => name === labels.to)) return []
         const away = silences(members, memberId, labels.to)
         const values = points.filter(([t]) => !away.some((span) => t >= span.fromMs && t < span.toMs)).map(([, v]) => v)
         if (values.length === 0) return []

@@ -19,8 +19,6 @@ export function plural(count: number, noun: string): string {
   return `${countWords(count)} ${noun}${countWords(count) === '1' ? '' : 's'}`
 }
 
-export const clockWords = (ms: number) => new Date(ms).toISOString().slice(11, 19)
-
 export function listWords(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }

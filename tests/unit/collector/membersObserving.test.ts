@@ -74,6 +74,21 @@ describe('a look at members that are there', () => {
     await own.stop()
   })
 
+  it('detects a frozen member promptly after one slow response', async () => {
+    const world = threeMembers()
+    const own = watchOf(world)
+    await world.clock.advance(10_000)
+    world.delaysMs.set(urlOf('b'), 3_500)
+    await world.clock.advance(1_500)
+    world.delaysMs.clear()
+    await world.clock.advance(6_000)
+    expect(own.member('b')?.healthy).toBe(true)
+    world.answers.set(urlOf('b'), 'hangs')
+    await world.clock.advance(5_000)
+    expect(own.member('b')?.healthy).toBe(false)
+    await own.stop()
+  })
+
   it('on a machine with too much to do: each wake-up comes late, and nobody is down for it', async () => {
     const world = threeMembers()
     for (const id of downs) world.delaysMs.set(urlOf(id), 300)

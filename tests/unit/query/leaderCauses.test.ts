@@ -77,6 +77,12 @@ const restarted = (start: number) => ({ lives: [life(-86_400, -900, start - 1), 
 
 const incidents: { name: string; incident: Incident; kinds: string[]; evidence: RegExp }[] = [
   {
+    name: 'a restarted follower forces an election',
+    incident: { transition: 'timeout', elections: 2, m3: restarted(-3) },
+    kinds: ['member-rejoin'],
+    evidence: /^m3 had restarted/,
+  },
+  {
     name: 'a crash is neither a rolling restart nor a partition',
     incident: {
       transition: 'crash',
@@ -212,7 +218,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     name: 'a member that counted terms up alone forces an election',
     incident: { elections: 4, m3: { leaderless: [span(-40, 0)] } },
     kinds: ['member-rejoin'],
-    evidence: /^m3 had lost contact with the leader, and the term then rose by 4/,
+    evidence: /^m3 had restarted or lost contact with the leader, and the term then rose by 4/,
   },
   {
     name: 'a slow disk before late heartbeats before a busy processor',
