@@ -1,0 +1,31 @@
+// @module-tag etcd-3-5
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { isLongRun } from '../support/longRun'
+import { Driver } from './operations/driver'
+import { moveLeader, replaceOldest, restartProduct } from './operations/operations'
+import { score } from './operations/score'
+
+/** Long enough for a removed member's last samples to leave the 5-minute rule windows. */
+const aftermathMs = isLongRun ? 6 * 60_000 : 0
+
+it(
+  'follows a replacement of every node and certificate without operator action or a page',
+  async () => {
+    const driver = await Driver.start('3.5', 3, 1)
+    const { cluster, observer } = driver
+    await cluster.rotateCa()
+    for (let i = 0; i < 3; i++) await driver.run(replaceOldest)
+    // These would reach the threshold of a churn rule that counted planned changes.
+    if (isLongRun) for (let i = 0; i < 4; i++) await driver.run(moveLeader)
+    await sleep(aftermathMs)
+    // No configured endpoint exists any more, so only remembered members can be used after a restart.
+    await driver.run(restartProduct)
+
+    expect((await score(driver)).failures).toEqual([])
+    expect((await observer.members()).map(({ name }) => name)).toEqual(['m4', 'm5', 'm6'])
+    expect(observer.pages()).toEqual([])
+  },
+  240_000 + aftermathMs,
+)

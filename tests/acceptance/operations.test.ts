@@ -1,0 +1,24 @@
+// @module-tag etcd-3-4
+// @module-tag etcd-3-5
+
+import { expect, it } from 'vitest'
+import { isLongRun } from '../support/longRun'
+import { Driver } from './operations/driver'
+import { randomSchedule, shortSchedule } from './operations/operations'
+import { score } from './operations/score'
+
+const { ACCEPTANCE_OPERATIONS = 200, ACCEPTANCE_SEED = 1, ACCEPTANCE_MEMBERS = 3 } = process.env
+const seed = Number(ACCEPTANCE_SEED)
+const schedule = isLongRun ? randomSchedule(Number(ACCEPTANCE_OPERATIONS), seed) : shortSchedule
+
+it(
+  `reports health, pages and leader changes correctly through ${schedule.length} operations (seed ${seed})`,
+  async () => {
+    const driver = await Driver.start('3.4', Number(ACCEPTANCE_MEMBERS), seed)
+    for (const operation of schedule) await driver.run(operation)
+    const { failures, accuracy } = await score(driver)
+    expect(failures).toEqual([])
+    expect(accuracy).toBeGreaterThanOrEqual(0.95)
+  },
+  180_000 + schedule.length * 30_000,
+)

@@ -1,0 +1,120 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { EtcdVersion } from '../../support/etcdBinaries'
+import { seededRandom } from '../../support/seededRandom'
+import { type Observer, startObserver } from './observer'
+import { hexId, type Node, TestCluster } from './testCluster'
+import { startWriter, type Writer } from './writer'
+
+export interface Operation {
+  readonly name: string
+  /** Routine maintenance must not page. */
+  readonly routine: boolean
+  readonly run: (driver: Driver) => Promise<void>
+}
+
+/** A failed member that is still reported as healthy after this time is a false "healthy". */
+const detectionMs = 10_000
+const recoveryMs = 30_000
+const sampleMs = 250
+
+/** Runs operations, logs what it did, and checks what the product reports while a fault lasts. */
+export class Driver {
+  readonly startedMs = Date.now()
+  readonly log: { operation: Operation; fromMs: number; toMs: number }[] = []
+  /** What the driver did to the leader of each term, named as the cause that the product should report. */
+  readonly causes = new Map<number, string>()
+  readonly detectionsMs: number[] = []
+  readonly failures: Record<'falseHealthy' | 'missedQuorumLoss' | 'missedForeignMember' | 'notRecovered', string[]> = {
+    falseHealthy: [],
+    missedQuorumLoss: [],
+    missedForeignMember: [],
+    notRecovered: [],
+  }
+  readonly cluster: TestCluster
+  readonly observer: Observer
+  readonly writer: Writer
+  readonly random: () => number
+  readonly firstTerm: number
+  #current = 'start'
+
+  private constructor(cluster: TestCluster, observer: Observer, seed: number, firstTerm: number) {
+    this.cluster = cluster
+    this.observer = observer
+    this.writer = startWriter(cluster)
+    this.random = seededRandom(seed)
+    this.firstTerm = firstTerm
+  }
+
+  static async start(version: EtcdVersion, size: number, seed: number): Promise<Driver> {
+    const cluster = await TestCluster.start(version, size)
+    const driver = new Driver(cluster, await startObserver(cluster), seed, (await cluster.stable()).term)
+    await driver.settle()
+    return driver
+  }
+
+  async run(operation: Operation): Promise<void> {
+    const fromMs = Date.now()
+    this.#current = `#${this.log.length + 1} ${operation.name}`
+    await operation.run(this)
+    await this.settle()
+    this.log.push({ operation, fromMs, toMs: Date.now() })
+    process.stdout.write(`${new Date(fromMs).toISOString()} ${this.#current} (${Date.now() - fromMs} ms)\n`)
+  }
+
+  /** Waits until the product shows the current term and members, all healthy, as an operator would. */
+  async settle(): Promise<void> {
+    await this.expect('notRecovered', recoveryMs, async () => {
+      const { term } = await this.cluster.stable()
+      const { state, raftTerm, quorum } = await this.observer.cluster()
+      const shown = (await this.observer.members()).filter(({ healthy }) => healthy).map(({ id }) => id)
+      const { nodes } = this.cluster
+      const hasAll = quorum.voters === nodes.length && nodes.every((node) => shown.includes(hexId(node)))
+      return hasAll && state === 'live' && Number(raftTerm) === term && quorum.state === 'available'
+    })
+    // Keeps operations out of phase with the product's polls.
+    await sleep(300 + this.random() * 1_000)
+  }
+
+  async pick(role: 'leader' | 'follower'): Promise<Node> {
+    const { leader } = await this.cluster.stable()
+    const followers = this.cluster.nodes.filter((node) => node !== leader)
+    return role === 'leader' ? leader : (followers[Math.floor(this.random() * followers.length)] ?? leader)
+  }
+
+  /** Logs the cause of the next election, if the node leads. */
+  async aboutTo(cause: string, node: Node): Promise<void> {
+    const { leader, term } = await this.cluster.stable()
+    if (leader === node) this.causes.set(term, cause)
+  }
+
+  /** The product must stop reporting the nodes as healthy, and must not change its mind until `hold` ends. */
+  async expectUnhealthy(nodes: readonly Node[], hold: () => Promise<unknown>): Promise<void> {
+    const isReported = async () => {
+      const [members, { quorum }] = await Promise.all([this.observer.members(), this.observer.cluster()])
+      const isAnyHealthy = members.some(({ id, healthy }) => healthy && nodes.some((node) => hexId(node) === id))
+      return !isAnyHealthy && quorum.healthy <= this.cluster.nodes.length - nodes.length
+    }
+    const fromMs = Date.now()
+    await this.expect('falseHealthy', detectionMs, isReported)
+    this.detectionsMs.push(Date.now() - fromMs)
+    const held = Promise.all([hold(), sleep(1_000)])
+    while (!(await Promise.race([held, sleep(sampleMs, false)]))) await this.expect('falseHealthy', 0, isReported)
+  }
+
+  /** Records a failure and continues, so that one run reports all of them. */
+  async expect(
+    kind: keyof Driver['failures'],
+    withinMs: number,
+    check: () => boolean | Promise<boolean>,
+  ): Promise<void> {
+    for (const endMs = Date.now() + withinMs; !(await check()); await sleep(sampleMs)) {
+      if (Date.now() < endMs) continue
+      if (this.failures[kind].at(-1)?.startsWith(this.#current)) return
+      const { state, error, quorum } = await this.observer.cluster()
+      const failure = `${this.#current}, after ${withinMs} ms: ${JSON.stringify({ state, error, quorum })}`
+      this.failures[kind].push(failure)
+      process.stdout.write(`${kind}: ${failure}\n`)
+      return
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { writeFile } from 'node:fs/promises'
+import { onTestFinished } from 'vitest'
+import type { AlertRule, Cluster, LeaderChange, Member } from '@/lib/contract'
+import { startHttpReceiver } from '../../support/httpReceiver'
+import { startProduct } from '../../support/product'
+import { until } from '../../support/until'
+import type { TestCluster } from './testCluster'
+
+export const quorumRule = 'etcdInsufficientMembers'
+export const foreignRule = 'etcdClusterIdMismatch'
+/** The default pending periods of these two rules are too long to wait for at every fault. */
+const pendingMs = 5_000
+
+/** A firing warning or critical alert, as the webhook received it. */
+export interface Page {
+  readonly id: string
+  readonly status: string
+  readonly startsAt: string
+  readonly threshold: number
+  readonly labels: { readonly alertname: string; readonly severity: string }
+  readonly annotations: { readonly summary: string }
+}
+
+export type Observer = Awaited<ReturnType<typeof startObserver>>
+
+/** Starts the built product with a configuration that is never edited, and reads it through its API and a webhook. */
+export async function startObserver({ nodes, pki }: TestCluster) {
+  const receiver = await startHttpReceiver()
+  const tls = { caFile: pki.file('client.ca'), certFile: pki.file('client.crt'), keyFile: pki.file('client.key') }
+  const channel = { name: 'pager', target: { kind: 'webhook', url: receiver.url }, groupIntervalMs: 0 }
+  const config = {
+    clusters: [{ name: 'prod', endpoints: nodes.map(({ endpoint }) => endpoint), tls }],
+    alerts: { allowTargets: ['127.0.0.1'], channels: [channel] },
+  }
+  await writeFile(pki.file('etcdscope.yaml'), JSON.stringify(config))
+  const product = await startProduct({ ETCDSCOPE_CONFIG: pki.file('etcdscope.yaml') })
+  onTestFinished(() => product.dispose())
+
+  async function api<T>(route: string, init: RequestInit = {}): Promise<T> {
+    const response = await fetch(`${product.address}/api/v1/${route}`, init)
+    if (!response.ok) throw new Error(`${route}: ${response.status} ${await response.text()}`)
+    return (await response.json()) as T
+  }
+  const items = async <T>(route: string) => (await api<{ items: T[] }>(route)).items
+  const cluster = () => api<Cluster>('clusters/prod')
+
+  for (const rule of [quorumRule, foreignRule]) {
+    const findRule = async () => (await items<AlertRule>('alert-rules')).find(({ name }) => name === rule)
+    const { id, name, measure, comparison, thresholds, annotations, missingData } = await until(
+      'the built-in rules',
+      findRule,
+      60_000,
+    )
+    const shortened = thresholds.map((threshold) => ({ ...threshold, forMs: pendingMs }))
+    await api(`alert-rules/${id}`, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ name, measure, comparison, annotations, missingData, thresholds: shortened }),
+    })
+  }
+  await until('recording to start', async () => (await cluster().catch(() => null))?.state === 'live', 60_000)
+
+  return {
+    product,
+    api,
+    cluster,
+    members: () => items<Member>('clusters/prod/members'),
+    leaderChanges: (fromMs: number) => items<LeaderChange>(`clusters/prod/leader-changes?from=${fromMs}`),
+    pages(): Page[] {
+      const alerts = receiver.requests.flatMap(({ body }) => (JSON.parse(body) as { alerts: Page[] }).alerts)
+      const firing = alerts.filter(({ status }) => status === 'firing')
+      return [...new Map(firing.map((page) => [`${page.id} ${page.labels.severity}`, page])).values()]
+    },
+  }
+}
