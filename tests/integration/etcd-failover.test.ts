@@ -119,7 +119,7 @@ describe('a cluster that is not the one it was', () => {
     watch = watching({ settings: clusterSettings(cluster.endpoints), clusterId: 'abc123' })
     expect(await watch.end()).toBeNull()
     expect(watch.events).toEqual([])
-    expect(watch.items.at(-1)).toMatchObject({ kind: 'restored', reason: expect.stringMatching(/instead of abc123/) })
+    expect(watch.items.at(-1)).toMatchObject({ kind: 'restored', reason: expect.stringMatching(/from abc123 to/) })
   })
 })
 
