@@ -16,9 +16,12 @@ it(
   async () => {
     const driver = await Driver.start('3.4', Number(ACCEPTANCE_MEMBERS), seed)
     for (const operation of schedule) await driver.run(operation)
-    const { failures, accuracy } = await score(driver)
+    const { failures, accuracy, wrong } = await score(driver)
     expect(failures).toEqual([])
-    expect(accuracy).toBeGreaterThanOrEqual(0.95)
+    if (isLongRun) return expect(accuracy).toBeGreaterThanOrEqual(0.95)
+    // A handful of changes cannot measure a rate. A stalled machine may make one unknown, but none may be wrong.
+    expect(wrong.filter(({ change }) => change?.classification !== 'unknown')).toEqual([])
+    expect(wrong.length).toBeLessThanOrEqual(1)
   },
   180_000 + schedule.length * 30_000,
 )

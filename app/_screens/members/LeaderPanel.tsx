@@ -57,7 +57,6 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   return (
     <Panel
       title="Leader"
-      note={<LaneKey />}
       actions={
         <>
           <MarkKey />
@@ -70,6 +69,9 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       }
       className="leader-panel"
     >
+      <div className="mb-2">
+        <LaneKey />
+      </div>
       <Tracks>
         <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
           {blocked ?? (

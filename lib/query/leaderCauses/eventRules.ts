@@ -248,7 +248,7 @@ function restartText(signals: Signals): string {
 function offsetText(ms: number, { change }: Signals): string {
   const afterMs = ms - change.atMs
   if (Math.abs(afterMs) < clockSlackMs) return 'at about the time of the change'
-  return `${durationText(Math.abs(afterMs))} ${afterMs > 0 ? 'after' : 'before'} the change`
+  return `${durationText(Math.abs(afterMs))} ${afterMs > 0 ? 'after the change' : 'before the change was seen'}`
 }
 
 function durationText(ms: number): string {

@@ -44,6 +44,7 @@ export async function score(driver: Driver) {
   process.stdout.write(`${report.join('\n')}\n`)
   return {
     accuracy,
+    wrong,
     failures: Object.entries(failures).flatMap(([kind, found]) => found.map((one) => `${kind}: ${one}`)),
   }
 }
