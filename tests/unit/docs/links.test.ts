@@ -3,19 +3,42 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 
 const root = path.resolve(import.meta.dirname, '../../..')
+const read = (page: string) => readFileSync(path.join(root, page), 'utf8')
+const isMarkdown = (name: string) => name.endsWith('.md')
+const manual = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' })
+  .filter(isMarkdown)
+  .map((name) => path.join('docs', name))
+const pages = [...readdirSync(root).filter(isMarkdown), ...manual]
 
-it('every link between the pages of the manual leads to a file', () => {
-  const manual = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => path.join('docs', name))
-  const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', ...manual]
-  const dead = pages.flatMap((page) => {
-    const links = [...readFileSync(path.join(root, page), 'utf8').matchAll(/\]\(([^)#\s]+)[^)]*\)/g)]
-    return links
-      .map(([, target = '']) => target)
-      .filter((target) => !/^[a-z]+:/i.test(target) && !existsSync(path.resolve(root, path.dirname(page), target)))
-      .map((target) => `${page}: ${target}`)
-  })
-  expect(pages.length).toBeGreaterThan(10)
-  expect(dead).toEqual([])
+function localLinks(page: string) {
+  return [...read(page).matchAll(/\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g)].map(([, target, anchor]) => ({
+    page,
+    file: target ? path.join(path.dirname(page), target) : page,
+    anchor,
+  }))
+}
+
+/** The anchors that GitHub generates for a page's headings. */
+function anchors(page: string): string[] {
+  return [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+}
+
+it('every link points to an existing file and heading', () => {
+  const links = pages.flatMap(localLinks)
+  const broken = links.filter(
+    ({ file, anchor }) =>
+      !existsSync(path.join(root, file)) || (anchor && isMarkdown(file) && !anchors(file).includes(anchor)),
+  )
+  expect(links.length).toBeGreaterThan(100)
+  expect(broken).toEqual([])
+})
+
+it('the README links to every page of the manual, or to its directory', () => {
+  const linked = new Set(localLinks('README.md').map(({ file }) => file))
+  expect(manual.filter((page) => !linked.has(page) && !linked.has(path.dirname(page)))).toEqual([])
 })

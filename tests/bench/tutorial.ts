@@ -1,0 +1,108 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import { launchBrowser } from '../support/browser'
+import { startProduct } from '../support/product'
+
+/**
+ * Follows docs/getting-started/tutorial.md in Chromium and writes its screenshots to docs/images. It fails if the UI lacks
+ * a label, or if the tutorial's bold labels differ from the ones used here.
+ *
+ *   npm run build && npx tsx tests/bench/tutorial.ts
+ */
+
+const docs = join(import.meta.dirname, '../../docs')
+const tutorial = await readFile(join(docs, 'getting-started/tutorial.md'), 'utf8')
+const unvisited = new Set([...tutorial.matchAll(/\*\*(.+?)\*\*/g)].map(([, text]) => text))
+const secondLeaderChangeTimeoutMs = 180_000
+const settleMs = 2_500
+
+function label(text: string): string {
+  if (!tutorial.includes(`**${text}**`)) throw new Error(`The tutorial does not mention "${text}".`)
+  unvisited.delete(text)
+  return text
+}
+
+async function followTutorial(page: Page): Promise<void> {
+  const main = page.getByRole('main')
+  const navigate = (navigation: string, text: string) =>
+    page
+      .getByRole('navigation', { name: navigation })
+      .getByRole('link', { name: label(text) })
+      .click()
+  const select = (text: string) =>
+    main
+      .getByRole('link', { name: label(text) })
+      .or(main.getByRole('button', { name: text }))
+      .first()
+      .click()
+  const see = (text: string) => main.getByText(label(text)).first().waitFor()
+  const screenshot = async (name: string) => {
+    await page.mouse.move(0, 0)
+    await page.waitForTimeout(settleMs)
+    await page.screenshot({ path: join(docs, `images/tutorial-${name}.png`) })
+  }
+
+  await navigate('Main', 'Members')
+  const changes = main
+    .getByRole('grid', { name: label('Leader changes') })
+    .getByRole('rowgroup')
+    .getByRole('row')
+  await changes.nth(1).waitFor({ timeout: secondLeaderChangeTimeoutMs })
+  await changes.getByText(label('unplanned')).first().click()
+  await select('The whole incident')
+  await page.waitForURL(/incidents/)
+  await see('Likely causes')
+  await screenshot('incident')
+
+  await navigate('Main', 'Alerts')
+  await navigate('Alerts', 'Rules')
+  await select('New rule')
+  await select('Leader churn')
+  await main
+    .getByRole('region', { name: label('Condition') })
+    .getByRole('textbox', { name: 'Threshold' })
+    .fill('1')
+  await page.keyboard.press('Tab')
+  await main.getByText(new RegExp(`^${label('Would have fired')}`)).waitFor()
+  await screenshot('rule')
+  await select('Save rule')
+  await page.waitForURL(({ pathname }) => !pathname.endsWith('/new'))
+  await navigate('Alerts', 'Firing')
+  await main
+    .getByRole('link', { name: label('Leader churn') })
+    .first()
+    .waitFor()
+
+  await navigate('Main', 'History')
+  await main.getByRole('search').getByRole('textbox').fill('app.yaml')
+  await page.waitForURL(/app\.yaml/)
+  await page.waitForTimeout(settleMs)
+  await main
+    .getByRole('row', { name: label('ConfigMap') })
+    .first()
+    .click()
+  await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
+  await screenshot('change')
+  await select('Open diff')
+  await page.waitForURL(/history\/object/)
+
+  await navigate('Main', 'Workloads')
+  if (unvisited.size > 0) throw new Error(`These tutorial labels were not visited: ${[...unvisited].join(', ')}.`)
+}
+
+// An empty PATH hides etcd, so the demo simulates its members as it does for a new user.
+const product = await startProduct({ ETCDSCOPE_DEMO: '1', PATH: '' })
+try {
+  const browser = await launchBrowser()
+  try {
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
+    await page.goto(product.address)
+    await followTutorial(page)
+    console.log(`Completed the tutorial. The screenshots are in ${join(docs, 'images')}.`)
+  } finally {
+    await browser.close()
+  }
+} finally {
+  await product.dispose()
+}
