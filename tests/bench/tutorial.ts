@@ -16,6 +16,7 @@ const tutorial = await readFile(join(docs, 'getting-started/tutorial.md'), 'utf8
 const unvisited = new Set([...tutorial.matchAll(/\*\*(.+?)\*\*/g)].map(([, text]) => text))
 const secondLeaderChangeTimeoutMs = 180_000
 const settleMs = 2_500
+const backtestStepMs = 15_000
 
 function label(text: string): string {
   if (!tutorial.includes(`**${text}**`)) throw new Error(`The tutorial does not mention "${text}".`)
@@ -49,6 +50,8 @@ async function followTutorial(page: Page): Promise<void> {
     .getByRole('rowgroup')
     .getByRole('row')
   await changes.nth(1).waitFor({ timeout: secondLeaderChangeTimeoutMs })
+  // The rule preview includes this change only from its next evaluation step.
+  await page.waitForTimeout(2 * backtestStepMs)
   await changes.getByText(label('unplanned')).first().click()
   await select('The whole incident')
   await page.waitForURL(/incidents/)
