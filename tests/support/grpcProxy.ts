@@ -15,6 +15,8 @@ export async function startGrpcProxy(binary: string, cluster: EtcdCluster): Prom
   const [port] = await freePorts(1)
   const members = cluster.endpoints.map((url) => new URL(url).host).join(',')
   const flags = ['grpc-proxy', 'start', `--endpoints=${members}`, `--listen-addr=127.0.0.1:${port}`]
+  // The proxy dials its advertised address, which defaults to port 23790.
+  flags.push(`--advertise-client-url=127.0.0.1:${port}`)
   const child = spawn(binary, flags, { stdio: 'ignore' })
   const killAtExit = () => child.kill('SIGKILL')
   process.on('exit', killAtExit)
