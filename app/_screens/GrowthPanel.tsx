@@ -20,9 +20,11 @@ interface GrowthPanelProps {
 
 /** Who fills the database: what the live keys of each resource hold, and by how much that grew in the range. */
 export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }: GrowthPanelProps) {
-  const { params } = useRange()
+  const { params, nowMs } = useRange()
   const shared = useSharedSearch()
-  const query = useGrowth(cluster, { by: 'resource', limit: rows, ...params })
+  // An active alert's range ends at the next full minute, which is not recorded yet.
+  const to = Number(params.to) >= nowMs ? 'now' : asTime(params.to)
+  const query = useGrowth(cluster, { by: 'resource', limit: rows, from: asTime(params.from), to })
   const { data } = query
   const most = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
   return (
@@ -89,5 +91,8 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
     </Panel>
   )
 }
+
+/** A fixed range is given in epoch milliseconds, which this endpoint would read as a revision. */
+const asTime = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
 
 const grownWords = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)

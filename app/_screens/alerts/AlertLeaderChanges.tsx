@@ -14,15 +14,15 @@ import type { Alert } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
 import { causeWords } from '../members/Causes'
 
-const SHOWN = 12
+const SHOWN = 8
 
-/** The changes that triggered the alert, and those that happened while it was active. Newest first. */
+/** The changes that triggered the alert, and those that happened while it was active. Planned ones come last. */
 export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs: number }) {
   const { nowMs } = useRange()
   const [showsAll, setShowsAll] = useState(false)
   const fromMs = Date.parse(alert.activeAt) - windowMs
   const query = useLeaderChanges(alert.cluster, { from: String(fromMs), to: alert.endsAt ?? 'now' })
-  const changes = query.data ?? []
+  const changes = (query.data ?? []).toSorted((a, b) => Number(a.planned) - Number(b.planned))
   const shown = showsAll ? changes : changes.slice(0, SHOWN)
   return (
     <Panel

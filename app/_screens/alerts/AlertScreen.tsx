@@ -155,7 +155,7 @@ function Steps({ alert }: { alert: Alert }) {
                 {value !== null && kind !== 'acknowledged' && (
                   <>
                     <br />
-                    {formatMetric(value, alert.unit)}
+                    value {formatMetric(value, alert.unit)}
                   </>
                 )}
               </time>

@@ -98,7 +98,11 @@ export function openWords(alert: Pick<Alert, 'startsAt' | 'endsAt'>, nowMs: numb
 /** What an alert says, without the cluster's name in front: the screen says that already. */
 export function summaryWords({ summary, cluster, labels }: Pick<Alert, 'summary' | 'cluster' | 'labels'>): string {
   const said = summary.startsWith(`${cluster}: `) ? summary.slice(cluster.length + 2) : summary
-  return said === '' ? subjectWords(labels) : said.charAt(0).toUpperCase() + said.slice(1)
+  if (said === '') return subjectWords(labels)
+  // Names such as m1 or kube-scheduler keep their case.
+  const [firstWord = ''] = said.split(/[ :]/)
+  const isName = /[^a-z]/.test(firstWord) || firstWord === 'etcd' || Object.values(labels).includes(firstWord)
+  return isName ? said : said.charAt(0).toUpperCase() + said.slice(1)
 }
 
 /** Labels that are not said elsewhere: `member etcd-1`, in order. */

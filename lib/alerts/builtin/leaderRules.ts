@@ -54,8 +54,7 @@ export const leaderRules: readonly BuiltInRule[] = [
     {
       summary:
         '{{ cluster }}: {{ value }} unplanned leader changes in the last {{ window }} (threshold {{ threshold }})',
-      description:
-        'Planned handovers and rolling restarts are not counted. The latest change was from {{ labels.from }} to {{ labels.to }}.',
+      description: 'Planned handovers and rolling restarts are not counted.',
       meaning:
         'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count.',
       impact:

@@ -1,6 +1,7 @@
 import type { AlertRuleInput, Cluster } from '../../contract'
 import { causesOf } from '../../query/leaderCauses/causesOf'
-import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store'
+import { mainPrefix } from '../../query/members/quota'
+import type { ClusterRow, LeaderChangeInput, RecordReader } from '../../store'
 import { wasNeverCompacted } from '../../words/clusterHealth'
 import { formatBytes } from '../../words/format'
 import { windowMsOf } from '../rules/ruleWindow'
@@ -9,7 +10,7 @@ import { isoOf, type NotifiedAlert } from './notification'
 
 interface Subject {
   readonly reader: RecordReader
-  readonly row: ClusterRef
+  readonly row: ClusterRow
   readonly cluster: Cluster
   readonly rule: AlertRuleInput
   readonly alert: NotifiedAlert
@@ -32,7 +33,7 @@ export async function explain(subject: Subject): Promise<string | null> {
     case 'members':
       return memberEvents(subject)
     case 'database':
-      return databaseUsage(cluster)
+      return databaseUsage(subject)
     case 'recording':
       return cluster.error === null ? null : `Cause: ${cluster.error}`
     default:
@@ -78,12 +79,14 @@ async function memberEvents(subject: Subject): Promise<string | null> {
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }
 
-function databaseUsage(cluster: Cluster): string | null {
+async function databaseUsage({ reader, row, cluster }: Subject): Promise<string | null> {
   const { dbSizeBytes, quotaBytes, quota } = cluster
   if (dbSizeBytes === null || quotaBytes === null) return null
+  // The forecast's prefix is cached, so it can predate the burst of writes that filled the database.
+  const prefix = await mainPrefix(reader, row)
   return [
     `Database: ${formatBytes(dbSizeBytes)} of ${formatBytes(quotaBytes)} used.`,
-    ...(quota.mainPrefix === null ? [] : [`The busiest prefix is ${quota.mainPrefix}.`]),
+    ...(prefix === null ? [] : [`The busiest prefix is ${prefix}.`]),
     ...(wasNeverCompacted(cluster) ? ['The history has never been compacted.'] : []),
     ...(quota.reclaimableBytes ? [`Defragmentation would reclaim ${formatBytes(quota.reclaimableBytes)}.`] : []),
   ].join(' ')

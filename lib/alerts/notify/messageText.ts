@@ -49,19 +49,28 @@ export function messageText(channel: OpenChannel, { notification, externalUrl }:
     .trim()
     .slice(0, titleLimit)
   const isInTitle = ({ summary }: NotifiedAlert) => title === undefined && alerts.length === 1 && line.endsWith(summary)
+  // Alerts of one group usually share their health and cause, which are then given once.
+  const firstDetails = first === undefined ? [] : detailLines(first)
+  const linesOf = (alert: NotifiedAlert) => [
+    ...(isInTitle(alert) ? [] : [`${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),
+    ...detailLines(alert).filter((detail) => alert === first || !firstDetails.includes(detail)),
+    ...referenceLines(alert, externalUrl),
+  ]
   const shown = alerts.slice(0, partsLimit)
   return {
     title: line,
-    parts: shown.map((alert) =>
-      body === undefined ? partOf(alert, externalUrl, isInTitle(alert)) : filled(body, alert),
-    ),
+    parts: shown.map((alert) => (body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
     leftOut: alerts.length - shown.length,
   }
 }
 
 function subjectOf(alerts: readonly NotifiedAlert[]): string {
   const [only] = alerts.length === 1 ? alerts : []
-  if (only?.summary.startsWith(`${only.cluster}: `)) return only.summary
+  const lead = alerts.find(({ firing }) => firing) ?? alerts[0]
+  if (lead?.summary.startsWith(`${lead.cluster}: `)) {
+    const others = alerts.filter(({ firing }) => firing === lead.firing).length - 1
+    return others === 0 ? lead.summary : `${lead.summary} (and ${others} more)`
+  }
   const { alertname, cluster } = commonOf(alerts.map((alert) => alert.labels))
   const rules = new Set(alerts.map((alert) => alert.rule)).size
   const subject = alertname ?? `${rules} rules`
@@ -69,15 +78,13 @@ function subjectOf(alerts: readonly NotifiedAlert[]): string {
   return only === undefined ? `${subject}${where}` : `${subject}${where}: ${only.summary}`
 }
 
-function partOf(alert: NotifiedAlert, externalUrl: string, isInTitle: boolean): string {
+function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
   const measured = `${valueText(alert.value, alert.unit)}, threshold ${alert.comparison} ${valueText(alert.threshold, alert.unit)}`
   const { acknowledged, firing, startsMs, endsMs } = alert
   const period =
     firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`
   const runbookUrl = runbookUrlOf(externalUrl, alert)
   return [
-    ...(isInTitle ? [] : [`${firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),
-    ...detailLines(alert),
     `Details: ${alertUrl(externalUrl, alert)}`,
     ...(runbookUrl === null ? [] : [`Runbook: ${runbookUrl}`]),
     `Rule: ${alert.rule} (${alert.severity}) on ${alert.cluster}, value ${measured}`,
@@ -85,7 +92,7 @@ function partOf(alert: NotifiedAlert, externalUrl: string, isInTitle: boolean): 
     ...(acknowledged === null
       ? []
       : [`Acknowledged by ${acknowledged.by}${acknowledged.note === '' ? '' : `: ${acknowledged.note}`}`]),
-  ].join('\n')
+  ]
 }
 
 function plainOf(

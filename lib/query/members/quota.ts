@@ -124,7 +124,7 @@ export function fullAt(growth: Growth, quotaBytes: number, nowMs: number): strin
 }
 
 /** By bytes of the newest changes: what writes now, at a cost that does not grow with the record. */
-async function mainPrefix(reader: RecordReader, row: ClusterRow): Promise<string | null> {
+export async function mainPrefix(reader: RecordReader, row: ClusterRow): Promise<string | null> {
   const newest = await reader.changes(row, {}, { order: 'desc', limit: sampledChanges, after: null })
   const bytes = new Map<string, number>()
   for (const change of newest) {

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { alertSeries, chartSpan } from '@/app/_screens/alerts/prepareAlertChart'
-import { inOrder, notifiedWords, openWords, prepareVerdict, subjectWords } from '@/app/_screens/alerts/prepareAlerts'
+import {
+  inOrder,
+  notifiedWords,
+  openWords,
+  prepareVerdict,
+  subjectWords,
+  summaryWords,
+} from '@/app/_screens/alerts/prepareAlerts'
 import { causeHref } from '@/lib/contract/plain'
 import { alertOf, backtestOf } from './alertFixtures'
 
@@ -119,4 +126,12 @@ describe('the chart of an alert', () => {
     expect(alertSeries(alertOf(), answer).map(({ name }) => name)).toEqual(['etcd-1'])
     expect(alertSeries(alertOf({ labels: {} }), answer)).toEqual([])
   })
+})
+
+it.each([
+  ['prod: quorum lost', 'Quorum lost'],
+  ['prod: m1 has no leader', 'm1 has no leader'],
+  ['prod: alpha has no leader', 'alpha has no leader'],
+])('shows the summary %j as %j', (summary, shown) => {
+  expect(summaryWords(alertOf({ summary, labels: { member: 'alpha' } }))).toBe(shown)
 })

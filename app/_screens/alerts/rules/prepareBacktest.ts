@@ -50,7 +50,9 @@ export function backtestQuestion(rule: AlertRuleInput, cluster: string, span: Sp
 export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): number[] {
   const value = rule.thresholds[0]?.value ?? 0
   if (value === 0) return []
-  return [0.2, 0.5, 1, 2, 4].map((factor) => (factor === 1 ? value : roundFigure(value * factor)))
+  const values = [0.2, 0.5, 1, 2, 4].map((factor) => (factor === 1 ? value : roundFigure(value * factor)))
+  // A whole threshold is usually a count, and 0.6 leader changes is not a useful suggestion.
+  return Number.isInteger(value) && value > 1 ? [...new Set(values.map(Math.ceil))] : values
 }
 
 export function backtestWords(answer: BacktestAnswer, lookback: Lookback): { sentence: string; note: string } {

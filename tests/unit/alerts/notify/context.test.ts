@@ -4,6 +4,7 @@ import { builtInRules, builtInTopics } from '@/lib/alerts/builtin'
 import { blockedTarget } from '@/lib/alerts/notify/blockedTarget'
 import { systemResolve } from '@/lib/alerts/notify/checkedTarget'
 import { createDeliver } from '@/lib/alerts/notify/deliver'
+import { messageText } from '@/lib/alerts/notify/messageText'
 import { annotationsOf, type NotifiedAlert } from '@/lib/alerts/notify/notification'
 import { runbookUrlOf } from '@/lib/alerts/notify/openChannel'
 import { contextAt } from '@/lib/alerts/notify/withContext'
@@ -150,6 +151,18 @@ describe('a notification', () => {
       annotations.surroundings,
       `Details: ${generatorURL}`,
     ])
+  })
+
+  it('about a group has a finding as its title and gives shared context once', async () => {
+    const alerts = await Promise.all(['m1', 'm2'].map((id) => withContext({ id, summary: `prod: ${id} is full` })))
+    const { title, parts } = messageText(openChannel('hook'), {
+      key: 'k',
+      externalUrl,
+      notification: { reason: 'firing', groupKey: 'g', groupLabels, stillFiring: true, firingSeverities: [], alerts },
+    })
+    expect(title).toBe('[FIRING:2] prod: m1 is full (and 1 more)')
+    expect(parts.map((part) => part.includes('Current health'))).toEqual([true, false])
+    expect(parts[1]).toContain('m2 is full')
   })
 
   it('about the database gives size, quota and prefix instead of a leader change', async () => {
