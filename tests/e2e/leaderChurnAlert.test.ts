@@ -1,0 +1,104 @@
+// @module-tag etcd
+// @module-tag browser
+// @module-tag alertmanager
+
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import type { Alert, Cluster, LeaderChange, Member } from '@/lib/contract'
+import { seriousFindings } from '../support/axe'
+import { launchBrowser, watchErrors } from '../support/browser'
+import { startEtcd } from '../support/etcdServer'
+import { freePorts } from '../support/freePorts'
+import { startHttpReceiver } from '../support/httpReceiver'
+import { sidewaysOverflow } from '../support/narrowPage'
+import { startProduct } from '../support/product'
+import { startPrometheusProgram } from '../support/prometheusPrograms'
+import { until } from '../support/until'
+
+it('notifies a webhook and Alertmanager of leader churn, and links to the changes', async () => {
+  const receiver = await startHttpReceiver()
+  const etcd = await startEtcd({ members: 3 })
+  onTestFinished(() => etcd.stop())
+  const [alertmanagerPort = 0, port = 0] = await freePorts(2)
+  const alertmanager = await startPrometheusProgram('prometheus-alertmanager', alertmanagerPort, etcd.folder, {
+    route: { receiver: 'hook', group_by: ['alertname'], group_wait: '0s' },
+    receivers: [{ name: 'hook', webhook_configs: [{ url: `${receiver.url}/alertmanager` }] }],
+  })
+  onTestFinished(() => alertmanager.stop())
+  const config = path.join(etcd.folder, 'etcdscope.yaml')
+  const channels = [{ name: 'Alertmanager', target: { kind: 'alertmanager', url: alertmanager.url } }]
+  const alerts = { interval: '1s', allowTargets: ['127.0.0.1'], channels }
+  await writeFile(config, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }], alerts }))
+  const product = await startProduct({ ETCDSCOPE_CONFIG: config, PORT: String(port) })
+  onTestFinished(() => product.dispose())
+  const browser = await launchBrowser()
+  onTestFinished(() => browser.close())
+  const list = async <T>(route: string): Promise<T[]> =>
+    (await (await fetch(`${product.address}/api/v1/${route}`)).json()).items
+
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
+  const errors = watchErrors(page)
+  await until('three healthy members', async () => (await list<Cluster>('clusters'))[0]?.quorum.healthy === 3)
+  await page.goto(`${product.address}/c/prod/alerts/rules/new?for=slow-disk`)
+  await page.getByRole('button', { name: 'Leader churn' }).click()
+  const countsPlanned = page.getByLabel('Count planned changes')
+  await countsPlanned.uncheck()
+  await page.getByRole('button', { name: 'Add a channel' }).click()
+  const form = page.getByRole('complementary', { name: 'Channel' })
+  await form.getByLabel('Name').fill('on call')
+  await form.getByLabel('URL').fill(`${receiver.url}/direct`)
+  await form.getByRole('button', { name: 'Create' }).click()
+  await form.getByRole('button', { name: 'Send a test' }).waitFor()
+  await form.getByRole('button', { name: 'Close' }).click()
+  expect(await countsPlanned.isChecked(), 'the draft survives adding a channel').toBe(false)
+  await countsPlanned.check()
+  await page.getByRole('button', { name: 'Save rule' }).click()
+  await page.waitForURL((url) => !url.pathname.endsWith('/new'))
+
+  const members = () => list<Member>('clusters/prod/members')
+  const changes = () => list<LeaderChange>('clusters/prod/leader-changes')
+  // On a busy machine, etcd may also hold elections of its own.
+  for (let count = (await changes()).length; count < 4; count = (await changes()).length) {
+    const target = await until('a follower', async () => (await members()).find(({ isLeader }) => !isLeader))
+    await etcd.etcdctl('move-leader', target.id, `--endpoints=${etcd.endpoints.join(',')}`)
+    await until('the recorded change', async () => (await changes()).length > count)
+    await until('the new leader', async () =>
+      (await members()).some(({ id, isLeader }) => isLeader && id === target.id),
+    )
+  }
+  const payloadAt = (route: string) =>
+    until(`a notification at ${route}`, () =>
+      receiver.requests
+        .filter((request) => request.path === route)
+        .map(({ body }) => JSON.parse(body))
+        .find(({ groupLabels }) => groupLabels.alertname === 'Leader churn'),
+    )
+  const [direct, relayed] = [await payloadAt('/direct'), await payloadAt('/alertmanager')]
+  const summary = 'prod: 4 leader changes in the last hour (threshold 3)'
+  expect(direct.title).toBe(`[FIRING:1] ${summary}`)
+  expect(direct.text).toMatch(/^Current health .*3 of 3 members healthy.*\nLikely cause: .+\nDetails: http/)
+  expect(relayed.alerts[0].annotations).toMatchObject({ summary, description: direct.text.split('\nDetails')[0] })
+  expect(await list<Alert>('alerts?rule=etcdHighNumberOfLeaderChanges')).toEqual([])
+
+  await page.goto(relayed.alerts[0].generatorURL)
+  const rows = page.getByRole('region', { name: 'Leader changes' }).getByRole('listitem')
+  await rows.nth(3).waitFor()
+  expect((await rows.allInnerTexts()).join()).toContain('transferred leadership')
+  await page.getByText('Current health: 3 of 3 members healthy').waitFor()
+  await page.getByRole('button', { name: 'Acknowledge' }).waitFor()
+  expect(await seriousFindings(page)).toEqual([])
+  expect(await sidewaysOverflow(page)).toBeLessThanOrEqual(0)
+
+  // A database alert shows growth and maintenance commands instead of leader changes.
+  await etcd.etcdctl('put', '/reports/1', 'x')
+  const measure = { kind: 'metric', metric: 'etcd_mvcc_db_total_size_in_bytes', agg: 'last', across: 'max' }
+  const data = { name: 'Size', measure, comparison: '>', thresholds: [{ severity: 'info', value: 0 }] }
+  await page.request.post(`${product.address}/api/v1/alert-rules`, { data, failOnStatusCode: true })
+  const size = await until('the database alert', async () => (await list<Alert>('alerts?rule=Size'))[0])
+  await page.goto(`${product.address}/c/prod/alerts/firing/${size.id}`)
+  await page.getByRole('region', { name: 'What fills the database' }).getByText('/reports').waitFor()
+  await page.getByRole('region', { name: 'Maintenance' }).waitFor()
+  expect(await rows.count()).toBe(0)
+  expect(errors).toEqual([])
+})
