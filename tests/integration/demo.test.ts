@@ -142,6 +142,6 @@ describe(`the demo cluster (seed ${seed})`, () => {
   it('refuses an ETCD_BIN that cannot be run', async () => {
     const signal = new AbortController().signal
     const wrong = startDemo({ folder: join(root, 'none'), seed, signal, log: () => {}, env: { ETCD_BIN: '/no/etcd' } })
-    await expect(wrong).rejects.toThrow('ETCD_BIN names /no/etcd, which is not a program that can be run.')
+    await expect(wrong).rejects.toThrow('ETCD_BIN is set to /no/etcd, which is not an executable file.')
   })
 })

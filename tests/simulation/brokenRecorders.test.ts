@@ -11,7 +11,6 @@ afterAll(() => shelf.close())
 
 interface Broken {
   readonly what: string
-  /** One whose schedule makes the fault show. */
   readonly seed: number
   readonly trouble: Parameters<typeof playSchedule>[1][number]
   readonly found: RegExp
@@ -101,7 +100,9 @@ const table: readonly Broken[] = [
 ]
 
 it.each(table)('a recorder that $what is found out', async ({ seed, trouble, found, breakWriter }) => {
-  const world = await runWorld(shelf, seed, { breakWriter }, (played) => playSchedule(played, [trouble]))
+  // A single compaction may remove nothing, and any change to the recorder's timing changes what a seed does.
+  const troubles = Array.from({ length: 6 }, () => trouble)
+  const world = await runWorld(shelf, seed, { breakWriter }, (played) => playSchedule(played, troubles))
   const { faults } = await judge(shelf, world)
   expect(faults).toContainEqual(expect.stringMatching(found))
 })

@@ -98,7 +98,7 @@ describe('a name', () => {
       { address: '127.0.0.1', family: 4 },
     ]
     await expect(checkedAddresses('rebind.test', strict, resolve)).rejects.toThrow(
-      /^rebind\.test is 127\.0\.0\.1, a private, local or reserved address; the settings alerts\.allowTargets/,
+      /^rebind\.test is 127\.0\.0\.1, a private, local or reserved address, .* Add it to alerts\.allowTargets/,
     )
   })
 
@@ -113,7 +113,7 @@ describe('a name', () => {
     expect(answers).toEqual([
       [null, [{ address: '1.1.1.1', family: 4 }]],
       [null, '1.1.1.1', 4],
-      expect.objectContaining({ message: 'no checked address of that family' }),
+      expect.objectContaining({ message: 'The host has no allowed address in the requested IP family.' }),
     ])
     expect(asked).toBe(1)
   })
