@@ -16,6 +16,8 @@ export interface KnownMember extends ListedMember {
   readonly error: string | null
   /** Whether it has a leader, according to itself or its peers. Null without evidence. */
   readonly healthy: boolean | null
+  /** When it last responded, if `healthy` rests on that response and a newer request is still open. */
+  readonly evidenceMs?: number
   /** Another cluster responds at its address. */
   readonly isForeign?: boolean
 }

@@ -14,6 +14,7 @@ interface Memory {
   status: StatusAnswer
   latencyMs: number
   endpoint: string
+  answeredMs: number
   answeredAwakeMs: number
 }
 
@@ -101,7 +102,8 @@ export class MemberSights {
     if (answer?.status != null && answer.latencyMs !== null) {
       const { status, latencyMs, endpoint, askedMs } = answer
       this.#silences.delete(id)
-      this.#answers.set(id, { status, latencyMs, endpoint, answeredAwakeMs: this.#timing.awakeMs() })
+      const [answeredMs, answeredAwakeMs] = [this.#timing.nowMs(), this.#timing.awakeMs()]
+      this.#answers.set(id, { status, latencyMs, endpoint, answeredMs, answeredAwakeMs })
       const isLearner = status.isLearner ?? listed.isLearner
       const healthy = status.hasLeader ?? hasQuorum
       return { ...listed, isLearner, sight: 'answered', status, latencyMs, endpoint, askedMs, error, healthy }
@@ -122,6 +124,9 @@ export class MemberSights {
       error: this.#explain(counted, sight),
       healthy: sight !== 'silent' && (status?.hasLeader ?? vitals?.hasLeader ?? (isRunning && hasQuorum ? true : null)),
       isForeign: counted.silent?.silence === 'foreign',
+      ...(sight === 'awaited' && counted.silent !== null && last !== null
+        ? { evidenceMs: Math.max(last.answeredMs, this.#lastSign(id)) }
+        : {}),
     }
   }
 

@@ -11,6 +11,7 @@ import { type Compared, comparisonRestrictions } from './agreement'
 import { AlarmMemory, clusterAlarms } from './alarms'
 import { clusterSamples } from './clusterSamples'
 import { etcdTransport } from './etcdTransport'
+import { expireHealth } from './expireHealth'
 import type { HashTarget } from './hashCheck'
 import { HashChecker } from './hashChecker'
 import { LeaderConnection } from './leaderConnection'
@@ -140,9 +141,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         // disconnected leader still leads.
         const isLeaving =
           leaderConnection.disconnect !== null && latest?.leader?.holds && latest.leader.successor === null
-        const result = await poller.poll(
-          isLeaving ? quickLooks >= quickLooksPerRead : quickLooks % quickLooksPerRead === 0,
-        )
+        const withRead = isLeaving ? quickLooks >= quickLooksPerRead : quickLooks % quickLooksPerRead === 0
+        const result = expired(await poller.poll(withRead))
         take(result)
         const samples = samplesOf(result)
         if (isNews(samples)) await store(samples)
@@ -188,9 +188,25 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     if (result.read?.ok) quickestReadMs = Math.min(quickestReadMs, result.read.latencyMs)
     for (const member of result.census.members) if (member.sight === 'answered') seenMs.set(member.id, result.atMs)
     recorder.take(result.lanes, result.changes)
+    alarmMemory.take(result.census.members, clusterAlarms(result.census.members, scraper.alarms).alarms)
+    view = viewOf(result)
+    onView(view)
+  }
+
+  function expired(result: PollResult): PollResult {
+    return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs, settings.answerTimeoutMs ?? 0))
+  }
+
+  /** A poll can wait for several seconds, so evidence also expires between polls. */
+  function currentView(): MembersView | null {
+    const current = latest && expired(latest)
+    if (current !== null && current !== latest) [latest, view] = [current, viewOf(current)]
+    return view
+  }
+
+  function viewOf(result: PollResult): MembersView {
     const alarms = clusterAlarms(result.census.members, scraper.alarms)
-    alarmMemory.take(result.census.members, alarms.alarms)
-    view = membersView({
+    return membersView({
       census: result.census,
       leader: result.leader,
       healthy: result.read?.ok ?? null,
@@ -209,7 +225,6 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         ...metricsRestriction(scraper.misplaced),
       ],
     })
-    onView(view)
   }
 
   /** Logs each restriction when it is new. */
@@ -316,7 +331,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   ])
   let stopped: Promise<void> | null = null
   return {
-    view: () => view,
+    view: currentView,
     headRevision: () => view?.revision ?? null,
     newestRevision: () =>
       latest?.census.members.reduce<bigint | null>(

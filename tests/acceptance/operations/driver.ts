@@ -113,7 +113,7 @@ export class Driver {
       const { state, error, quorum } = await this.observer.cluster()
       const failure = `${this.#current}, after ${withinMs} ms: ${JSON.stringify({ state, error, quorum })}`
       this.failures[kind].push(failure)
-      process.stdout.write(`${kind}: ${failure}\n`)
+      process.stdout.write(`${[`${kind}: ${failure}`, ...this.observer.product.output.slice(-15)].join('\n')}\n`)
       return
     }
   }

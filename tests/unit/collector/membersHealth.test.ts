@@ -42,8 +42,8 @@ function watching(configured: string, unreachable = '') {
         { name: 'etcd_network_active_peers', series },
       ])
     },
-    async settled() {
-      await world.clock.advance(15_000)
+    async settled(afterMs = 15_000) {
+      await world.clock.advance(afterMs)
       const { members = [], healthy = null, foreign = [] } = watch.view() ?? {}
       return [
         quorumOf(members, healthy).state,
@@ -125,3 +125,18 @@ it('keeps a dead member unhealthy when etcdscope itself stalls', async () => {
   await settled()
   expect([...everHealthy]).toEqual(['a', 'b'])
 })
+
+it.each([
+  { frozen: 'c', expected: 'available, healthy healthy unknown' },
+  { frozen: 'abc', expected: 'unknown, unknown unknown unknown' },
+])(
+  'stops calling $frozen healthy 5 s after the last response, even with long timeouts',
+  async ({ frozen, expected }) => {
+    const { world, settled } = watching('abc')
+    // This latency raises the timeout to its maximum of 10 s.
+    for (const id of frozen) world.delaysMs.set(urlOf(id), 2_600)
+    expect(await settled(60_000)).toBe('available, healthy healthy healthy')
+    for (const id of frozen) world.answers.set(urlOf(id), 'hangs')
+    expect(await settled(8_000)).toBe(expected)
+  },
+)

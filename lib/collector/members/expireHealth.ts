@@ -1,0 +1,17 @@
+import type { KnownMember } from './knownMembers'
+import type { PollResult } from './statusPoller'
+
+/**
+ * Turns "healthy" into "unknown" once its evidence is older than `sinceMs`. Timeouts grow with a member's latency and
+ * restart when the collector stalls, so they alone would let a frozen cluster look healthy for a long time.
+ * Returns the same object if nothing has expired.
+ */
+export function expireHealth(result: PollResult, sinceMs: number): PollResult {
+  const { census, read, atMs } = result
+  const isExpired = ({ healthy, evidenceMs = atMs }: KnownMember) => healthy === true && evidenceMs < sinceMs
+  if (!census.members.some(isExpired)) return result
+  const members = census.members.map((member) =>
+    isExpired(member) ? { ...member, healthy: null, latencyMs: null, error: 'Waiting for a response' } : member,
+  )
+  return { ...result, census: { ...census, members }, read: read?.ok && atMs < sinceMs ? null : read }
+}
