@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
-import { prepareEnvironment } from './tests/support/environment'
-import { requirementTags } from './tests/support/requirements'
+import { prepareEnvironment } from './tests/support/environment.ts'
+import { requirementTags } from './tests/support/requirements.ts'
 
 prepareEnvironment(process.env)
 

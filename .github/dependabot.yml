@@ -8,11 +8,11 @@ updates:
     groups:
       # The packages in each of these groups must be updated together.
       prisma:
-        patterns: [prisma, '@prisma/*']
+        patterns: [prisma, "@prisma/*"]
       react:
-        patterns: [next, react, react-dom, '@types/react', '@types/react-dom']
+        patterns: [next, react, react-dom, "@types/react", "@types/react-dom"]
       opentelemetry:
-        patterns: ['@opentelemetry/*']
+        patterns: ["@opentelemetry/*"]
       development:
         dependency-type: development
         update-types: [minor, patch]

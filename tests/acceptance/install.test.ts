@@ -1,6 +1,4 @@
-// @module-tag etcd
-
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import {
   chownSync,
   copyFileSync,
@@ -11,11 +9,13 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openReader } from '@/lib/store'
+import { packagesOf } from '../../scripts/lockedPackages.mjs'
 import { buildImage, runImage } from '../support/containerImage'
 import { startEtcd } from '../support/etcdServer'
 import { freePorts } from '../support/freePorts'
@@ -26,8 +26,8 @@ import { liveCluster, type StartedProgram, type StartOptions, startProgram } fro
 import { until } from '../support/until'
 
 /**
- * Installs the committed code in each documented way, for a user who has no etcd and is not root. The short version covers
- * a clone and the tarball. The long version adds the image and a git URL, which install the same tarball.
+ * Installs etcdscope in each documented way, for a user who has no etcd and is not root. The long version installs the
+ * committed code as a clone, a tarball, an image and a git URL. The short version runs the tarball of the current build.
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
@@ -39,7 +39,7 @@ const started: StartedProgram[] = []
 let newcomer: Newcomer
 
 beforeAll(() => {
-  execFileSync('git', ['clone', '--quiet', projectDir, clone])
+  if (isLongRun) execFileSync('git', ['clone', '--quiet', projectDir, clone])
   mkdirSync(path.join(folder, 'empty'))
   newcomer = newcomerOf(folder)
 })
@@ -49,7 +49,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-async function start(command: readonly string[], options: Omit<StartOptions, 'newcomer'>): Promise<StartedProgram> {
+async function start(command: readonly string[], options: Omit<StartOptions, 'newcomer'> & { newcomer?: Newcomer }): Promise<StartedProgram> {
   const program = await startProgram(command, { newcomer, ...options })
   started.push(program)
   process.stderr.write(`${command.join(' ')}: the first page after ${Math.round(program.readyMs)} ms\n`)
@@ -81,9 +81,39 @@ function filesOf(place: string): string[] {
   })
 }
 
-it(
-  'a fresh clone shows a live dashboard after npm start, ends without a trace, starts again in seconds, and watches a real cluster',
-  async () => {
+it('the package of the current build records the demo on a machine without etcd', async () => {
+  const unpacked = path.join(folder, 'unpacked')
+  const flags = ['--json', '--ignore-scripts', '--pack-destination', folder]
+  const [packed] = JSON.parse(npm(['pack', ...flags], projectDir, {})) as Packed[]
+  mkdirSync(unpacked)
+  execFileSync('tar', ['xzf', path.join(folder, packed?.filename ?? ''), '-C', unpacked, '--strip-components=1'])
+  // Only runtime packages are linked, so an import of a development dependency fails.
+  for (const [name, { dev }] of Object.entries(packagesOf('package-lock.json'))) {
+    if (dev || name.lastIndexOf('node_modules/') > 0 || !existsSync(path.join(projectDir, name))) continue
+    mkdirSync(path.dirname(path.join(unpacked, name)), { recursive: true })
+    symlinkSync(path.join(projectDir, name), path.join(unpacked, name))
+  }
+  // Another user cannot follow the links into a checkout in root's home directory.
+  const canRead = spawnSync('ls', [path.join(projectDir, 'node_modules')], newcomer.identity).status === 0
+  const program = await start(['node', path.join(unpacked, 'scripts/etcdscope.mjs')], {
+    newcomer: canRead ? newcomer : { ...newcomer, identity: {} },
+    cwd: newcomer.env.HOME,
+    env: { DATABASE_URL: 'file:./short/etcdscope.db' },
+  })
+  await until('the demo to be recorded', async () => {
+    return Number((await liveCluster(program.address, 'demo')).storedRevision) > 100
+  })
+  expect(program.output).toContain('a simulated etcd of three members')
+  expect(await (await fetch(program.address)).text()).toContain('<html')
+  await program.interrupt()
+  await until('every process to end', () => leftBehind(unpacked).length === 0, 10_000)
+})
+
+if (isLongRun)
+  it('a fresh clone shows a live dashboard after npm start, ends without a trace, starts again in seconds, and watches a real cluster', {
+    tags: ['etcd'],
+    timeout: installAndBuildMs + 5 * 60_000,
+  }, async () => {
     const first = await start(['npm', 'start'], { cwd: clone, withinMs: installAndBuildMs })
     await liveCluster(first.address, 'demo')
     const stored = async () => Number((await liveCluster(first.address, 'demo')).storedRevision) > 100
@@ -113,9 +143,7 @@ it(
     } finally {
       await cluster.stop()
     }
-  },
-  installAndBuildMs + 5 * 60_000,
-)
+  })
 
 interface Packed {
   readonly filename: string
@@ -132,9 +160,11 @@ function pack(): Packed {
   return made
 }
 
-it(
-  'a package that root installed runs for an ordinary user, who keeps the record through an upgrade and after the end',
-  async () => {
+if (isLongRun)
+  it('a package that root installed runs for an ordinary user, who keeps the record through an upgrade and after the end', {
+    tags: ['etcd'],
+    timeout: installAndBuildMs,
+  }, async () => {
     const packed = pack()
     expect(packed.files.map((file) => file.path).filter((name) => /^(app|docs|lib|tests)\/|\.map$/.test(name))).toEqual(
       [],
@@ -180,9 +210,7 @@ it(
     asRoot(['uninstall', 'etcdscope'])
     expect(existsSync(etcdscope)).toBe(false)
     expect(existsSync(database)).toBe(true)
-  },
-  installAndBuildMs,
-)
+  })
 
 /** The same package under a later version. */
 function newerVersion(packed: string): string {

@@ -2,8 +2,8 @@
 // @module-tag browser
 
 import { readFile } from 'node:fs/promises'
-import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { seriousFindings } from '../support/axe'
 import { launchBrowser, watchErrors } from '../support/browser'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -42,8 +42,8 @@ afterAll(async () => {
 /** Anybody's text, seen by every screen that lists keys. */
 const hostileKey = '/anybody/<img src=/none onerror="document.title=`run`">\u202egpj.exe'
 
-async function openPage(path: string, scheme: 'dark' | 'light' = 'dark'): Promise<{ page: Page; errors: string[] }> {
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, colorScheme: scheme })
+async function openPage(path: string, scheme: 'dark' | 'light' = 'dark', width = 1440) {
+  const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme: scheme })
   const errors = watchErrors(page)
   await page.goto(`${product.address}${path}`)
   return { page, errors }
@@ -66,27 +66,24 @@ const screens = [
 ] as const
 
 describe.each(screens)('the screen $title', ({ path, title, words }) => {
-  it.each(['dark', 'light'] as const)('answers its question without errors in %s', async (scheme) => {
-    const { page, errors } = await openPage(path, scheme)
-    await expect(page.getByRole('heading', { level: 1 }).innerText()).resolves.toBe(title)
+  async function load(scheme: 'dark' | 'light', width: number) {
+    const { page, errors } = await openPage(path, scheme, width)
+    onTestFinished(() => page.close())
     await page.locator('main').getByText(words).first().waitFor()
+    expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(title)
+    return { page, errors }
+  }
+
+  it('loads in the dark theme without errors or serious accessibility findings', async () => {
+    const { page, errors } = await load('dark', 1440)
     expect(errors).toEqual([])
-    await page.close()
-  })
-
-  it('has nothing serious for axe to find', async () => {
-    const { page } = await openPage(path)
-    await page.locator('main').getByText(words).first().waitFor()
     expect(await seriousFindings(page)).toEqual([])
-    await page.close()
   })
 
-  it('fits a telephone without scrolling sideways', async () => {
-    const page = await browser.newPage({ viewport: { width: 360, height: 780 } })
-    await page.goto(`${product.address}${path}`)
-    await page.locator('main').getByText(words).first().waitFor()
+  it('loads in the light theme on a phone without errors or horizontal scrolling', async () => {
+    const { page, errors } = await load('light', 360)
+    expect(errors).toEqual([])
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360)
-    await page.close()
   })
 })
 
@@ -106,7 +103,7 @@ describe('a page that is open', () => {
     const { page, errors } = await openPage('/c/default/history?prefix=%2Flive%2F')
     await page.getByRole('heading', { level: 1 }).waitFor()
     await etcd.etcdctl('put', '/live/first', 'x')
-    await page.getByText('/live/first').first().waitFor({ timeout: 5_000 })
+    await page.getByText('/live/first').first().waitFor()
     expect(errors).toEqual([])
     await page.close()
   })
@@ -117,9 +114,9 @@ describe('a page that is open', () => {
     expect(await product.stop()).toBe(0)
     await etcd.etcdctl('put', '/live/while-away', 'x')
     await product.start()
-    await page.getByText('/live/while-away').first().waitFor({ timeout: 20_000 })
+    await page.getByText('/live/while-away').first().waitFor()
     await etcd.etcdctl('put', '/live/after', 'x')
-    await page.getByText('/live/after').first().waitFor({ timeout: 10_000 })
+    await page.getByText('/live/after').first().waitFor()
     await page.close()
   })
 

@@ -124,14 +124,14 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   await first?.kill('SIGKILL')
   await told(1)
   for (const [name, [page = '']] of Object.entries(pages())) {
-    expect(page.replaceAll('=\n', ''), name).toContain(`${leader}, the leader, `)
+    expect(page.replaceAll('=\n', ''), name).toContain(`replaced ${leader} as leader`)
   }
 
   const changes = await ask<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
   const term = changes.items.find(({ fromName }) => fromName === leader)?.term ?? ''
   const page = await browser.newPage()
   await page.goto(`${product.address}${incidentHref('default', term)}`)
-  await page.getByText(`${leader}, the leader, `).first().waitFor()
+  await page.getByText(`${leader} dropped its connections`).first().waitFor()
   await page.getByText('MembersGone').first().waitFor()
   await page.close()
 

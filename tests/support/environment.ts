@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { getPriority, setPriority, tmpdir } from 'node:os'
 import path from 'node:path'
-import { installedEtcd } from './etcdBinaries'
+import { installedEtcd } from './etcdBinaries.ts'
 
 /** Adjusts the environment that every test and every process it starts inherits. */
 export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
@@ -15,4 +15,6 @@ export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   }
   // On macOS the temporary folder is behind a symbolic link, so paths in messages would differ from the expected ones.
   env.TMPDIR = realpathSync(tmpdir())
+  // The collector lowers its own priority to this level. Tests at a higher one would starve it of CPU.
+  setPriority(Math.max(10, getPriority()))
 }

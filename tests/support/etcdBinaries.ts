@@ -1,6 +1,6 @@
 import path from 'node:path'
-import { isExecutable } from '../../lib/core/findProgram'
-import { findAll, outputOf } from './programs'
+import { isExecutable } from '../../lib/core/findProgram.ts'
+import { findAll, outputOf } from './programs.ts'
 
 export const supportedEtcdVersions = ['3.4', '3.5', '3.6'] as const
 export type EtcdVersion = (typeof supportedEtcdVersions)[number]

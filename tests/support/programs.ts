@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
-import { isExecutable } from '../../lib/core/findProgram'
+import { isExecutable } from '../../lib/core/findProgram.ts'
 
 /** Finds the external programs that tests run against. Nothing here installs or downloads anything. */
 
@@ -41,7 +41,8 @@ const finders = {
   chromium: () =>
     process.env.CHROMIUM_BIN ||
     withVersion(
-      findAll('chromium', 'google-chrome', 'chromium-browser', 'Chromium', 'Google Chrome'),
+      // The headless shell needs a fraction of the CPU, because it draws no browser window around each page.
+      findAll('chromium-headless-shell', 'chromium', 'google-chrome', 'chromium-browser', 'Chromium', 'Google Chrome'),
       /Chrom\w+ \d{3}/,
     ),
   postgres: () => withVersion(findAll('postgres'), /\) (1[5-9]|[2-9]\d)/),

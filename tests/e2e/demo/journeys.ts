@@ -1,17 +1,11 @@
-// @module-tag etcd
-// @module-tag browser
-
-import type { Browser, Locator, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { launchBrowser, watchErrors } from '../support/browser'
-import type { Product } from '../support/product'
-import { addAuditedCluster, startRecordedProduct } from '../support/recordedProduct'
-import { until } from '../support/until'
+import type { Locator, Page } from 'playwright-core'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { watchErrors } from '../../support/browser'
+import { until } from '../../support/until'
+import { browser, product } from './fixture'
 
 /** What people come for, from the overview to the answer, in three clicks or fewer. */
 
-let product: Product
-let browser: Browser
 /** A ConfigMap of each cluster that was changed while the record ran. */
 const changed = { recorded: 'feature-flags', demo: '' }
 
@@ -19,9 +13,6 @@ const askDemo = (path: string) =>
   fetch(`${product.address}/api/v1/clusters/demo/${path}`).then((answer) => answer.json())
 
 beforeAll(async () => {
-  product = await startRecordedProduct()
-  await addAuditedCluster(product)
-  browser = await launchBrowser()
   await until(
     'the demo to lose its leader and to run workloads',
     async () => {
@@ -31,17 +22,12 @@ beforeAll(async () => {
         askDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
       ])
       changed.demo = edited.items?.[0]?.name ?? ''
-      const unplanned = lost.items?.some(({ planned }: { planned: boolean }) => !planned)
+      const unplanned = lost.items?.some((change: { classification: string }) => change.classification === 'unplanned')
       const isBad = workloads.counts?.Current < workloads.counts?.total
       return unplanned === true && isBad && changed.demo !== ''
     },
     150_000,
   )
-})
-
-afterAll(async () => {
-  await browser?.close()
-  await product?.dispose()
 })
 
 /** A person who starts at the overview: every press of the mouse counts, typing does not. */

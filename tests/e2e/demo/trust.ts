@@ -1,28 +1,12 @@
-// @module-tag etcd
-// @module-tag browser
-
-import type { Browser, BrowserContext, Page } from 'playwright-core'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { launchBrowser, watchErrors } from '../support/browser'
-import { freePorts } from '../support/freePorts'
-import { type Product, startProduct } from '../support/product'
-import { startRecordedProduct } from '../support/recordedProduct'
-import { until } from '../support/until'
+import type { BrowserContext, Page } from 'playwright-core'
+import { afterEach, describe, expect, it } from 'vitest'
+import { watchErrors } from '../../support/browser'
+import { freePorts } from '../../support/freePorts'
+import { startProduct } from '../../support/product'
+import { until } from '../../support/until'
+import { browser, product } from './fixture'
 
 /** A page never says more than it knows: while the server is away, while it loads, and after many clicks. */
-
-let product: Product
-let browser: Browser
-
-beforeAll(async () => {
-  product = await startRecordedProduct()
-  browser = await launchBrowser()
-})
-
-afterAll(async () => {
-  await browser?.close()
-  await product?.dispose()
-})
 
 const opened: BrowserContext[] = []
 // A page that a failed test left open would be one more listener for the next.

@@ -1,32 +1,15 @@
-// @module-tag etcd
-// @module-tag browser
-
-import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { seriousFindings } from '../support/axe'
-import { launchBrowser, watchErrors } from '../support/browser'
-import { sidewaysOverflow } from '../support/narrowPage'
-import type { Product } from '../support/product'
-import { startRecordedProduct } from '../support/recordedProduct'
-import { until } from '../support/until'
+import type { Page } from 'playwright-core'
+import { describe, expect, it } from 'vitest'
+import { seriousFindings } from '../../support/axe'
+import { watchErrors } from '../../support/browser'
+import { sidewaysOverflow } from '../../support/narrowPage'
+import { until } from '../../support/until'
+import { browser, product } from './fixture'
 
 /**
  * The screens of workloads in Chromium: on the recorded cluster, imported as an archive, they tell what happened;
  * on the demo, in the same product, a rollout converges while one looks on.
  */
-
-let product: Product
-let browser: Browser
-
-beforeAll(async () => {
-  product = await startRecordedProduct()
-  browser = await launchBrowser()
-})
-
-afterAll(async () => {
-  await browser?.close()
-  await product?.dispose()
-})
 
 interface Opened {
   readonly page: Page
