@@ -52,6 +52,11 @@ export class ObjectStream {
     return this.#known.size === 0
   }
 
+  /** Null if the object does not exist or its creation was not seen. */
+  createRevisionOf(name: string): bigint | null {
+    return this.#known.get(name)?.createRevision || null
+  }
+
   /** Null for what was told before, by this watch or the one before it. */
   take({ type, object, text }: Change): ObjectEvent | null {
     const { revision } = object

@@ -11,15 +11,9 @@ import type { ObjectStream } from './objectStream'
 import type { SourceItem } from './sourceItem'
 
 /**
- * Brings streams up to date that no watch can: kinds that are new here, kinds that are gone, and those of which the
- * server has dropped what comes next, as each restart of it does. All are listed at one revision; what vanished ends at
- * that revision. From there on they are exact again. Before the first difference one gap is declared for all that is
- * read.
- *
- * Lists that equal what is recorded leave no gap where most resources are read: an object that was made and deleted
- * meanwhile would have left its traces in others. Of a few resources alone nobody could tell, but for Events, which
- * nobody deletes within minutes, and for kinds that began a moment ago and have no objects yet. Events and Leases are
- * written every few seconds: where only they differ, the gap is theirs alone.
+ * Re-lists resources that no watch can bring up to date: new ones, removed ones, and those whose next revision the server
+ * has dropped, as every restart does. All are listed at one revision, at which missing objects are deleted. A gap is
+ * declared before the first difference. ADR 0007 says which resources it covers.
  */
 const everChanging = new Set(['events', 'leases'])
 
@@ -27,7 +21,14 @@ export interface Unheard {
   readonly name: string
   readonly stream: ObjectStream
   readonly isGone: boolean
+  /** For a new resource: the latest revision at which it was not served yet. */
+  readonly absentAt: bigint
+  /** When its last working watch ended. Null if it had none in this session. */
+  readonly watchedMs: number | null
 }
+
+/** An API server restart interrupts a watch for less than this. */
+const briefMs = 60_000
 
 export interface ReadAgainContext<W extends Unheard> {
   readonly client: ApiClient
@@ -35,8 +36,8 @@ export interface ReadAgainContext<W extends Unheard> {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly backoff: Backoff
-  /** When kinds began that began while this watched. */
-  readonly births: ReadonlyMap<string, bigint>
+  /** The revision that created a resource's definition, if it was recorded. */
+  readonly birthOf: (name: string) => bigint | null
   readonly told: () => bigint
   /** How many resources are watched in all. */
   readonly watched: () => number
@@ -55,23 +56,27 @@ export async function readAgain<W extends Unheard>(flock: readonly W[], context:
   while (waiting.length > 0 && !signal.aborted) {
     let first: ScopeError | null = null
     try {
+      // Other watches go on meanwhile, so only what was delivered before can contradict the head.
+      const delivered = told()
       const pinned = await context.readHead()
-      if (pinned < told()) throw setBack(pinned, told())
+      if (pinned < delivered) throw setBack(pinned, delivered)
       // Last, since a gap of all is theirs too.
       const isCalm = (one: W) => !everChanging.has(one.stream.resource.plural)
       const listed = [...waiting.filter(isCalm), ...waiting.filter((one) => !isCalm(one))]
-      const lost = new Map(listed.map((one) => [one, lostOf(one, pinned, context.births)]))
+      const lost = new Map(listed.map((one) => [one, lostOf(one, pinned, context.birthOf)]))
       const declare = (about: readonly W[]) => {
         const losses = about.flatMap((one) => lost.get(one) ?? [])
         for (const one of about) lost.delete(one)
         if (losses.length > 0) context.onGap(gapOf(losses, pinned))
       }
+      const nowMs = clock.nowMs()
+      const wasBrief = ({ watchedMs }: W) => watchedMs !== null && nowMs - watchedMs < briefMs
       const push = (of: W, event: ObjectEvent) => {
-        declare(isCalm(of) ? listed : [of])
+        declare(isCalm(of) ? listed.filter((one) => one === of || !wasBrief(one)) : [of])
         return context.push(of, event)
       }
       const isTold = (one: W) =>
-        one.stream.resource.plural === 'events' || (one.stream.frontier === 0n && context.births.has(one.name))
+        one.stream.resource.plural === 'events' || (one.stream.frontier === 0n && context.birthOf(one.name) !== null)
       if (!listed.every(isTold) && listed.length * 2 < context.watched()) declare(listed)
       // One after the other: a restarted server is asked by everybody at once.
       for (const each of listed) {
@@ -125,10 +130,9 @@ interface Loss {
   readonly isNew: boolean
 }
 
-/** Of a kind that is new here, but did not begin while this watched, nothing is known before. */
-function lostOf(of: Unheard, pinned: bigint, births: ReadonlyMap<string, bigint>): Loss {
+function lostOf(of: Unheard, pinned: bigint, birthOf: (name: string) => bigint | null): Loss {
   const isNew = of.stream.frontier === 0n
-  const told = isNew ? (births.get(of.name) ?? pinned - 1n) : of.stream.frontier
+  const told = isNew ? (birthOf(of.name) ?? of.absentAt) : of.stream.frontier
   return { of, fromRevision: minBigInt(told, pinned - 1n) + 1n, isNew }
 }
 

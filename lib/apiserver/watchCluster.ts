@@ -50,6 +50,8 @@ interface Watch {
   isOpen: boolean
   /** No longer served: it ends with what it holds. */
   isGone: boolean
+  readonly absentAt: bigint
+  watchedMs: number | null
   /** Waits for a list, or is in one. */
   isUnheard: boolean
   /** Its path is not served; discovery says whether it is gone or has another. */
@@ -59,6 +61,8 @@ interface Watch {
 
 /** Resources whose objects say that kinds come or go. */
 const definitions = new Set(['customresourcedefinitions', 'apiservices'])
+/** A definition has the same name as its resource. */
+const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
   const { client, clock, limits, random = Math.random } = options
@@ -67,8 +71,6 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const merger = new RevisionMerger<Received>(options.through, limits)
   const watches = new Map<string, Watch>()
   const asides: SourceItem[] = []
-  /** The revision that told of each kind's beginning, for those that began while this watched. */
-  const births = new Map<string, bigint>()
   const failures: unknown[] = []
   /** Those that a list must bring up to date, since no watch can; gathered, because they come in flocks. */
   let unheard: Watch[] = []
@@ -77,6 +79,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let lostWords = ''
   let newest = options.head
   let told = options.through
+  /** A revision from before the latest discovery. */
+  let discoveredAt = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
   let discovering: Promise<void> | null = null
@@ -87,7 +91,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const backoffOf = () => createBackoff({ firstMs: 200, limitMs: 10_000, random })
   signal.addEventListener('abort', wake)
 
-  function begin(stream: ObjectStream, isGone: boolean): void {
+  function begin(stream: ObjectStream, isGone: boolean, absentAt = options.through): void {
     const name = resourceName(stream.resource)
     const abort = new AbortController()
     const watch: Watch = {
@@ -97,6 +101,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       running: Promise.resolve(),
       isOpen: false,
       isGone,
+      absentAt,
+      watchedMs: null,
       isUnheard: false,
       isAstray: false,
       trouble: null,
@@ -122,7 +128,9 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       stream,
       {
         event: (event, bytes) => {
-          noteBirth(event, stream)
+          if (definitions.has(stream.resource.plural)) {
+            discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + limits.discoverSoonMs)
+          }
           return push(name, event, bytes, event.modRevision <= openedAt)
         },
         advanced: () => advanced(watch),
@@ -132,6 +140,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
           setOpen(watch, true, null)
         },
         ended: (error) => {
+          // A restarted server accepts a watch before it reports the 410, and that does not end here.
+          if (openedMs !== Number.POSITIVE_INFINITY) watch.watchedMs = clock.nowMs()
           if (error === null && clock.nowMs() - openedMs >= limits.backlogMs) {
             stream.bookmark(openedAt)
             advanced(watch)
@@ -165,7 +175,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       clock,
       signal,
       backoff: backoffOf(),
-      births,
+      birthOf: (name) => watches.get(definitionsName)?.stream.createRevisionOf(name) ?? null,
       told: () => told,
       watched: () => watches.size,
       readHead: () => options.readHead(signal),
@@ -198,15 +208,6 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     if (event.modRevision > newest) newest = event.modRevision
     wake()
     if (merger.isFull) await new Promise<void>((resolve) => roomWaiters.push(resolve))
-  }
-
-  function noteBirth(event: ObjectEvent, { resource, keyPrefix }: ObjectStream): void {
-    if (!definitions.has(resource.plural)) return
-    discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + limits.discoverSoonMs)
-    if (event.type !== 'put' || resource.plural !== 'customresourcedefinitions') return
-    // A definition is called like its resource.
-    const name = Buffer.from(event.key).toString('utf8').slice(keyPrefix.length)
-    if (event.version === 1n) births.set(name, event.modRevision)
   }
 
   function setOpen(watch: Watch, isOpen: boolean, error: ScopeError | null): void {
@@ -244,13 +245,17 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   async function lookAround(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
+      // Watches go on during discovery, so only what was delivered before it can contradict its head.
+      const delivered = told
       const { streams, head } = await options.rediscover(watched)
-      if (head < told) throw setBack(head, told)
+      if (head < delivered) throw setBack(head, delivered)
+      const absentAt = discoveredAt
+      discoveredAt = delivered
       const now = new Map(streams.map((stream) => [resourceName(stream.resource), stream]))
       for (const [name, watch] of watches) if (!now.has(name) && !watch.isGone && watched.has(name)) leave(watch)
       for (const [name, stream] of now) {
         const watch = watches.get(name)
-        if (watch === undefined) begin(stream, false)
+        if (watch === undefined) begin(stream, false, absentAt)
         else if (watch.isAstray) {
           watch.isAstray = false
           follow(watch)

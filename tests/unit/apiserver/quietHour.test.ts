@@ -107,9 +107,10 @@ const resource = (plural: string) => ({
 
 describe('an hour in which little happens', () => {
   it.each([
-    ['nothing but leases', []],
-    ['an Event now and then', [3, 14, 33, 52]],
-  ])('%s: nothing is missing, and nothing is told twice', async (_what, eventMinutes) => {
+    ['nothing but leases', [], 0],
+    ['an Event now and then', [3, 14, 33, 52], 0],
+    ['watches that overtake a slow discovery', [], 25_000],
+  ])('%s: nothing is missing, and nothing is delivered twice', async (_what, eventMinutes, discoveryMs) => {
     const server = new QuietServer()
     const stop = new AbortController()
     const items: SourceItem[] = []
@@ -127,7 +128,11 @@ describe('an hour in which little happens', () => {
         head: 100n,
         streams,
         gone: [],
-        rediscover: async () => ({ streams, head: server.head }),
+        async rediscover() {
+          const { head } = server
+          await new Promise((resolve) => setTimeout(resolve, discoveryMs))
+          return { streams, head }
+        },
         readHead: async () => server.head,
         onTrouble: (sentence: string | null) => troubles.add(sentence),
         log: () => {},

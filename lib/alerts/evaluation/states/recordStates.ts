@@ -1,4 +1,5 @@
 import { gapsWithin } from '@/lib/contract/gaps'
+import type { GapRow } from '@/lib/store'
 import type { RecordedState } from './state'
 
 /** States that are read off the record's own rows: who writes, what gaps have lost. */
@@ -57,9 +58,20 @@ export const gapRevisions: RecordedState = {
     const gaps = row === null ? [] : gapsWithin(row)
     return ({ nowMs }) => {
       const found = gaps.filter(({ atMs }) => atMs > nowMs - windowMs && atMs <= nowMs)
-      const lost = found.reduce((sum, gap) => sum + Number(gap.toRevision - gap.fromRevision + 1n), 0)
       const reason = found.at(-1)?.reason
-      return [{ labels: {}, value: lost, ...(reason === undefined ? {} : { details: { reason } }) }]
+      return [{ labels: {}, value: distinctRevisions(found), ...(reason === undefined ? {} : { details: { reason } }) }]
     }
   },
+}
+
+/** Gaps of different resources can overlap. */
+function distinctRevisions(gaps: readonly GapRow[]): number {
+  let [count, epoch, countedTo] = [0, 0, 0n]
+  for (const gap of gaps.toSorted((a, b) => a.epoch - b.epoch || Number(a.fromRevision - b.fromRevision))) {
+    if (gap.epoch !== epoch || gap.fromRevision > countedTo) [epoch, countedTo] = [gap.epoch, gap.fromRevision - 1n]
+    if (gap.toRevision <= countedTo) continue
+    count += Number(gap.toRevision - countedTo)
+    countedTo = gap.toRevision
+  }
+  return count
 }
