@@ -15,5 +15,5 @@ ENV NODE_ENV=production HOST=0.0.0.0 PORT=4380 DATABASE_URL=file:/data/etcdscope
 USER 65532:65532
 VOLUME /data
 EXPOSE 4380
-HEALTHCHECK --start-period=60s CMD ["/nodejs/bin/node", "--eval", "fetch(`http://127.0.0.1:${process.env.PORT}/readyz`).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+HEALTHCHECK --start-period=60s CMD ["/nodejs/bin/node", "--eval", "process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; const url = `://127.0.0.1:${process.env.PORT}/readyz`; fetch(`http${url}`).catch(() => fetch(`https${url}`)).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 CMD ["node_modules/etcdscope/dist/etcdscope.js", "serve"]

@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { type AnswerOf, type EndpointName, type endpoints, type Route, routes } from '@/lib/contract/plain'
+import { parseExactJson } from '@/lib/core/exactJson'
 import { problemOf, unreachable } from './apiProblem'
 import { contact } from './live/contact'
 
@@ -76,5 +77,5 @@ export async function ask<N extends EndpointName>(
   }
   contact.heard()
   // The server checks in tests that each answer keeps the contract; checking it here too would load all its schemas.
-  return (await response.json()) as AnswerOf<N>
+  return parseExactJson(await response.text()) as AnswerOf<N>
 }

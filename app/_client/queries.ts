@@ -249,11 +249,20 @@ export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true
     }),
   )
 
-/** Of all clusters, or of one. */
+/** Without a limit, this reads every page. */
+async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise<AnswerOf<'alerts'>> {
+  let answer = await ask('alerts', { limit: 1000, ...params }, signal)
+  while (params.limit === undefined && answer.nextCursor !== null) {
+    const next = await ask('alerts', { ...params, limit: 1000, cursor: answer.nextCursor }, signal)
+    answer = { ...next, items: [...answer.items, ...next.items] }
+  }
+  return answer
+}
+
 const alertsQuery = (params: Query<'alerts'>) =>
   keepAnswer({
     queryKey: ['alerts', params.cluster ?? '*', 'alerts', params] as const,
-    queryFn: ({ signal }: { signal: AbortSignal }) => ask('alerts', params, signal),
+    queryFn: ({ signal }: { signal: AbortSignal }) => readAlerts(params, signal),
     meta: { everyMs: MEASURED_MS },
   })
 export const useAlerts = (params: Query<'alerts'>) => useQuery(alertsQuery(params))
@@ -273,7 +282,7 @@ export const useFiringAlerts = (cluster: string | null) => {
       cluster === null ? answer : { ...answer, items: answer.items.filter((alert) => alert.cluster === cluster) },
     [cluster],
   )
-  return useQuery({ ...alertsQuery({ state: 'firing', limit: 1000 }), select })
+  return useQuery({ ...alertsQuery({ state: 'firing' }), select })
 }
 
 /** In one cluster, or in all (null). */

@@ -15,6 +15,8 @@ export interface DataTableProps<T> extends ListProps<T> {
   /** Stable name: keeps column choice, and the sort in the URL under `sort-<id>`. */
   readonly id: string
   readonly defaultSort?: Sort
+  /** More rows match than were loaded. */
+  readonly hasMore?: boolean
   /** Live tables: new rows on top wait while the pointer or the focus is in the table. */
   readonly holdNew?: boolean
   /** Live tables whose rows move: they keep their places meanwhile. Names the list; another name is another list. */
@@ -67,7 +69,14 @@ export function DataTable<T>(props: DataTableProps<T>) {
             {formatCount(held.waiting)} {placesOf === null ? 'new' : held.waiting === 1 ? 'change' : 'changes'}, show
           </button>
         )}
-        <TableActions id={id} rows={latestRows} columns={columns} hidden={hidden} onHidden={setHidden} />
+        <TableActions
+          id={id}
+          rows={latestRows}
+          hasMore={props.hasMore ?? false}
+          columns={columns}
+          hidden={hidden}
+          onHidden={setHidden}
+        />
       </div>
       <TableGrid
         {...props}

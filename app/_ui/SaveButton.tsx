@@ -21,10 +21,16 @@ export function SaveButton({ name, content, tone, children }: SaveButtonProps) {
 
 export function saveFile(name: string, content: string | Blob): void {
   const blob = typeof content === 'string' ? new Blob([content], { type: 'text/plain;charset=utf-8' }) : content
+  const url = URL.createObjectURL(blob)
+  download(url, name)
+  // The URL must stay valid until the browser has read it.
+  setTimeout(() => URL.revokeObjectURL(url), 60_000)
+}
+
+/** Without a name, the server's is used. */
+export function download(url: string, name = ''): void {
   const link = document.createElement('a')
-  link.href = URL.createObjectURL(blob)
+  link.href = url
   link.download = name
   link.click()
-  // The browser has taken it by then; until it has, the address must stay.
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
 }

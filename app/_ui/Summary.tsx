@@ -2,7 +2,8 @@ import { summaryParts } from '@/lib/words/summaryParts'
 
 /** One line about a change. Where it must be cut, what is new is cut last: it is what people look for. */
 export function Summary({ text }: { text: string }) {
-  const at = text.lastIndexOf(' → ')
+  // Cutting the middle of several changes would join the start of one to the end of another.
+  const at = text.includes(', ') ? -1 : text.lastIndexOf(' → ')
   const halves = at === -1 ? [text] : [text.slice(0, at), text.slice(at)]
   return (
     <span className="summary" title={text}>

@@ -1,6 +1,7 @@
 'use client'
 
 import { memo, type ReactNode, useCallback, useEffect, useState } from 'react'
+import { plural } from '../_client/format'
 import { IconButton } from './Button'
 import { Menu, MenuCheck, MenuItem, MenuLabel } from './Menu'
 import { type Column, toCsv } from './table'
@@ -10,12 +11,19 @@ interface TableActionsProps<T> {
   /** Asked for when they are copied. */
   readonly rows: () => readonly T[]
   readonly columns: readonly Column<T>[]
+  readonly hasMore: boolean
   readonly hidden: readonly string[]
   readonly onHidden: (hidden: readonly string[]) => void
 }
 
 /** Column choice and copies, at the right end above the table's head. Not drawn again when rows change. */
-export const TableActions = memo(function TableActions<T>({ rows, columns, hidden, onHidden }: TableActionsProps<T>) {
+export const TableActions = memo(function TableActions<T>({
+  rows,
+  hasMore,
+  columns,
+  hidden,
+  onHidden,
+}: TableActionsProps<T>) {
   const shown = columns.filter((column) => !hidden.includes(column.id))
   const copy = (text: string) => void navigator.clipboard.writeText(text)
   const copies = shown.map((column) => ({ head: column.head, text: (row: T) => textOf(column, row) }))
@@ -37,7 +45,10 @@ export const TableActions = memo(function TableActions<T>({ rows, columns, hidde
         ))}
       </Menu>
       <Menu label="Copy" trigger={<IconButton icon="copy" label="Copy rows" />}>
-        <MenuItem onSelect={() => copy(toCsv(rows(), copies))}>Copy as CSV</MenuItem>
+        <RowCount rows={rows} hasMore={hasMore} />
+        <MenuItem onSelect={() => copy(toCsv(rows(), copies))}>
+          {hasMore ? 'Copy loaded rows as CSV' : 'Copy as CSV'}
+        </MenuItem>
         <MenuItem
           onSelect={() =>
             copy(
@@ -49,12 +60,18 @@ export const TableActions = memo(function TableActions<T>({ rows, columns, hidde
             )
           }
         >
-          Copy as JSON
+          {hasMore ? 'Copy loaded rows as JSON' : 'Copy as JSON'}
         </MenuItem>
       </Menu>
     </>
   )
 }) as <T>(props: TableActionsProps<T>) => ReactNode
+
+/** Rendered when the menu opens, so the count is current. */
+function RowCount<T>({ rows, hasMore }: Pick<TableActionsProps<T>, 'rows' | 'hasMore'>) {
+  const count = plural(rows().length, 'row')
+  return <MenuLabel>{hasMore ? `Partial: only the ${count} loaded so far` : count}</MenuLabel>
+}
 
 function textOf<T>(column: Column<T>, row: T): string {
   if (column.text !== undefined) return column.text(row)

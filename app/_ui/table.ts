@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react'
+import { csvLine } from '@/lib/core/csv'
 
 /** The parts of a table that decide something: order, held-back rows, copies. Pure; DataTable draws. */
 
@@ -95,13 +96,6 @@ export interface CopyColumn<T> {
   readonly text: (row: T) => string
 }
 
-/** RFC 4180; a cell that a spreadsheet might run as a formula is led by an apostrophe. */
 export function toCsv<T>(rows: readonly T[], columns: readonly CopyColumn<T>[]): string {
-  const cell = (text: string) => {
-    const safe = /^\s*[=+\-@＝＋－＠]/.test(text) && !/^-?\d+(\.\d+)?$/.test(text) ? `'${text}` : text
-    return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
-  }
-  return [columns.map((c) => cell(c.head)), ...rows.map((row) => columns.map((c) => cell(c.text(row))))]
-    .map((line) => line.join(','))
-    .join('\r\n')
+  return [columns.map((c) => c.head), ...rows.map((row) => columns.map((c) => c.text(row)))].map(csvLine).join('\r\n')
 }

@@ -89,6 +89,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
 
     revisionAt: ofCluster(reader.revisionAt),
     timeOf: ofCluster(reader.timeOf),
+    chainHead: ofCluster(reader.chainHead),
     metricNames: ofCluster(reader.metricNames),
     series: ofCluster(reader.series),
     samples: ofCluster(reader.samples),

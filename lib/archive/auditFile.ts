@@ -1,54 +1,97 @@
+import { JSONParser } from '@streamparser/json'
 import { type Json, parsedOrNull } from '../audit/json'
-import { requestOf } from '../audit/requestOf'
-import { eventsIn } from '../audit/unwrap'
+import { eventLists, eventsIn } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
-import type { AuditRequest } from '../store'
-import { textLines } from './textLines'
+import { textChunks, textLines } from './textLines'
 
-/**
- * The requests of a saved audit log, in runs as they are read: one event a line, as the apiserver writes it, or one
- * document, as exports of clouds are. Lines that were cut by a rotation, and what else stands between, are counted.
- */
+/** Reads a saved audit log in bounded memory: one event per line, or JSON documents as the clouds export them. */
+
 export interface AuditRun {
-  readonly requests: readonly AuditRequest[]
-  /** Lines so far of which nothing could be read. */
+  readonly events: readonly Json[]
+  /** The number of unreadable lines so far. */
   readonly leftOut: number
 }
 
+/** This much of the file decides its format. */
+const sampleLength = 4 * 1024 * 1024
+/** No event is this long: the API server limits a request to 3 MiB. */
+const maxItemLength = 64 * 1024 * 1024
+
 export async function* auditRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
-  let [leftOut, events] = [0, 0]
-  /** Null once a line was a document of its own. */
-  let document: string[] | null = []
+  let count = 0
+  for await (const run of (await hasEventLines(file, signal)) ? lineRuns(file, signal) : documentRuns(file, signal)) {
+    count += run.events.length
+    yield run
+  }
+  if (count === 0) throw noEvents(file)
+}
+
+const badFile = (message: string) => new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+const noEvents = (file: string) => badFile(`${file} contains no Kubernetes audit events.`)
+
+async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean> {
+  let sample = ''
+  for await (const chunk of textChunks(file, signal)) {
+    sample += chunk
+    if (sample.length >= sampleLength) break
+  }
+  return sample.split('\n').some((line) => eventsOfLine(line).length > 0)
+}
+
+/** Rotation can cut a line, and a container log has other lines between the events. Both are skipped and counted. */
+async function* lineRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
+  let leftOut = 0
   for await (const lines of textLines(file, signal)) {
-    const requests: AuditRequest[] = []
-    for (const line of lines) {
+    const events = lines.flatMap((line) => {
       const found = eventsOfLine(line)
-      if (found.length > 0) {
-        // What came before it was cut off at its start.
-        leftOut += document?.filter((other) => !isBracket(other)).length ?? 0
-        document = null
-        events += found.length
-        requests.push(...found.flatMap((event) => requestOf(event) ?? []))
-      } else if (document !== null) document.push(line)
-      else if (!isBracket(line)) leftOut++
-    }
-    yield { requests, leftOut }
-  }
-  if (document !== null && document.length > 0) {
-    const found = [...eventsIn(parsedOrNull(document.join('\n')))]
-    events += found.length
-    yield { requests: found.flatMap((event) => requestOf(event) ?? []), leftOut }
-  }
-  if (events === 0) {
-    throw new ScopeError('BAD_SETTING', `${file} contains no Kubernetes audit events.`, { subject: 'FILE' })
+      if (found.length === 0 && !/^[[\],\s]*$/.test(line) && parsedOrNull(line) === null) leftOut++
+      return found
+    })
+    yield { events, leftOut }
   }
 }
 
-/** Empty, or the begin or end of a list whose items have a line each. */
-const isBracket = (line: string) => /^[[\],\s]*$/.test(line)
-
-/** Logs of containers have the time and the stream in front, items of a list a comma behind. */
+/** A container log has the time and stream before the event, and a list item has a comma after it. */
 function eventsOfLine(line: string): readonly Json[] {
   const start = line.indexOf('{')
   return start === -1 ? [] : [...eventsIn(parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1)))]
+}
+
+/** Amazon Data Firehose writes documents back to back, so there can be any number of them. */
+async function* documentRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
+  const parser = new JSONParser({ separator: '' })
+  let events: Json[] = []
+  let [total, pendingLength] = [0, 0]
+  parser.onValue = ({ value, parent, stack }) => {
+    const depth = stack.length
+    const isItem = Array.isArray(parent) && (depth === 1 || (depth === 2 && eventLists.includes(String(stack[1]?.key))))
+    if (depth > 0 && !isItem) return
+    for (const event of eventsIn(value)) events.push(event)
+    if (isItem) parent.length = 0
+    pendingLength = 0
+  }
+  const invalid = (problem: string) =>
+    total + events.length === 0
+      ? noEvents(file)
+      : badFile(
+          `${file} ${problem} after ${total + events.length} audit events. Export it again. Events are never stored twice.`,
+        )
+  for await (const chunk of textChunks(file, signal)) {
+    pendingLength += chunk.length
+    if (pendingLength > maxItemLength) throw badFile(`${file} contains an event larger than 64 MiB.`)
+    try {
+      parser.write(chunk)
+    } catch {
+      // The parser's message quotes the input, which may contain a secret.
+      throw invalid('stops being valid JSON')
+    }
+    yield { events, leftOut: 0 }
+    total += events.length
+    events = []
+  }
+  try {
+    parser.end()
+  } catch {
+    throw invalid('is cut off')
+  }
 }

@@ -1,5 +1,7 @@
-import { joinPages } from '../audit/joinPages'
+import { createAttributor } from '../audit/attribution/attributor'
 import { recordedThrough } from '../audit/recordedThrough'
+import { requestOf } from '../audit/requestOf'
+import { sourceClusterOf } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import type { AuditRequest, AuditStore, RecordReader } from '../store'
@@ -10,6 +12,8 @@ import { auditRuns } from './auditFile'
 export interface AuditImportOptions {
   readonly file: string
   readonly cluster: string
+  /** Selects one cluster of a cloud export that contains several. */
+  readonly sourceCluster?: string | undefined
   readonly store: AuditStore
   readonly reader: RecordReader
   readonly log: Log
@@ -36,6 +40,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
       subject: 'cluster',
     })
   }
+  const source = await chooseSource(options)
   const result = { stored: 0, doubles: 0, leftOut: 0 }
   let toldMs = Date.now()
   let waiting: AuditRequest[] = []
@@ -45,8 +50,11 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
     result.stored += stored
     result.doubles += doubles
   }
-  for await (const { requests, leftOut } of auditRuns(file, signal)) {
-    waiting.push(...requests)
+  for await (const { events, leftOut } of auditRuns(file, signal)) {
+    for (const event of events) {
+      const request = source === '' || sourceClusterOf(event) === source ? requestOf(event) : null
+      if (request !== null) waiting.push(request)
+    }
     result.leftOut = leftOut
     if (waiting.length < requestsAtOnce) continue
     await flush()
@@ -57,6 +65,23 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   await flush()
   const recordedMs = recordedThrough(row)
   const isJoined = recordedMs === Number.POSITIVE_INFINITY
-  if (isJoined) await joinPages({ reader, store, cluster: row, recordedMs, signal })
+  if (isJoined) await createAttributor({ reader, store, cluster: row, signal }).run()
   return { ...result, isJoined }
+}
+
+/** Reads an export that names clusters once before anything is stored. Returns an empty name for other logs. */
+async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions): Promise<string> {
+  const found = new Set<string>()
+  for await (const { events } of auditRuns(file, signal)) {
+    for (const event of events) found.add(sourceClusterOf(event))
+    if (found.has('')) break
+  }
+  const [only = ''] = found
+  if (sourceCluster === undefined ? found.size === 1 : found.has(sourceCluster)) return sourceCluster ?? only
+  const names = [...found].filter((name) => name !== '').sort()
+  const message =
+    names.length === 0
+      ? `${file} does not name any clusters. Remove --source-cluster.`
+      : `${file} contains events from these clusters: ${names.join(', ')}. Choose one with --source-cluster.`
+  throw new ScopeError('BAD_SETTING', `${message} Nothing was imported.`, { subject: 'source-cluster' })
 }

@@ -17,31 +17,34 @@ export async function* textLines(
   signal: AbortSignal,
   openEnd: OpenEnd = (line) => [line],
 ): AsyncGenerator<readonly string[]> {
+  let rest = ''
+  for await (const chunk of textChunks(file, signal)) {
+    const lines = (rest + chunk).split('\n')
+    rest = lines.pop() ?? ''
+    if (rest.length > (rest.startsWith('{"') ? jsonLimit : lineLimit)) {
+      const message = `${file} has a line longer than 1 MiB. Check that the file is in a supported text format.`
+      throw new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+    }
+    if (lines.length > 0) yield lines
+  }
+  if (rest !== '') yield openEnd(rest)
+}
+
+/** The decoded text of a file, plain or gzipped, as it is read. */
+export async function* textChunks(file: string, signal: AbortSignal): AsyncGenerator<string> {
   const gzipped = await isGzipped(file)
   const source = createReadStream(file, { highWaterMark: 256 * 1024 })
   const bytes = gzipped ? source.pipe(createGunzip()) : source
   // A pipe does not hand errors on.
   source.on('error', (error) => bytes.destroy(error))
   bytes.setEncoding((await isUtf16(file)) ? 'utf16le' : 'utf8')
-  let rest = ''
   let isFirst = true
   try {
     for await (const chunk of bytes) {
       signal.throwIfAborted()
-      const lines = (rest + (isFirst ? String(chunk).replace(/^\ufeff/, '') : chunk)).split('\n')
+      yield isFirst ? String(chunk).replace(/^\ufeff/, '') : chunk
       isFirst = false
-      rest = lines.pop() ?? ''
-      if (rest.length > (rest.startsWith('{"') ? jsonLimit : lineLimit))
-        throw new ScopeError(
-          'BAD_SETTING',
-          `${file} has a line longer than 1 MiB. Check that the file is in a supported text format.`,
-          {
-            subject: 'FILE',
-          },
-        )
-      if (lines.length > 0) yield lines
     }
-    if (rest !== '') yield openEnd(rest)
   } catch (error) {
     const damaged = gzipped && error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')
     if (!damaged) throw error

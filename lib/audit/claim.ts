@@ -1,13 +1,15 @@
 /**
  * What an audit event itself says of the revision that its request made, as one short text:
  *
- * - `=1234`: the answer had this version;
- * - `>1234`: the client replaced this version, so the object's next one is its own;
- * - `-shop/web@1234 …`: these were deleted, each last seen in this version.
+ * - `=1234`: the response contained this version. The request wrote it, unless it was a no-op.
+ * - `>1234`: the request replaced this version. It wrote the next one, unless it was a no-op.
+ * - `-shop/web@1234 …`: the request deleted these objects, which had these versions.
+ * - `x`: the request removed the object immediately.
  */
 
 export type Claim =
   | { readonly kind: 'made' | 'before'; readonly revision: bigint }
+  | { readonly kind: 'removed' }
   | { readonly kind: 'gone'; readonly objects: readonly GoneObject[] }
 
 export interface GoneObject {
@@ -16,6 +18,7 @@ export interface GoneObject {
   readonly revision: bigint
 }
 
+export const removedClaim = 'x'
 export const madeClaim = (version: string): string => (isVersion(version) ? `=${version}` : '')
 export const beforeClaim = (version: string): string => (isVersion(version) ? `>${version}` : '')
 
@@ -31,6 +34,7 @@ export function readClaim(text: string): Claim | null {
   const rest = text.slice(1)
   if (text.startsWith('=')) return { kind: 'made', revision: BigInt(rest) }
   if (text.startsWith('>')) return { kind: 'before', revision: BigInt(rest) }
+  if (text === removedClaim) return { kind: 'removed' }
   if (!text.startsWith('-')) return null
   const objects = rest.split(' ').map((one) => {
     const [, namespace = '', name = '', version = '0'] = /^([^/]*)\/(.*)@(\d+)$/.exec(one) ?? []

@@ -6,8 +6,10 @@ import { type Json, listIn, objectIn, textIn } from './json'
  */
 export function googleEvent(entry: Json): Json {
   const payload = objectIn(entry, 'protoPayload')
-  const { group, verb } = methodOf(textIn(payload, 'methodName'))
+  const verb = textIn(payload, 'methodName').split('.').at(-1)
   const asked = textIn(payload, 'resourceName').split('/')
+  // The method name abbreviates the group: RBAC is `io.k8s.authorization.rbac`.
+  const group = asked[0] === 'core' ? '' : asked[0]
   const namespaced = asked[2] === 'namespaces' && asked.length > 4
   const [resource = '', name = '', subresource = ''] = asked.slice(namespaced ? 4 : 2)
   const client = objectIn(payload, 'requestMetadata')
@@ -27,18 +29,8 @@ export function googleEvent(entry: Json): Json {
     requestReceivedTimestamp: at,
     stageTimestamp: at,
     annotations: entry.labels,
+    sourceCluster: textIn(objectIn(entry.resource, 'labels'), 'cluster_name'),
   }
-}
-
-/** `io.k8s.core.v1.pods.list`; custom resources have their group in front, turned around. */
-function methodOf(method: string): { group: string; verb: string } {
-  const parts = method.split('.')
-  const version = parts.findIndex((part) => /^v\d+((alpha|beta)\d+)?$/.test(part))
-  const own = parts.slice(0, Math.max(0, version))
-  const known = own[0] === 'io' && own[1] === 'k8s' ? own.slice(2) : own
-  const isOfKubernetes = known.length !== own.length
-  const group = isOfKubernetes && known.length === 1 ? (known[0] ?? '') : [...known].reverse().join('.')
-  return { group: group === 'core' ? '' : group, verb: parts.at(-1) ?? '' }
 }
 
 /** Of gRPC, as HTTP has them. */

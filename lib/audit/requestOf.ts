@@ -1,6 +1,6 @@
 import { recordedResource } from '../kubernetes'
 import type { AuditRequest } from '../store'
-import { beforeClaim, goneClaim, madeClaim } from './claim'
+import { beforeClaim, goneClaim, madeClaim, removedClaim } from './claim'
 import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
 
 /**
@@ -24,6 +24,7 @@ export function requestOf(event: Json): AuditRequest | null {
   const plural = textIn(object, 'resource')
   const uri = textIn(event, 'requestURI')
   const code = objectIn(event, 'responseStatus').code
+  const isWrite = writeVerbs.has(textIn(event, 'verb'))
   const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text)
   return {
     id,
@@ -44,11 +45,19 @@ export function requestOf(event: Json): AuditRequest | null {
     code: typeof code === 'number' ? code : 0,
     reason: cut(textIn(objectIn(event, 'annotations'), 'authorization.k8s.io/reason')),
     detail: cut(detailOf(uri, plural)),
-    claim: claimOf(textIn(event, 'verb'), object, answer),
+    claim: isWrite ? claimOf(event, object, answer) : '',
+    manager: isWrite && uri !== '' ? cut(managerOf(uri, textIn(event, 'userAgent'))) : '',
   }
 }
 
 export const dryRun = 'dry run'
+export const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
+
+/** The API server's own rule: the `fieldManager` parameter, otherwise the user agent up to its first slash. */
+function managerOf(uri: string, userAgent: string): string {
+  const [client = ''] = userAgent.split('/')
+  return new URLSearchParams(uri.split('?')[1]).get('fieldManager') || client.slice(0, 128)
+}
 
 function detailOf(uri: string, resource: string): string {
   const [path = '', search = ''] = uri.split('?')
@@ -60,9 +69,12 @@ function detailOf(uri: string, resource: string): string {
   return program.split('/').at(-1) ?? ''
 }
 
-function claimOf(verb: string, object: Json, answer: Json): string {
-  const kind = textIn(answer, 'kind')
-  if (kind.endsWith('List')) return goneClaim(listIn(answer, 'items').filter(isJson).map(versionOf))
+function claimOf(event: Json, object: Json, answer: Json): string {
+  const [verb, kind] = [textIn(event, 'verb'), textIn(answer, 'kind')]
+  // A deletion that has to wait for finalizers or a grace period returns the object instead of a Status with its UID.
+  if (verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== '') return removedClaim
+  if (verb === 'deletecollection' && kind.endsWith('List'))
+    return goneClaim(listIn(answer, 'items').filter(isJson).map(versionOf))
   const made = kind === 'Status' ? '' : madeClaim(textIn(objectIn(answer, 'metadata'), 'resourceVersion'))
   return made || (verb === 'update' ? beforeClaim(textIn(object, 'resourceVersion')) : '')
 }

@@ -1,23 +1,40 @@
+import { azureEvent } from './azureEvent'
 import { googleEvent } from './googleEvent'
 import { isJson, type Json, listIn, objectIn, parsedOrNull, textIn } from './json'
 
-/**
- * Audit events in whatever they were sent or saved: the apiserver's own lists, CloudWatch's answers and subscriptions,
- * Azure's Event Hubs and storage, Google's log entries, and lists of any of these. What is none of them gives nothing.
- */
-export function* eventsIn(value: unknown): Generator<Json> {
+/** The properties in which the API server and the clouds list events. */
+export const eventLists: readonly string[] = ['items', 'events', 'logEvents', 'records', 'entries', 'results']
+
+/** Real exports have at most six levels. The limit protects the stack. */
+const maxDepth = 16
+
+/** Finds the audit events in an EventList or in an export from CloudWatch, Azure Monitor or Google Cloud Logging. */
+export function* eventsIn(value: unknown, depth = 0): Generator<Json> {
+  if (depth > maxDepth) return
   if (Array.isArray(value)) {
-    for (const one of value) yield* eventsIn(one)
+    for (const one of value) yield* eventsIn(one, depth + 1)
     return
   }
   if (!isJson(value)) return
   if ('auditID' in value) yield value
-  else if ('protoPayload' in value) yield googleEvent(value)
-  else if (typeof value.message === 'string') yield* eventsIn(parsedOrNull(textIn(value, 'message')))
-  else if (typeof objectIn(value, 'properties').log === 'string') {
-    yield* eventsIn(parsedOrNull(textIn(objectIn(value, 'properties'), 'log')))
-  } else for (const list of lists) for (const one of listIn(value, list)) yield* eventsIn(one)
+  else if ('AuditId' in value) yield azureEvent(value)
+  else if ('protoPayload' in value) {
+    // A project's audit log also contains the calls to all other Google services.
+    if (['k8s.io', ''].includes(textIn(objectIn(value, 'protoPayload'), 'serviceName'))) yield googleEvent(value)
+  } else if (embeddedText(value) !== '') yield* eventsIn(parsedOrNull(embeddedText(value)), depth + 1)
+  else for (const list of eventLists) yield* eventsIn(listIn(value, list), depth + 1)
 }
 
-/** Where each form keeps its events. */
-const lists = ['items', 'events', 'logEvents', 'records', 'entries'] as const
+/** The event as JSON text: in CloudWatch Logs, Logs Insights, Azure's resource logs and its AzureDiagnostics table. */
+function embeddedText(record: Json): string {
+  if (record.field === '@message') return textIn(record, 'value')
+  return (
+    textIn(record, 'message') ||
+    textIn(record, '@message') ||
+    textIn(objectIn(record, 'properties'), 'log') ||
+    textIn(record, 'log_s')
+  )
+}
+
+/** The cluster that a cloud export names for the event. Empty for other formats. */
+export const sourceClusterOf = (event: Json): string => textIn(event, 'sourceCluster')

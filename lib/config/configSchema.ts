@@ -215,6 +215,15 @@ export const configFile = z.strictObject({
     'IP addresses or networks of reverse proxies. `X-Forwarded-*` headers from other clients are ignored.',
     'none',
   ),
+  tls: may(
+    z.strictObject({
+      certFile: text.describe(
+        'Server certificate, followed by its intermediate certificates. It is reloaded when it changes.',
+      ),
+      keyFile: text.describe('Private key of the server certificate.'),
+    }),
+    'Serves HTTPS instead of HTTP.',
+  ),
   secretKeyFile: may(
     text,
     'File with the encryption keys for channel secrets, one per line. The first key encrypts, and all keys decrypt.',

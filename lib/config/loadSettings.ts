@@ -15,6 +15,7 @@ import { kubernetesSource } from './kubernetesSource'
 import { checkHost, checkPort, defaultHost, defaultPort } from './listenAddress'
 import { localPath, readTextFile } from './namedFile'
 import { fingerprintKey, secretKeys } from './secretKeys'
+import { serverTls } from './serverTls'
 import type { ClusterSettings, KubernetesSettings, Settings } from './settings'
 
 const roles = ['all', 'web', 'collector'] as const
@@ -53,7 +54,10 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
   )
   const port = portText === null ? (content?.port ?? defaultPort) : checkPort('PORT', portText)
   const external = externalAddress(env, config)
-  const ownUrl = external.externalUrls[0] ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`
+  const tls = serverTls(env, config, { cwd, folder: configFolder })
+  const ownUrl =
+    external.externalUrls[0] ??
+    `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
   // The address in messages is one under which people come, where they come from elsewhere at all.
   const linked = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
   // Through a proxy on this machine others reach a loopback address, too.
@@ -76,6 +80,7 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
     port,
     portGiven: portText !== null || content?.port !== undefined,
     insecure,
+    tls,
     externalUrls: [...external.externalUrls, ...(linked === null ? [] : [linked])],
     trustedProxies: external.trustedProxies,
     secretKeys: secretKeys(config, { env, cwd, folder: configFolder }),

@@ -172,6 +172,8 @@ export interface Settings {
   /** False: the default, and the next free port will do when it is taken. */
   readonly portGiven: boolean
   readonly insecure: boolean
+  /** The web server's certificate. Null means plain HTTP. */
+  readonly tls: TlsSettings | null
   /** Addresses that people open beside HOST, as `https://etcdscope.example`. */
   readonly externalUrls: readonly string[]
   /** Addresses and networks of proxies in front, whose `X-Forwarded-…` headers are believed. */

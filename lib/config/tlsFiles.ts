@@ -46,7 +46,7 @@ function readPems(files: TlsFiles, folder: string): Pick<TlsSettings, 'ca' | 'ce
   const key = files.key === null ? null : readPrivateKey(files.key, folder)
   if (cert !== null && key !== null && !cert.certificate.checkPrivateKey(key.privateKey)) {
     const subject = files.key?.subject ?? ''
-    throw badSetting(subject, `${subject} does not match the client certificate.`)
+    throw badSetting(subject, `${subject} does not match the certificate.`)
   }
   return {
     ca: ca?.pem ?? null,

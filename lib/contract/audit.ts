@@ -27,8 +27,8 @@ export type AuditRequestItem = z.infer<typeof auditRequest>
 export const certainty = z
   .enum(['exact', 'likely', 'oneOf'])
   .describe(
-    'exact: the audit event contains the resource version. likely: only one request matches the object, verb ' +
-      'and time. oneOf: requests from several users match.',
+    'exact: the audit event proves that the request made the change. likely: no request from another user fits. ' +
+      'oneOf: requests from several users fit.',
   )
 
 export const authorQuery = z.object({
@@ -40,12 +40,15 @@ export const authorAnswer = z.object({
   known: z.boolean().describe('Whether any audit events have been ingested for this cluster.'),
   request: auditRequest.nullable().describe('Null if no audit event matches this change.'),
   certainty: certainty.nullable(),
+  alternatives: z.array(auditRequest).describe('If certainty is oneOf, the requests of the other candidates.'),
   because: z
     .array(z.object({ change, request: auditRequest.nullable() }))
     .describe(
       'The chain of changes that caused a controller to act, derived from owners and deletions. The root cause is last.',
     ),
-  refusedBefore: z.array(auditRequest).describe('Denied requests by the same user in the preceding 10 minutes.'),
+  refusedBefore: z
+    .array(auditRequest)
+    .describe('Up to five denied requests by the same user in the preceding 10 minutes.'),
 })
 
 export const auditKinds = ['refused', 'session', 'secret'] as const
@@ -81,10 +84,22 @@ export const clientsAnswer = z.object({
       points: z.array(z.tuple([z.number(), z.number()])).describe('Requests per minute, for the busiest clients only.'),
     }),
   ),
+  truncated: z.boolean().describe('True if only the busiest entries are listed.'),
   span: z
     .object({ requests: z.number().int(), from: time, to: time })
     .nullable()
     .describe('The stored range of the audit log. Null if no events were ingested.'),
+  webhook: z.object({
+    externalUrl: z.string().nullable().describe('The configured public URL of etcdscope, preferring HTTPS.'),
+    needsToken: z.boolean().describe('Whether the webhook must authenticate, which requires HTTPS.'),
+    rejected: z
+      .array(z.object({ status: z.number().int(), reason: z.string(), batches: z.number().int(), lastAt: time }))
+      .describe('The batches that this web server has rejected since it started, by reason.'),
+  }),
+})
+
+export const auditEventsQuery = z.object({
+  timeout: z.string().max(100).optional().describe('Ignored. The API server adds this parameter to every request.'),
 })
 
 /** What the apiserver's webhook posts, and whatever exports hold: read by lib/audit, not by a schema. */

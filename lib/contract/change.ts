@@ -13,6 +13,7 @@ import {
   time,
   typed,
 } from './common'
+import { presetNames } from './presets'
 import { removedChanges, thinned } from './retention'
 
 export const changeOp = z.enum(['create', 'update', 'delete'])
@@ -58,6 +59,12 @@ export const change = z.object({
       actingAs: z.string().nullable().describe('The impersonated user.'),
       tool: z.string(),
       certainty: z.enum(['exact', 'likely', 'oneOf']),
+      alternatives: z
+        .array(z.object({ user: z.string(), actingAs: z.string().nullable(), tool: z.string() }))
+        .optional()
+        .describe(
+          'If certainty is oneOf, the other users who can have made the change. None is more likely than another.',
+        ),
     })
     .optional()
     .describe('The user who made the request, if known from the audit log.'),
@@ -193,6 +200,7 @@ export const diffAnswer = z.object({
   before: z.string().describe('The formatted value at `from`. Empty if the key did not exist.'),
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
+  truncated: z.boolean().optional().describe('True if `changes` stops at 2,000 entries or a text stops at 2 MiB.'),
   changes: z.array(
     z.object({
       path: z.string(),
@@ -263,3 +271,8 @@ export const verifyAnswer = z.object({
   tookMs: z.number(),
 })
 export type VerifyAnswer = z.infer<typeof verifyAnswer>
+
+export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
+  format: z.enum(['csv', 'ndjson']).default('csv'),
+  preset: z.enum(presetNames).optional().describe('Selects the RBAC, Secret or admission resources.'),
+})

@@ -35,6 +35,7 @@ import {
 } from './allClusters'
 import {
   auditEventsAnswer,
+  auditEventsQuery,
   authorAnswer,
   authorQuery,
   clientsAnswer,
@@ -48,6 +49,7 @@ import {
   changesQuery,
   diffAnswer,
   diffQuery,
+  exportChangesQuery,
   historyAnswer,
   historyQuery,
   keysAnswer,
@@ -64,7 +66,7 @@ import { compareAnswer, compareQuery, exportQuery } from './compare'
 import { hangingDeletion } from './deletion'
 import { encryptionAnswer } from './encryption'
 import { connectionAnswer, connectionInput, etcdUsersAnswer, leasesAnswer } from './etcdNow'
-import { fight, fightsQuery } from './fight'
+import { fightsAnswer, fightsQuery } from './fight'
 import { kindItem } from './kind'
 import { leaseHoldersAnswer } from './leaseHolder'
 import { leaderChange, member, memberState } from './member'
@@ -274,8 +276,17 @@ export const endpoints = {
     answer: null,
     produces: 'application/yaml',
   },
+  exportChanges: {
+    ...routes.exportChanges,
+    place: 'costly',
+    summary: 'Export every matching change with its author and its old and new values',
+    params: ofCluster,
+    query: exportChangesQuery,
+    answer: null,
+    produces: 'text/csv',
+  },
   deletions: atCluster(routes.deletions, 'List pending deletions, oldest first', none, pageOf(hangingDeletion)),
-  fights: atCluster(routes.fights, 'List field manager conflicts', fightsQuery, pageOf(fight)),
+  fights: atCluster(routes.fights, 'List field manager conflicts', fightsQuery, fightsAnswer),
   encryption: {
     ...atCluster(routes.encryption, 'List the keys used for encryption at rest', none, encryptionAnswer),
     place: 'costly',
@@ -299,6 +310,7 @@ export const endpoints = {
     ...json,
     summary: 'Receive events from the API server audit webhook',
     params: ofCluster,
+    query: auditEventsQuery,
     answer: auditEventsAnswer,
   },
   alerts: at(routes.alerts, 'List alerts, newest first', alertsQuery, pageOf(alert)),

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { instantParam, time } from './common'
+import { instantParam, pageOf, time } from './common'
 
 export const fightsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
 
@@ -15,3 +15,7 @@ export const fight = z.object({
   lastAt: time,
 })
 export type Fight = z.infer<typeof fight>
+
+export const fightsAnswer = pageOf(fight).extend({
+  truncated: z.boolean().describe('True if only the newest 2,000 updates in the range were examined.'),
+})

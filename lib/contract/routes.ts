@@ -55,6 +55,7 @@ export const routes = {
   blame: { path: '/api/v1/clusters/{cluster}/blame', ...viewer },
   compare: { path: '/api/v1/clusters/{cluster}/compare', ...viewer },
   export: { path: '/api/v1/clusters/{cluster}/export', ...viewer },
+  exportChanges: { path: '/api/v1/clusters/{cluster}/changes/export', ...viewer },
   deletions: { path: '/api/v1/clusters/{cluster}/deletions', ...viewer },
   fights: { path: '/api/v1/clusters/{cluster}/fights', ...viewer },
   encryption: { path: '/api/v1/clusters/{cluster}/encryption', ...viewerOfAll },

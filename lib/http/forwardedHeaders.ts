@@ -37,7 +37,8 @@ export function createForwardedHeaders({
     }
     delete headers.forwarded
     headers['x-forwarded-for'] = isIP(client) === 0 ? peer : client
-    headers['x-forwarded-proto'] = scheme === 'https' ? 'https' : 'http'
+    headers['x-forwarded-proto'] =
+      (scheme ?? ('encrypted' in request.socket ? 'https' : 'http')) === 'https' ? 'https' : 'http'
     if (host !== undefined) headers.host = host
     if (headers.host !== undefined) headers['x-forwarded-host'] = headers.host
   }

@@ -7,6 +7,7 @@ import { type Limits, limits as ordinaryLimits } from './limits'
 import type { OwnNames } from './ownNames'
 import { methodProblem, problemOf, requestProblem, retryAfterOf } from './problem'
 import { contentSecurityPolicy, securityHeaders } from './securityHeaders'
+import { createTlsServer, type TlsOptions } from './tlsServer'
 import { countWithin } from './tooMany'
 
 export type Handle = (request: IncomingMessage, response: ServerResponse) => Promise<void>
@@ -17,6 +18,8 @@ export interface Guards {
   readonly readForwarded: (request: IncomingMessage) => void
   readonly dev: boolean
   readonly limits?: Limits
+  /** Without it, the server speaks plain HTTP. */
+  readonly tls?: TlsOptions | null
 }
 
 /**
@@ -45,26 +48,25 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
     await handle(request, response)
   }
 
-  const server = createServer(
-    {
-      maxHeaderSize: limits.headerBytes,
-      headersTimeout: limits.headersWithinMs,
-      requestTimeout: limits.requestWithinMs,
-      connectionsCheckingInterval: Math.min(limits.headersWithinMs, 5_000),
-      keepAliveTimeout: limits.idleForMs,
-    },
-    (request, response) => {
-      answering.add(request.socket)
-      response.once('close', () => answering.delete(request.socket))
-      readForwarded(request)
-      const policy = contentSecurityPolicy(dev)
-      // Next takes the nonce for its scripts from here.
-      request.headers['content-security-policy'] = policy
-      response.setHeaders(securityHeaders as Map<string, string>)
-      response.setHeader('Content-Security-Policy', policy)
-      answer(request, response).catch((error: unknown) => fail(response, error))
-    },
-  )
+  const options = {
+    maxHeaderSize: limits.headerBytes,
+    headersTimeout: limits.headersWithinMs,
+    requestTimeout: limits.requestWithinMs,
+    connectionsCheckingInterval: Math.min(limits.headersWithinMs, 5_000),
+    keepAliveTimeout: limits.idleForMs,
+  }
+  const listener = (request: IncomingMessage, response: ServerResponse) => {
+    answering.add(request.socket)
+    response.once('close', () => answering.delete(request.socket))
+    readForwarded(request)
+    const policy = contentSecurityPolicy(dev)
+    // Next takes the nonce for its scripts from here.
+    request.headers['content-security-policy'] = policy
+    response.setHeaders(securityHeaders as Map<string, string>)
+    response.setHeader('Content-Security-Policy', policy)
+    answer(request, response).catch((error: unknown) => fail(response, error))
+  }
+  const server: Server = guards.tls ? createTlsServer(options, guards.tls, listener) : createServer(options, listener)
   server.on('connection', (socket) => {
     connections++
     socket.once('close', () => connections--)

@@ -20,8 +20,10 @@ export function dataLine(settings: Settings): string {
   return `  data      ${shownDatabase(settings.databaseUrl)}`
 }
 
-export function addressLine(host: string, port: number): string {
-  return `  address   ${addressOf(host, port)}`
+type Listener = Pick<Settings, 'host' | 'port' | 'tls'>
+
+export function addressLine(listener: Listener): string {
+  return `  address   ${addressOf(listener)}`
 }
 
 /** What the first admin opens; `path` as lib/access/signInLink makes it. */
@@ -33,9 +35,9 @@ export function openWarning(): string {
   return '  warning   authentication is disabled by ETCDSCOPE_INSECURE=1. Any client that can connect has full access.'
 }
 
-export function addressOf(host: string, port: number): string {
+export function addressOf({ host, port, tls }: Listener): string {
   const shown = host === '0.0.0.0' || host === '::' ? 'localhost' : host.includes(':') ? `[${host}]` : host
-  return `http://${shown}:${port}`
+  return `${tls === null ? 'http' : 'https'}://${shown}:${port}`
 }
 
 /** People behind it count as one, and where nobody signs in, all of them may do everything. */

@@ -63,13 +63,13 @@ export async function importMetricsFile(wanted: Wanted & WantedReading): Promise
 }
 
 /** `etcdscope import-audit`: the same for the audit log of its apiserver. */
-export async function importAuditFile(wanted: Wanted): Promise<void> {
+export async function importAuditFile(wanted: Wanted & { readonly sourceCluster?: string | undefined }): Promise<void> {
   const { settings } = readSettings(process.env, tellEnvFile)
   await beside(wanted, settings, async ({ reader, clock, signal }) => {
     const store = keepAddressesBy(settings.clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock }))
     try {
-      const { file, cluster } = wanted
-      const result = await importAudit({ file: resolve(file), cluster, store, reader, log, signal })
+      const { file, cluster, sourceCluster } = wanted
+      const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
       const { stored, doubles, leftOut, isJoined } = result
       log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
       if (leftOut > 0) log(`Skipped ${leftOut} lines that are not complete events. Log rotation can cause this.`)

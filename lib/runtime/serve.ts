@@ -10,6 +10,7 @@ import { ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isLoopback } from '../core/loopback'
 import { createOwnNames } from '../http/ownNames'
+import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { provideServing } from '../query/service/serving'
 import { openAccessStore, openAuditStore, openOperatorWriter, openReader, openWriter } from '../store'
@@ -156,7 +157,10 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
   const audit = keepAddressesBy(settings.clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock }))
   const accessStore = await openAccessStore({ databaseUrl: settings.databaseUrl, clock })
   const names = createOwnNames({ ...settings, machineName: hostname() })
+  const rejected = new RejectedBatches(log)
+  const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
   const withdraw = provideServing({
+    webhook: { externalUrl, needsToken: settings.access.signIn, rejected },
     reader,
     operator,
     audit,
@@ -184,6 +188,7 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
     const web = await startWebServer({
       ...settings,
       names,
+      rejected,
       log,
       projectDir: options.projectDir,
       dev: options.dev,
@@ -192,10 +197,10 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
     if (web.port !== settings.port && settings.port !== 0) {
       log(`  note      port ${settings.port} is already in use, using ${web.port} instead`)
     }
-    log(addressLine(settings.host, web.port))
+    log(addressLine({ ...settings, port: web.port }))
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {
       const { path } = await makeSignInLink(operator, null, clock.nowMs())
-      log(firstAdminLine(settings.externalUrls[0] ?? addressOf(settings.host, web.port), path))
+      log(firstAdminLine(settings.externalUrls[0] ?? addressOf({ ...settings, port: web.port }), path))
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))

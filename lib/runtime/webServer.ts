@@ -1,10 +1,11 @@
 import type { Server } from 'node:http'
-import type { AccessSettings } from '../config/settings'
+import type { AccessSettings, TlsSettings } from '../config/settings'
 import { streamPositionHeader } from '../contract/words'
 import type { Log } from '../core/log'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type Handle } from '../http/guardedServer'
 import type { OwnNames } from '../http/ownNames'
+import type { RejectedBatches } from '../http/rejectedBatches'
 import { unnamedProxyWarning } from './announce'
 import { listen } from './listen'
 import { createStaticFiles } from './staticFiles'
@@ -21,7 +22,9 @@ export interface WebServerOptions {
   readonly host: string
   readonly port: number
   readonly portGiven: boolean
+  readonly tls: TlsSettings | null
   readonly names: OwnNames
+  readonly rejected: RejectedBatches
   /** Addresses and networks whose `X-Forwarded-…` headers count. */
   readonly trustedProxies: readonly string[]
   readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn'>
@@ -46,7 +49,8 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   })
   const answerStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
   let handle: Promise<Handle>
-  const server = createGuardedServer({ ...options, readForwarded }, async (request, response) => {
+  const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
+  const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
     if (answerStatic(request, response)) return
     await tracedRequest(request, response, async () => {
       const answer = await handle
@@ -59,6 +63,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       await answer(request, response)
     })
   })
+  server.prependListener('request', (request, response) => options.rejected.observe(request, response))
   server.on('upgrade', (request, socket) => {
     if (!options.dev || !options.names.isOwnHost(request.headers.host)) socket.destroy()
   })

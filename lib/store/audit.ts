@@ -34,27 +34,37 @@ export interface AuditRequest {
   readonly detail: string
   /** What the log itself says of the revision, see lib/audit/claim.ts; empty: nothing. */
   readonly claim: string
+  /** The field manager that the API server records for this write. Empty if unknown. */
+  readonly manager: string
 }
 
-/**
- * How sure it is that a request made a change. `exact`: the log names the revision or the version before. `likely`: the
- * only one whose object, verb and time fit. `oneOf`: requests of several people fit as well.
- */
+/** docs/guides/auditing.md defines these levels. */
 export type AuditCertainty = 'exact' | 'likely' | 'oneOf'
 
-export interface AuditMatch {
-  readonly epoch: number
-  readonly revision: bigint
-  /** Within the page. */
+export interface StoredRequest {
+  readonly page: number
+  /** The index within the page. */
   readonly place: number
-  readonly certainty: AuditCertainty
+  readonly request: AuditRequest
 }
 
-/** Requests that were taken in together, by the time of their receipt. */
-export interface AuditPage {
-  readonly seq: number
-  readonly requests: readonly AuditRequest[]
+export interface Attribution {
+  readonly revision: bigint
+  readonly certainty: AuditCertainty
+  /** One request per user who can have made the change. Empty if the author is unknown. */
+  readonly candidates: readonly StoredRequest[]
 }
+
+/** Requests that were stored together, and whose changes still have to be attributed. */
+export interface OpenPage {
+  readonly id: number
+  /** When its first and last request ended. */
+  readonly firstMs: number
+  readonly lastMs: number
+  readonly requests: number
+}
+
+export const maxClientLoads = 500
 
 export const notableKinds = ['refused', 'session', 'secret'] as const
 /** Refused; a shell or a tunnel into a container; a Secret that was read. */
@@ -64,12 +74,15 @@ export type NotableKind = (typeof notableKinds)[number]
 export interface AuditStore {
   /** Stores those that are not there yet, whatever their order. */
   append(cluster: ClusterRef, requests: readonly AuditRequest[]): Promise<{ stored: number; doubles: number }>
-  /** The oldest page that was not joined to the record yet; null: none. */
-  nextOpen(cluster: ClusterRef): Promise<AuditPage | null>
-  /** Revisions of the range whose request is known. */
-  taken(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<ReadonlySet<bigint>>
-  /** Notes which changes the requests of a page made. One that is named already stays. */
-  closePage(cluster: ClusterRef, seq: number, matches: readonly AuditMatch[]): Promise<void>
+  /** Newest first. */
+  openPages(cluster: ClusterRef, query: { before: OpenPage | null; limit: number }): Promise<OpenPage[]>
+  closePages(pages: readonly OpenPage[]): Promise<void>
+  /** Read requests are left out. */
+  requestsOf(pages: readonly OpenPage[]): Promise<StoredRequest[]>
+  /** The requests that were running at some time in the interval. Read requests are left out. */
+  requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
+  /** Replaces the stored authors of these revisions. */
+  saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
   /** Removes pages that hold nothing newer; what they proved stays provable. Answers how many. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
@@ -80,6 +93,8 @@ export interface ChangeAuthor {
   readonly revision: bigint
   readonly certainty: AuditCertainty
   readonly request: AuditRequest
+  /** The requests of the other candidates. */
+  readonly alternatives: readonly AuditRequest[]
 }
 
 /** Requests of one client for one thing, within some time. */

@@ -250,6 +250,8 @@ export interface RecordReader
    * NOT_COVERED where retention has removed what it was. Calls side by side share their ways to the database.
    */
   valueAt(cluster: ClusterRef, epoch: number, key: Uint8Array, revision: bigint): Promise<ValueRow | null>
+  /** The newest hash of the cluster's chain, in hex and not verified. Null if nothing is recorded. */
+  chainHead(cluster: ClusterRef): Promise<string | null>
   /** What a change from `differences` wrote; null for a delete, and where only a fingerprint is kept. */
   valueWritten(cluster: ClusterRef, change: ChangeRow): Promise<Uint8Array | null>
   /**

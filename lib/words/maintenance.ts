@@ -1,5 +1,6 @@
 import { type Cluster, healthOf, type Member } from '../contract/plain'
 import { hasFreeSpace, wasNeverCompacted } from './clusterHealth'
+import { shellQuote } from './shellQuote'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
 
@@ -159,8 +160,4 @@ function clientUrl({ clientUrls }: Member): string | undefined {
 function etcdctl(members: readonly Member[], ...args: string[]): string {
   const endpoints = new Set(members.flatMap((member) => clientUrl(member) ?? []))
   return ['etcdctl', `--endpoints=${[...endpoints].join(',')}`, ...args].map(shellQuote).join(' ')
-}
-
-function shellQuote(word: string): string {
-  return /^[\w./-][\w@%+=:,./-]*$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }

@@ -1,8 +1,9 @@
 // @module-tag etcd
 
-import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { importAudit } from '../../lib/archive/importAudit'
 import { importSnapshot } from '../../lib/archive/importSnapshot'
@@ -64,7 +65,7 @@ beforeAll(async () => {
     signal,
   })
   expect(result).toEqual({ stored: 2_842, doubles: 0, leftOut: 0, isJoined: true })
-}, 120_000)
+})
 
 afterAll(async () => {
   await store.close()
@@ -171,7 +172,7 @@ describe('a log that is followed', () => {
     first.abort()
     await running
     appendFileSync(file, `${lines.slice(250, 300).join('\n')}\n`)
-    renameSync(file, path.join(folder, 'audit-2026-12-17T19-27-50.000.log'))
+    writeFileSync(path.join(folder, 'audit-2026-12-17T19-27-50.000.log.gz'), gzipSync(readFileSync(file)))
     writeFileSync(file, `${lines.slice(300).join('\n')}\n`)
     const again = follow(second)
     await until('what came meanwhile', async () => (await count()) === 400)

@@ -2,14 +2,12 @@
 // @module-tag kubernetes
 
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { joinPages } from '../../lib/audit/joinPages'
-import { recordedThrough } from '../../lib/audit/recordedThrough'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createAttributor } from '../../lib/audit/attribution/attributor'
 import { systemClock } from '../../lib/core/clock'
 import { presentValue } from '../../lib/kubernetes'
 import { isJsonObject, type JsonObject } from '../../lib/kubernetes/decode/decodeObject'
@@ -40,8 +38,19 @@ data: { mode: fast, colour: 'on', odd: "a\\u2028b\\u0085c\\ufeff\\ttab\\n" }
 ---
 apiVersion: v1
 kind: Secret
-metadata: { name: key, namespace: shop }
+metadata: { name: key, namespace: shop, labels: { app: web } }
+type: kubernetes.io/basic-auth
 stringData: { password: c4n4ry }
+---
+apiVersion: v1
+kind: LimitRange
+metadata: { name: defaults, namespace: shop }
+spec: { limits: [{ type: Container, default: { memory: 96Mi } }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: public, namespace: shop }
+spec: { type: NodePort, ports: [{ name: assigned, port: 80 }, { name: chosen, port: 81, nodePort: 30081 }] }
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -90,7 +99,7 @@ subjects: [{ kind: ServiceAccount, name: default, namespace: shop }]
 apiVersion: acme.example/v1
 kind: Widget
 metadata: { name: small, namespace: shop }
-spec: { size: 3 }
+spec: { size: 3, serial: 9007199254740993 }
 `
 
 const version = (name: string, storage: boolean) => ({
@@ -144,7 +153,7 @@ const volumeClass = JSON.stringify({
 const node = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1' } })
 
 const kinds =
-  'configmaps,persistentvolumeclaims,deployments,services,jobs,cronjobs,roles,rolebindings,serviceaccounts,widgets'
+  'configmaps,secrets,limitranges,persistentvolumeclaims,deployments,services,jobs,cronjobs,roles,rolebindings,serviceaccounts,widgets'
 
 /** What people wrote, by kind and name: without status, and without what each new object gets anew. */
 async function written(): Promise<Record<string, unknown>> {
@@ -165,6 +174,7 @@ const anew = new Set([
   'controller-uid',
   'creationTimestamp',
   'generation',
+  'nodePort',
   'resourceVersion',
   'uid',
 ])
@@ -199,12 +209,9 @@ describe('on a real control plane', () => {
   beforeAll(async () => {
     plane = await startControlPlane()
     const { certificates, endpoints } = plane.etcd
-    // Requests are joined to what was seen within half a second: no commit here may wait for a disk that others fill.
-    if (existsSync('/dev/shm')) vi.stubEnv('TMPDIR', '/dev/shm')
     etcd = await createCollectorHarness(plane.etcd)
     await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
     apiserver = await createApiRecording('', { kubernetes: { kubeconfig: plane.kubeconfig, context: null } })
-    vi.unstubAllEnvs()
     apiserver.start()
     await recorded()
     await plane.kubectl(['create', '-f', '-'], definition('v1'))
@@ -250,18 +257,28 @@ describe('on a real control plane', () => {
       expect(await written()).toEqual(before)
     })
 
-    it('brings a namespace back that was deleted', async () => {
+    it('restores a deleted namespace with its limits, Secret types, chosen ports and 64-bit integers', async () => {
       const before = await written()
+      const get = (name: string, field: string) =>
+        plane.kubectl(['get', name, '-n', 'shop', '-o', `jsonpath={${field}}`])
+      const nodePort = await get('service/public', '.spec.ports[0].nodePort')
       const moment = await recorded()
       await plane.kubectl(['delete', 'namespace', 'shop', '--timeout=60s'])
+      await plane.kubectl(['create', 'service', 'nodeport', 'other', '--tcp=80', `--node-port=${nodePort}`])
       await recorded()
 
       const file = await exported('--namespace', 'shop', '--at', moment)
       expect(file).toContain('# none of these objects exist any more: kubectl create -f FILE\n')
       expect(file).toContain('#   password: FILL IN\n')
-      expect(await plane.tryKubectl(['create', '-f', '-'], file)).toMatchObject({ code: 0, err: '' })
+      const filledIn = file
+        .replace(/^# ---\n(# .*\n)+/m, (secret) => secret.replace(/^# /gm, ''))
+        .replace('FILL IN', 'c4n4ry')
+      expect(await plane.tryKubectl(['create', '-f', '-'], filledIn)).toMatchObject({ code: 0, err: '' })
       await until('the pods', async () => (await podNames()).length === 3)
       expect(await written()).toEqual(before)
+      expect(await get('pods', '..limits.memory')).toBe('96Mi 96Mi 96Mi')
+      expect(await get('service/public', '.spec.ports[1].nodePort')).toBe('30081')
+      expect(await get('widget/small', '.spec.serial')).toBe('9007199254740993')
     })
 
     it('makes anew what etcd holds in a version that is not served, and custom resources keep all their fields', async () => {
@@ -408,9 +425,8 @@ describe('on a real control plane', () => {
       await until(
         'the requests to be joined',
         async () => {
-          const now = await recordedCluster(reader, testClusterName)
           const signal = new AbortController().signal
-          await joinPages({ reader, store, cluster, recordedMs: recordedThrough(now) ?? 0, signal })
+          await createAttributor({ reader, store, cluster, signal }).run()
           return (await newestOf({ resources: ['pods'], namespaces: ['shop'], ops: ['delete'] })).request !== null
         },
         30_000,

@@ -165,6 +165,7 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
         () =>
           record.rows.findLast((r) => r.epoch === epoch && r.revision <= revision && compare(r.key, key) === 0) ?? null,
       ),
+    chainHead: () => read(() => null),
     valueWritten: () => read(() => null),
     differences: () => read(() => ({ rows: [], nextKey: null })),
     history: (_c, key, page) =>

@@ -139,7 +139,7 @@ const stepWords = {
 function Steps({ alert }: { alert: Alert }) {
   const query = useAlertEvents({ alert: alert.id, cluster: alert.cluster, limit: 50 })
   return (
-    <Panel title="Timeline" flush>
+    <Panel title="Timeline" note={query.data?.nextCursor ? 'the newest 50 events' : undefined} flush>
       {queryState(query, { failed: 'The timeline could not be read' }) ?? (
         <ul className="alert-rows">
           {query.data?.items.map(({ id, at, kind, by, note, value }) => (

@@ -15,7 +15,7 @@ import './alerts.css'
 export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
   const firing = useFiringAlerts(cluster)
-  const pending = useAlerts({ state: 'pending', cluster, limit: 1000 })
+  const pending = useAlerts({ state: 'pending', cluster })
   const silences = useSilences()
   const channels = useChannels()
   const alerts = inOrder(firing.data?.items ?? [])

@@ -9,7 +9,7 @@ import { CompareEnds } from './CompareEnds'
 import { CompareScope } from './CompareScope'
 import { CompareVerdict } from './CompareVerdict'
 import { DifferencesPanel } from './DifferencesPanel'
-import { PutBack } from './PutBack'
+import { RollBack } from './RollBack'
 import { useComparison, useFirstMoments } from './useComparison'
 import '../history/history.css'
 import '../keys/keys.css'
@@ -69,9 +69,9 @@ export function CompareScreen({ cluster }: { cluster: string }) {
           >
             <CompareScope cluster={cluster} namespace={namespace} app={app} onNamespace={setNamespace} onApp={setApp} />
             {other === null && (namespace !== null || (prefix ?? '') !== '') && (
-              <PutBack
+              <RollBack
                 cluster={cluster}
-                what={namespace === null ? { prefix: prefix ?? '' } : { namespace, app: app ?? undefined }}
+                scope={namespace === null ? { prefix: prefix ?? '' } : { namespace, app: app ?? undefined }}
                 at={from.at}
                 when={momentLabel(from.moment, Date.now()).toLowerCase()}
               />

@@ -76,6 +76,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
               if (other === null) goTo(itemHref(cluster, item, epochs, shared))
               else setChosen(itemId(item), chosen === null ? 'push' : 'replace')
             }}
+            hasMore={more}
             onEnd={() => {
               if (more && !query.isFetching) void query.fetchNextPage()
             }}

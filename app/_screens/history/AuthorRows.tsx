@@ -1,9 +1,9 @@
 'use client'
 
 import { plural } from '@/app/_client/format'
-import type { AnswerOf, AuditRequestItem, Change } from '@/lib/contract'
+import type { AuditRequestItem, Change } from '@/lib/contract'
+import { certaintyText, personOf } from '@/lib/words/author'
 import { objectTitle } from './objectWords'
-import { personOf } from './shortUser'
 import { useAuthor } from './useAuthor'
 
 /** Whose request made the change, from where and with what, where an audit log tells it; nothing otherwise. */
@@ -15,24 +15,41 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
     return (
       <>
         <dt>Request</dt>
-        <dd className="dim">none in the audit log</dd>
+        <dd className="dim">No audit event identifies the author</dd>
       </>
     )
   }
-  const [claimed] = request.from
+  if (data.certainty === 'oneOf') {
+    return (
+      <>
+        <dt>Request</dt>
+        <dd>
+          <span className="dim">{certaintyText.oneOf}</span>
+          <ul className="because">
+            {[request, ...data.alternatives].map((candidate) => (
+              <li key={`${candidate.id} ${personOf(candidate)}`}>
+                <Requester request={candidate} />
+              </li>
+            ))}
+          </ul>
+        </dd>
+      </>
+    )
+  }
   return (
     <>
       <dt>Request</dt>
       <dd>
-        <b>{personOf(request)}</b> with {request.tool || 'a client without a name'}
-        {claimed !== undefined && (
-          <>
-            {' '}
-            from <span title={request.from.join(', ')}>{claimed}</span>
-          </>
-        )}
-        {data.certainty !== 'exact' && <span className="dim"> ({certaintyWords(data.certainty)})</span>}
+        <Requester request={request} />
       </dd>
+      {data.certainty !== null && (
+        <>
+          <dt>Confidence</dt>
+          <dd className="mid">
+            {data.certainty === 'exact' ? 'Exact' : 'Likely'}. {certaintyText[data.certainty]}
+          </dd>
+        </>
+      )}
       {groupsOf(request) !== '' && (
         <>
           <dt>Groups</dt>
@@ -67,7 +84,9 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
       {data.refusedBefore.length > 0 && (
         <>
           <dt>Before</dt>
-          <dd>{plural(data.refusedBefore.length, 'refused request')} of the same user within ten minutes</dd>
+          <dd>
+            At least {plural(data.refusedBefore.length, 'denied request')} by the same user in the previous ten minutes
+          </dd>
         </>
       )}
     </>
@@ -77,5 +96,14 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
 /** Everybody who signs in is in the one that is left out. */
 const groupsOf = ({ groups }: AuditRequestItem) => groups.filter((group) => group !== 'system:authenticated').join(', ')
 
-const certaintyWords = (certainty: AnswerOf<'author'>['certainty']) =>
-  certainty === 'oneOf' ? 'or another of several at the same moment' : 'by object and time'
+/** Only the last address is the connection's. The others come from headers that the client can set. */
+function Requester({ request }: { request: AuditRequestItem }) {
+  const forwarded = request.from.slice(0, -1)
+  return (
+    <>
+      <b>{personOf(request)}</b> with {request.tool || 'an unnamed client'}
+      {request.from.length > 0 && ` from ${request.from.at(-1)}`}
+      {forwarded.length > 0 && <span className="dim"> (forwarded for {forwarded.join(', ')}, unverified)</span>}
+    </>
+  )
+}

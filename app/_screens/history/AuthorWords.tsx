@@ -1,7 +1,7 @@
 'use client'
 
 import type { Change } from '@/lib/contract'
-import { personOf, writerOf } from './shortUser'
+import { personOf, writerOf } from '@/lib/words/author'
 import { useAuthor } from './useAuthor'
 
 /** " by alice with kubectl", and for whom, where a controller did it for somebody. */

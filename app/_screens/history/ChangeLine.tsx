@@ -2,7 +2,7 @@
 
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { writerOf } from './shortUser'
+import { writerOf } from '@/lib/words/author'
 
 const done = { create: 'created', update: 'changed', delete: 'deleted' } as const
 

@@ -2,8 +2,8 @@ import { exactMoment } from '@/app/_client/format'
 import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
+import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
 import { objectWords } from './objectWords'
-import { personOf } from './shortUser'
 
 /** The words and marks of one change, the same wherever it is listed. */
 
@@ -77,11 +77,7 @@ export function Writer({ change }: { change: Change }) {
       </span>
     )
   }
-  return (
-    <span title={`${personOf(by)} with ${by.tool}${by.certainty === 'exact' ? '' : ', by object and time'}`}>
-      {personOf(by)}
-    </span>
-  )
+  return <span title={`${writerOf(change)}. ${certaintyText[by.certainty]}`}>{authorOf(by)}</span>
 }
 
 export function managerUnknown(change: Change): string {

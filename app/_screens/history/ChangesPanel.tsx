@@ -87,6 +87,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           }}
           holdNew
           spanning={(row) => (row.kind === 'change' ? null : <SpanningRow row={row} membersHref={membersHref} />)}
+          hasMore={query.data?.nextCursor != null}
           onEnd={readOlder}
         />
       )}

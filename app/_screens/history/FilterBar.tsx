@@ -1,11 +1,13 @@
 'use client'
 
+import type { ReactNode } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
-import { LinkButton } from '@/app/_ui/Button'
+import { Button, LinkButton } from '@/app/_ui/Button'
 import { Chips, FilterChip, ToggleChip } from '@/app/_ui/Chip'
+import { Menu, MenuItem } from '@/app/_ui/Menu'
 import { SearchField } from '@/app/_ui/SearchField'
-import { compareHref, objectHref } from '@/lib/contract/plain'
+import { compareHref, objectHref, presetNames, presets } from '@/lib/contract/plain'
 import { AddFilter } from './AddFilter'
 import { activeFilters, hidesNoise, listFilters, looksForSomething, namedKey } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
@@ -15,11 +17,13 @@ export function FilterBar({
   cluster,
   actions,
   hiddenNoise,
+  children,
 }: {
   /** Null: all clusters. */
   cluster: string | null
   actions: FilterActions
   hiddenNoise: number | null
+  children?: ReactNode
 }) {
   const { filters } = actions
   const active = activeFilters(filters)
@@ -46,6 +50,14 @@ export function FilterBar({
         />
       ))}
       <AddFilter cluster={cluster} actions={actions} />
+      <Menu label="Presets" align="start" trigger={<Button>Presets</Button>}>
+        {presetNames.map((name) => (
+          <MenuItem key={name} onSelect={() => actions.setList('resource', presets[name].resources)}>
+            {presets[name].label}
+          </MenuItem>
+        ))}
+      </Menu>
+      {children}
       {cluster !== null && (named.key !== undefined || named.keyBase64 !== undefined) && (
         <LinkButton href={objectHref(cluster, named, {}, shared)} icon="split">
           Versions of this key

@@ -9,6 +9,7 @@ import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { ChangesPanel } from './ChangesPanel'
 import { changeIdText } from './changeId'
+import { ExportMenu } from './ExportMenu'
 import { FilterBar } from './FilterBar'
 import { HistoryTabs } from './HistoryTabs'
 import { type HistoryFilters, looksForSomething, requestParams } from './historyFilters'
@@ -36,7 +37,9 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack history">
       <HistoryTabs cluster={cluster} tab="history" />
-      <FilterBar cluster={cluster} actions={actions} hiddenNoise={census.hiddenNoise} />
+      <FilterBar cluster={cluster} actions={actions} hiddenNoise={census.hiddenNoise}>
+        <ExportMenu cluster={cluster} params={params} />
+      </FilterBar>
       <WithSide
         side={
           at === null ? null : (

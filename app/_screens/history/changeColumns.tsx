@@ -2,10 +2,10 @@ import { keyText } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
+import { authorOf } from '@/lib/words/author'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from './ChangeParts'
 import { objectTitle } from './objectWords'
 import type { LogRow } from './prepareRows'
-import { personOf } from './shortUser'
 
 /** Cells exist for changes only: leader changes and gaps span the row. */
 function column(
@@ -107,7 +107,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     head: 'Who',
     width: 'minmax(136px, 1.1fr)',
     cell: (change) => <Writer change={change} />,
-    text: ({ by, manager }) => (by === undefined ? (manager ?? '') : personOf(by)),
+    text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
   }),
   column({
     id: 'size',

@@ -1,4 +1,5 @@
 import type { DiffAnswer } from '@/lib/contract'
+import { stringifyExactJson } from '@/lib/core/exactJson'
 import { type WordPart, wordDiff } from './wordDiff'
 
 /** The fields that a change changed, as the side panel lists them. Pure and bounded. */
@@ -43,7 +44,7 @@ const allNew = (text: string | null) => (text === null ? null : [{ text, changed
 
 /** Text as it is, anything else as JSON; long ones end in how much was cut. */
 function valueText(value: unknown): string {
-  const text = typeof value === 'string' ? value : (JSON.stringify(value, null, 2) ?? 'null')
+  const text = typeof value === 'string' ? value : stringifyExactJson(value, 2)
   if (text === '') return '""'
   if (text.length <= MOST_VALUE_CHARS) return text
   return `${text.slice(0, MOST_VALUE_CHARS)} … ${(text.length - MOST_VALUE_CHARS).toLocaleString('en-US')} characters more`

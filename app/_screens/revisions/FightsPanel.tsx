@@ -9,20 +9,29 @@ import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { objectHref } from '@/lib/contract/plain'
 
-/** Two managers that take the same field from each other. Nothing where none do. */
+const examined = 'the newest 2,000 updates of this range'
+
+/** Field managers that overwrite each other's values. */
 export function FightsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
-  const { data = [] } = useQuery(
+  const { data } = useQuery(
     keepAnswer({
       queryKey: ['changes', cluster, 'fights', params],
-      queryFn: async ({ signal }) => (await ask('fights', { cluster, ...params }, signal)).items,
+      queryFn: ({ signal }) => ask('fights', { cluster, ...params }, signal),
       meta: { everyMs: 30_000 },
     }),
   )
-  if (data.length === 0) return null
+  if (data === undefined) return null
+  if (data.items.length === 0) {
+    return data.truncated ? <p className="dim">No field manager conflict was found in {examined}.</p> : null
+  }
   return (
-    <Panel title="Writers that fight" note="each takes back what the other set" flush>
+    <Panel
+      title="Writers that fight"
+      note={data.truncated ? `in ${examined}` : 'each reverts what the other set'}
+      flush
+    >
       <table className="plain-table">
         <thead>
           <tr>
@@ -34,7 +43,7 @@ export function FightsPanel({ cluster }: { cluster: string }) {
           </tr>
         </thead>
         <tbody>
-          {data.map(({ key, name, field, managers, turns }) => (
+          {data.items.map(({ key, name, field, managers, turns }) => (
             <tr key={key}>
               <td className="loop-key">
                 <a className="link" title={key} href={objectHref(cluster, { key }, {}, shared)}>

@@ -2,6 +2,7 @@ import { exactBytes, formatBytes } from '@/app/_client/format'
 import { bytesOfBase64, showBytes } from '@/app/_client/keyName'
 import type { AnswerOf } from '@/lib/contract'
 import { type CodeLine, codeText } from '@/lib/core/codeLine'
+import { stringifyExactJson } from '@/lib/core/exactJson'
 import { printJson } from '@/lib/core/printJson'
 import { yamlLines } from '@/lib/core/printYaml'
 import { breakLong, textLines } from './codeLines'
@@ -48,7 +49,7 @@ function withoutManagers(object: unknown): unknown {
 export function decodedLines(value: AnswerOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
   if (value.encoding !== 'kubernetes') return breakLong(printJson(value.text ?? ''))
   const object = managers ? value.object : withoutManagers(value.object)
-  return breakLong(tab === 'json' ? printJson(JSON.stringify(object)) : yamlLines(object))
+  return breakLong(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
 /** A file of it: with the line break at the end that YAML's block text counts on. */

@@ -1,12 +1,13 @@
 import type { Problem } from '@/lib/contract'
 import { ScopeError } from '@/lib/core/errors'
+import { stringifyExactJson } from '@/lib/core/exactJson'
 import { problemOf, retryAfterOf } from '@/lib/http/problem'
 
 const never = { 'cache-control': 'no-store' }
 
 export function jsonAnswer(body: unknown, headers = new Headers()): Response {
   for (const [name, value] of Object.entries({ ...never, 'content-type': 'application/json' })) headers.set(name, value)
-  return new Response(JSON.stringify(body, int64AsText), { headers })
+  return new Response(stringifyExactJson(body), { headers })
 }
 
 export function textAnswer(text: string, status = 200, contentType = 'text/plain; charset=utf-8'): Response {
@@ -36,11 +37,6 @@ function headersOf({ status }: Problem, error: unknown): Record<string, string> 
 /** The client went away and nobody reads the answer: a threshold that is dragged leaves many questions behind. */
 function isLeave(error: unknown): boolean {
   return error instanceof Error && error.name === 'AbortError'
-}
-
-/** Decoded objects may hold a 64-bit number, which JSON's numbers cannot. */
-function int64AsText(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value
 }
 
 /** Messages of parsers quote their input, so only our own messages are logged; the frames say where. */

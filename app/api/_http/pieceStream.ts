@@ -1,3 +1,5 @@
+import type { Export } from '@/lib/query/changes/export'
+
 /** Pieces are joined to about this much, so that small ones do not each cost a write. */
 const chunkBytes = 64 * 1024
 
@@ -5,7 +7,7 @@ const chunkBytes = 64 * 1024
  * A body that makes its pieces as fast as the client takes them and no faster. A failure cuts the transfer off, which
  * a client sees: a download never ends early as if it were whole.
  */
-export function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array> {
+function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder()
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
@@ -27,6 +29,16 @@ export function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint
     },
     async cancel() {
       await pieces.return(undefined)
+    },
+  })
+}
+
+export function downloadResponse({ fileName, mediaType, pieces }: Export): Response {
+  return new Response(pieceStream(pieces), {
+    headers: {
+      'content-type': mediaType,
+      'content-disposition': `attachment; filename="${fileName}"`,
+      'cache-control': 'no-store',
     },
   })
 }

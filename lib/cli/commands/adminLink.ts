@@ -16,13 +16,13 @@ export const adminLink = command(
     const { readSettings } = await import('../../runtime/readSettings')
     const { openOperatorWriter, upgradeRecord } = await import('../../store')
     const { recordFile } = await import('../source/recordFile')
-    const { databaseUrl, externalUrls, host, port } = readSettings(env).settings
+    const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
     recordFile(databaseUrl)
     await upgradeRecord({ databaseUrl, clock: systemClock })
     const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
     try {
       const { path } = await makeSignInLink(operator, null, systemClock.nowMs())
-      await terminal.write(`${externalUrls[0] ?? addressOf(host, port)}${path}\n`)
+      await terminal.write(`${externalUrls[0] ?? addressOf(listener)}${path}\n`)
     } finally {
       await operator.close()
     }

@@ -1,4 +1,5 @@
 import type { AnswerOf } from '../../contract'
+import { shortUser } from '../../words/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
@@ -40,7 +41,12 @@ type Line = AnswerOf<'blame'>['lines'][number]
 const columns: readonly Column<Line>[] = [
   { head: 'REVISION', text: revisionWords, align: 'end' },
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
-  { head: 'BY', text: ({ manager }) => manager ?? '', tone: () => 'name', least: 9 },
+  {
+    head: 'BY',
+    text: ({ user, manager }) => (user === undefined ? (manager ?? '') : shortUser(user)),
+    tone: () => 'name',
+    least: 9,
+  },
   { head: 'LINE', text: ({ text }) => text, least: 30 },
 ]
 

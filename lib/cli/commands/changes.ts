@@ -1,5 +1,6 @@
 import type { Change } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { authorOf } from '../../words/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges } from '../followChanges'
@@ -17,6 +18,19 @@ const heldMost = 100_000
 const older = 'There are older changes. Use --limit or --from to show more.'
 const nothing = 'No matching changes were recorded.'
 
+export const changeFilterOptions = {
+  namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
+  resource: {
+    short: 'r',
+    value: 'KINDS',
+    help: 'comma-separated resources, such as deploy, pods or widgets.example.io',
+  },
+  manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
+  user: { value: 'TEXT', help: 'filter by user, client or address from the audit log' },
+  op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
+  search: { short: 's', value: 'TEXT', help: 'search keys and change summaries' },
+} as const
+
 export const changes = question(
   {
     name: 'changes',
@@ -32,15 +46,7 @@ export const changes = question(
       all: { short: 'a', help: 'include status updates and heartbeats' },
       from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
       to: { value: 'TIME', help: 'end time' },
-      namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
-      resource: {
-        short: 'r',
-        value: 'KINDS',
-        help: 'comma-separated resources, such as deploy, pods or widgets.example.io',
-      },
-      manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
-      op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
-      search: { short: 's', value: 'TEXT', help: 'search keys and change summaries' },
+      ...changeFilterOptions,
       limit: { ...limitOption, help: 'maximum number of changes (default: 50)' },
       cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },
@@ -57,10 +63,10 @@ export const changes = question(
     ],
   },
   async (given, { source, terminal, asJson, abort }) => {
-    const { prefix, namespace, resource, manager, op, search, follow } = given
+    const { prefix, namespace, resource, manager, user, op, search, follow } = given
     const isLookedFor = given.all || prefix !== undefined || search !== undefined
     const filter = {
-      ...{ prefix, namespace, resource, manager, op, q: search },
+      ...{ prefix, namespace, resource, manager, user, op, q: search },
       significance: isLookedFor ? undefined : 'spec,metadata',
     }
     const isOfAll = given.cluster === undefined && !follow && (await source.ask('clusters', {})).items.length > 1
@@ -107,7 +113,12 @@ export const changes = question(
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  { head: 'BY', text: ({ manager }) => manager ?? '', wideOnly: true, least: 9 },
+  {
+    head: 'BY',
+    text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
+    wideOnly: true,
+    least: 9,
+  },
   { head: 'OBJECT', text: objectWords, least: 20, cut: 'start' },
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, least: 20 },
 ]

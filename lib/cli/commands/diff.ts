@@ -48,6 +48,7 @@ export const diff = question(
     }
     const unified = more['show-managed-fields'] ? answer.unified : await withoutManagedFields(answer)
     await terminal.write(painted(visibleLines(unified), terminal.paint))
+    if (answer.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return isSame || unified === '' ? 0 : 1
   },
 )

@@ -1,6 +1,6 @@
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { asking } from '../question'
-import { visibleLines } from '../terminal/visibleText'
+import { writeDownload } from '../terminal/writeDownload'
 import { typedMoment } from '../typedMoment'
 
 export const exportKeys = asking(
@@ -50,13 +50,8 @@ export const exportKeys = asking(
   },
   async ({ prefix, at, format, namespace, app, owned, cluster }, { source, terminal, abort }) => {
     const { name } = await chosenCluster(source, cluster)
-    const decoder = new TextDecoder()
     const asked = { prefix, namespace, app, owned: owned ? ('true' as const) : undefined, format }
-    for await (const piece of source.export({ cluster: name, ...asked, at: typedMoment(at, 'at') })) {
-      if (abort.signal.aborted) return
-      const isFile = terminal.columns === null
-      const text = typeof piece === 'string' ? piece : isFile ? piece : decoder.decode(piece, { stream: true })
-      await terminal.write(typeof text === 'string' && !isFile ? visibleLines(text) : text)
-    }
+    const pieces = source.download('export', { cluster: name, ...asked, at: typedMoment(at, 'at') })
+    await writeDownload(pieces, terminal, abort.signal)
   },
 )

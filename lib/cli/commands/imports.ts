@@ -72,13 +72,16 @@ export const importAudit = command(
         completes: 'file',
       },
     },
-    options: importOptions,
+    options: {
+      ...importOptions,
+      'source-cluster': { value: 'NAME', help: 'the GKE cluster to import, if the export contains several' },
+    },
     examples: [
       { line: 'etcdscope import-audit audit.log.gz --cluster prod', does: 'attribute recorded changes to users' },
     ],
   },
   async (wanted) => {
     const { importAuditFile } = await import('../../runtime/importCommand')
-    await importAuditFile(wanted)
+    await importAuditFile({ ...wanted, sourceCluster: wanted['source-cluster'] })
   },
 )

@@ -10,6 +10,7 @@ import { compare } from './compare'
 import { completeLine, completion } from './completion'
 import { diff } from './diff'
 import { exportKeys } from './export'
+import { exportChanges } from './exportChanges'
 import { get } from './get'
 import { history } from './history'
 import { importAudit, importMetrics, importSnapshot } from './imports'
@@ -37,6 +38,7 @@ export const commands: readonly Command[] = [
   compare,
   blame,
   exportKeys,
+  exportChanges,
   verify,
   backup,
   restore,

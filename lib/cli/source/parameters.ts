@@ -1,9 +1,9 @@
 import type { z } from 'zod'
 import { endpoints, type InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import type { Asked, Parameters } from './source'
+import type { Asked, Download, Parameters } from './source'
 
-type Checkable = Asked | 'export'
+type Checkable = Asked | Download
 
 /**
  * What a command asks with, checked by the schema of the interface before anything is opened or sent, so that a slip

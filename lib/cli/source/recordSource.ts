@@ -7,10 +7,11 @@ import { LiveHub } from '../../live'
 import { allChanges } from '../../query/allClusters/allChanges'
 import { changes } from '../../query/changes/changes'
 import { compare } from '../../query/changes/compare'
-import { exportKeys } from '../../query/changes/export'
+import { type Export, exportKeys } from '../../query/changes/export'
 import { history } from '../../query/changes/history'
 import { withEitherSlash } from '../../query/common/eitherSlash'
 import type { Scope } from '../../query/common/scope'
+import { exportChanges } from '../../query/evidence/exportChanges'
 import { members } from '../../query/members/members'
 import { operatorLog } from '../../query/record/operatorLog'
 import { verify } from '../../query/record/verify'
@@ -24,7 +25,7 @@ import { discoverEndpoints } from '../../runtime/readSettings'
 import { openReader, upgradeRecord } from '../../store'
 import { checkedInput } from './parameters'
 import { recordFile } from './recordFile'
-import type { Asked, Movement, Source } from './source'
+import type { Asked, Download, Movement, Source } from './source'
 
 /** What answers each question in this process; the routes of app/api call the same. */
 const answers: { readonly [N in Asked]: (scope: Scope, input: InputOf<N>) => Promise<AnswerOf<N>> } = {
@@ -42,6 +43,11 @@ const answers: { readonly [N in Asked]: (scope: Scope, input: InputOf<N>) => Pro
   alerts,
   verify,
   operatorLog,
+}
+
+const downloads: { readonly [N in Download]: (scope: Scope, input: InputOf<N>) => Promise<Export> } = {
+  export: exportKeys,
+  exportChanges,
 }
 
 /** A person reads along: a tenth of a second is at once. */
@@ -66,8 +72,8 @@ export async function openRecordSource(options: {
       signal.throwIfAborted()
       return answers[name](scope(), checkedInput(name, parameters))
     },
-    async *export(parameters) {
-      yield* (await exportKeys(scope(), checkedInput('export', parameters))).pieces
+    async *download(name, parameters) {
+      yield* (await downloads[name](scope(), checkedInput(name, parameters))).pieces
     },
     movements: (cluster, until) => movementsOf(hub, cluster, until),
     async compareWithEtcd(cluster) {

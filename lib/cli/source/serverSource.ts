@@ -4,8 +4,9 @@ import { type AnswerOf, changedFrame, endpoints, problem } from '../../contract'
 import { createBackoff } from '../../core/backoff'
 import { systemClock } from '../../core/clock'
 import { type ErrorCode, errorCodes, isTransient, ScopeError } from '../../core/errors'
+import { parseExactJson } from '../../core/exactJson'
 import { checkedInput } from './parameters'
-import type { Asked, Movement, Parameters, Source } from './source'
+import type { Asked, Download, Movement, Parameters, Source } from './source'
 
 interface Server {
   /** Of the interface, without a slash at its end: `https://etcdscope.example` or a path under it. */
@@ -21,7 +22,12 @@ export function openServerSource(server: Server): Source {
       checkedInput(name, parameters)
       const response = await get(server, addressOf(name, parameters), 'application/json', server.signal)
       const schema: z.ZodType = endpoints[name].answer
-      const answer = schema.safeParse(await response.json().catch(() => null))
+      const answer = schema.safeParse(
+        await response
+          .text()
+          .then(parseExactJson)
+          .catch(() => null),
+      )
       // Checked with the schema that AnswerOf is inferred from.
       if (answer.success) return answer.data as AnswerOf<N>
       throw new ScopeError(
@@ -29,9 +35,9 @@ export function openServerSource(server: Server): Source {
         `${server.url} returned an unexpected response. Use the same etcdscope version as the server.`,
       )
     },
-    async *export(parameters) {
-      checkedInput('export', parameters)
-      const response = await get(server, addressOf('export', parameters), '*/*', server.signal)
+    async *download(name, parameters) {
+      checkedInput(name, parameters)
+      const response = await get(server, addressOf(name, parameters), '*/*', server.signal)
       if (response.body !== null) yield* response.body
     },
     movements: (cluster, signal) => movementsOf(server, cluster, signal),
@@ -40,7 +46,7 @@ export function openServerSource(server: Server): Source {
   }
 }
 
-function addressOf<N extends Asked | 'export' | 'stream'>(name: N, parameters: Parameters<N>): string {
+function addressOf<N extends Asked | Download | 'stream'>(name: N, parameters: Parameters<N>): string {
   const query = new URLSearchParams()
   let path: string = endpoints[name].path
   for (const [key, value] of Object.entries(parameters)) {

@@ -19,6 +19,8 @@ export const askedEndpoints = [
 ] as const satisfies readonly EndpointName[]
 export type Asked = (typeof askedEndpoints)[number]
 
+export type Download = 'export' | 'exportChanges'
+
 /** Parameters as the interface takes them; those that are undefined are left out. */
 export type Parameters<N extends EndpointName> = {
   readonly [K in keyof InputOf<N>]?: string | number | undefined
@@ -42,8 +44,8 @@ export type EtcdComparison =
  */
 export interface Source {
   ask<N extends Asked>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>>
-  /** The file that the page's export gives, piece by piece. */
-  export(parameters: Parameters<'export'>): AsyncIterable<string | Uint8Array>
+  /** The same file that the web UI downloads, piece by piece. */
+  download<N extends Download>(name: N, parameters: Parameters<N>): AsyncIterable<string | Uint8Array>
   /**
    * What moves in the cluster from now on; each wait ends with one. Goes on over cut connections: the first one, and
    * the first after a cut, is null, because anything may have moved before.

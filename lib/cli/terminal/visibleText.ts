@@ -1,3 +1,5 @@
+import { stringifyExactJson } from '../../core/exactJson'
+
 /**
  * Keys and values are anybody's text. On a terminal a control character is a command: it moves the cursor, renames the
  * window, hides what follows. So all of them are shown as escapes, together with the characters that turn the
@@ -18,12 +20,7 @@ export function visibleLines(text: string): string {
 
 /** JSON that any program reads and that a terminal may show: `JSON.stringify` leaves half of them as they are. */
 export function visibleJson(value: unknown, indent?: number): string {
-  return JSON.stringify(value, int64AsText, indent).replace(unseenInLines, (character) => unicodeEscape(character))
-}
-
-/** Decoded objects may hold a 64-bit number, which JSON's numbers cannot. */
-function int64AsText(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value
+  return stringifyExactJson(value, indent).replace(unseenInLines, (character) => unicodeEscape(character))
 }
 
 const short: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }

@@ -1,5 +1,8 @@
+import { createReadStream } from 'node:fs'
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { constants, createGunzip } from 'node:zlib'
 import { isJson, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn } from '../../audit/unwrap'
@@ -27,8 +30,7 @@ const longestLine = 64 * 1024 * 1024
 
 /** Rejects when the file cannot be read; resolves after the signal. */
 export async function followLog({ file, sinceMs, clock, signal, onRequests }: FollowOptions): Promise<void> {
-  for (const old of await rotatedSince(file, sinceMs))
-    await readOn(old, { signal, onRequests, isOver: async () => true })
+  for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests })
   while (!signal.aborted) {
     await readOn(file, {
       signal,
@@ -40,6 +42,21 @@ export async function followLog({ file, sinceMs, clock, signal, onRequests }: Fo
       },
     })
   }
+}
+
+async function readRotated(file: string, { signal, onRequests }: Omit<ReadOptions, 'isOver'>): Promise<void> {
+  const source = createReadStream(file, { highWaterMark: bytesAtOnce })
+  const lines = new LineBuffer()
+  const store = async (chunks: AsyncIterable<Buffer>) => {
+    for await (const bytes of chunks) {
+      if (signal.aborted) return
+      const requests = lines.take(bytes).flatMap(requestsIn)
+      if (requests.length > 0) await onRequests(requests)
+    }
+  }
+  // The API server may still be compressing the file. The uncompressed one then exists too.
+  const gunzip = () => createGunzip({ chunkSize: bytesAtOnce, finishFlush: constants.Z_SYNC_FLUSH })
+  await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
 
 interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests'> {
@@ -98,11 +115,13 @@ function requestsIn(line: string): AuditRequest[] {
   return isJson(event) ? [...eventsIn(event)].flatMap((one) => requestOf(one) ?? []) : []
 }
 
-/** `audit-2026-12-17T19-27-14.674.log` beside `audit.log`, oldest first. Packed ones are for an import. */
+/** `audit-2026-12-17T19-27-14.674.log` or `.log.gz` next to `audit.log`, oldest first. */
 async function rotatedSince(file: string, sinceMs: number | null): Promise<string[]> {
   if (sinceMs === null) return []
   const { dir, name, ext } = path.parse(file)
-  const names = (await readdir(dir)).filter((one) => one.startsWith(`${name}-`) && one.endsWith(ext)).sort()
+  const names = (await readdir(dir))
+    .filter((one) => one.startsWith(`${name}-`) && one.replace(/\.gz$/, '').endsWith(ext))
+    .sort()
   const found: string[] = []
   for (const one of names) {
     const at = path.join(dir, one)

@@ -1,5 +1,4 @@
-import { joinPages } from '../../audit/joinPages'
-import { recordedThrough } from '../../audit/recordedThrough'
+import { type Attributor, createAttributor } from '../../audit/attribution/attributor'
 import { clusterDefaults } from '../../config/clusterDefaults'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
@@ -8,10 +7,7 @@ import { Troubles } from '../../core/troubles'
 import type { AuditStore, ClusterRef, RecordReader } from '../../store'
 import { followLog } from './followLog'
 
-/**
- * Audit logs of the watched clusters: follows those that lie in files, joins what came in, by whatever way, to the
- * changes once they are recorded, and lets go what is too old.
- */
+/** Follows audit log files, attributes changes to the stored requests, and deletes expired requests. */
 export interface AuditOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly store: AuditStore
@@ -21,33 +17,60 @@ export interface AuditOptions {
   readonly signal: AbortSignal
 }
 
-const joinEveryMs = 3_000
+const attributeEveryMs = 3_000
+/** On a busy cluster, attribution runs less often instead of using more than about a tenth of a core. */
+const restFactor = 9
+const maxRestMs = 30_000
+/** A backlog, such as an import, is worked off in slices of this length with equally long pauses. */
+const budgetMs = 1_000
 const dropEveryMs = 3_600_000
 const retryMs = 10_000
 
 /** Resolves after the signal. */
 export async function superviseAudit(options: AuditOptions): Promise<void> {
-  await Promise.all(
-    options.clusters.flatMap((cluster) => {
-      const troubles = new Troubles((message, level) => options.log(`${cluster.name}: ${message}`, level))
+  const troublesOf = (name: string) => new Troubles((message, level) => options.log(`${name}: ${message}`, level))
+  await Promise.all([
+    attributeUnwatched(options, troublesOf),
+    ...options.clusters.flatMap((cluster) => {
+      const troubles = troublesOf(cluster.name)
       const file = cluster.audit?.logFile ?? null
-      const joining = joinAlong(cluster, troubles, options)
-      return file === null ? [joining] : [joining, follow(cluster.name, file, troubles, options)]
+      const attributing = attributeContinuously(cluster, troubles, options)
+      return file === null ? [attributing] : [attributing, follow(cluster.name, file, troubles, options)]
     }),
-  )
+  ])
 }
 
-async function joinAlong(settings: ClusterSettings, troubles: Troubles, options: AuditOptions): Promise<void> {
+const notAttributed = 'failed to match audit events to changes'
+
+/** An upgrade can reopen the requests of imported and retired clusters. */
+async function attributeUnwatched(options: AuditOptions, troublesOf: (name: string) => Troubles): Promise<void> {
+  await troublesOf('audit').during(notAttributed, async () => {
+    for (const cluster of await options.reader.clusters()) {
+      if (!options.clusters.some(({ name }) => name === cluster.name))
+        await createAttributor({ ...options, cluster }).run()
+    }
+  })
+}
+
+async function attributeContinuously(
+  settings: ClusterSettings,
+  troubles: Troubles,
+  options: AuditOptions,
+): Promise<void> {
   const { store, reader, clock, signal } = options
   let known: ClusterRef | null = null
+  let attributor: Attributor | null = null
   let droppedMs = Number.NEGATIVE_INFINITY
   while (!signal.aborted) {
-    await troubles.during('failed to match audit events to changes', async () => {
+    let restMs = attributeEveryMs
+    await troubles.during(notAttributed, async () => {
       known ??= await reader.cluster(settings.name)
-      if (known === null || (await store.nextOpen(known)) === null) return
-      const row = await reader.cluster(settings.name)
-      const recordedMs = row === null ? null : recordedThrough(row)
-      if (recordedMs !== null) await joinPages({ reader, store, cluster: known, recordedMs, signal })
+      if (known === null) return
+      attributor ??= createAttributor({ ...options, cluster: known })
+      const startedMs = performance.now()
+      const isDone = await attributor.run(budgetMs)
+      const tookMs = performance.now() - startedMs
+      restMs = isDone ? Math.min(maxRestMs, Math.max(attributeEveryMs, tookMs * restFactor)) : tookMs
     })
     await troubles.during('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
@@ -55,7 +78,7 @@ async function joinAlong(settings: ClusterSettings, troubles: Troubles, options:
       await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
       droppedMs = nowMs
     })
-    await clock.sleep(joinEveryMs, signal)
+    await clock.sleep(restMs, signal)
   }
 }
 

@@ -2,6 +2,7 @@
  * What a value is, told from its own bytes. Never throws, whatever the bytes. The note says in one sentence why a
  * value is shown as less than it may be.
  */
+import { parseExactJson } from '../../core/exactJson'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { encryptionOf } from './encryptionAtRest'
 
@@ -53,7 +54,7 @@ export function parseContainer(text: string): unknown {
   const first = /^\s*([[{])/.exec(text.slice(0, 64))
   if (first === null) return undefined
   try {
-    return JSON.parse(text)
+    return parseExactJson(text)
   } catch {
     return undefined // looks like JSON, is not: a text like any other
   }

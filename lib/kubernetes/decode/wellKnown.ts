@@ -2,6 +2,7 @@
  * Messages whose JSON is not an object of their fields: times, quantities, raw JSON and the like. Each reader takes
  * the message's bytes up to `end` and returns what the apiserver prints for it.
  */
+import { parseExactJson } from '../../core/exactJson'
 import { goDuration } from './goDuration'
 import { internText } from './internText'
 import { type Cursor, WireError } from './wire'
@@ -12,7 +13,7 @@ const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
 /** At most three fields: the integers by number, and where the last bytes field (if any) stands. */
 interface Small {
-  readonly integers: [number | string, number | string]
+  readonly integers: [number | bigint, number | bigint]
   textAt: number
   textEnd: number
 }
@@ -39,7 +40,7 @@ function readSmall(cursor: Cursor, end: number): Small {
   return small
 }
 
-function integer(value: number | string): number {
+function integer(value: number | bigint): number {
   return typeof value === 'number' ? value : 0
 }
 
@@ -90,7 +91,7 @@ const readRawJson: Read = (cursor, end) => {
   const { textAt, textEnd } = readSmall(cursor, end)
   if (textAt === textEnd) return null
   try {
-    return JSON.parse(cursor.bytes.toString('utf8', textAt, textEnd))
+    return parseExactJson(cursor.bytes.toString('utf8', textAt, textEnd))
   } catch {
     // Not JSON: what it is stays visible, and the object is marked as not shown whole.
     cursor.partial = true

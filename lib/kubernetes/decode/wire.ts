@@ -47,7 +47,7 @@ export class Cursor {
   }
 
   /** A signed 64-bit varint: a number when that is exact, otherwise its decimal string. */
-  int64(): number | string {
+  int64(): number | bigint {
     const { bytes } = this
     let low = 0
     let scale = 1
@@ -69,7 +69,7 @@ export class Cursor {
       if (byte < 0x80) {
         const signed = BigInt.asIntN(64, value)
         const number = Number(signed)
-        return Number.isSafeInteger(number) ? number : signed.toString()
+        return Number.isSafeInteger(number) ? number : signed
       }
     }
     throw new WireError('a number is longer than 64 bits')

@@ -64,7 +64,7 @@ function betweenObjects(before: JsonObject, after: JsonObject): NetDescription |
   if (difference.desired.length + difference.metadata.length === 0) return null
   const kind = typeof after.kind === 'string' ? after.kind : ''
   return {
-    summary: (updateSummary(kind, difference, after) ?? 'differs').slice(0, 300),
+    summary: (updateSummary(kind, difference, after, before) ?? 'differs').slice(0, 300),
     significance: difference.desired.length > 0 ? 'spec' : 'metadata',
   }
 }

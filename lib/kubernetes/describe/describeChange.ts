@@ -74,7 +74,13 @@ export function createDescriber(options: DescriberOptions): Describer {
         return describeRedacted(change, placeOf(parsed, resource), fingerprintKey)
       }
       if (isSecretText(rawText, prefixes) || type?.kind === 'Secret' || wasSecret(change)) {
-        return describeRedacted(change, placeOf(parsed, 'secrets'), fingerprintKey)
+        // A redaction rule for Secrets can only be meant for their metadata.
+        return describeRedacted(
+          change,
+          placeOf(parsed, 'secrets'),
+          fingerprintKey,
+          rules.pathsFor(subject).length === 0,
+        )
       }
       if (wasRedacted(change) || holdsSecret(change.value, type)) {
         return describeRedacted(change, placeOf(parsed, resource), fingerprintKey)
@@ -240,7 +246,7 @@ function updateParts(
   const manager =
     writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
-  const summary = updateSummary(kindOf(after), difference, after) ?? rewritten
+  const summary = updateSummary(kindOf(after), difference, after, before) ?? rewritten
   const proof = proofOfOutsideWrite(before, after, difference, seen)
   if (proof === null) return { manager, significance, summary }
   // The newest entry of managedFields tells of an earlier write: naming its manager would accuse the wrong one.

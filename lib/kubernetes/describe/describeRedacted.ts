@@ -9,7 +9,7 @@ import { describeReencryption, formOf, type Reencryption, reencryption } from '.
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
 import type { ChangeToDescribe, Described } from './described'
-import { writerOf } from './managedFields'
+import { latestManager } from './managedFields'
 import { askedToGo, isGoing } from './phrases'
 import { sizeText } from './plainSummary'
 import { writeTimeOf } from './writeTime'
@@ -18,6 +18,7 @@ export function describeRedacted(
   change: ChangeToDescribe,
   of: Pick<Described, 'resource' | 'namespace' | 'name'>,
   fingerprintKey: Uint8Array,
+  keepMetadata = false,
 ): Described {
   const place = { ...of, value: null }
   if (change.op === 'delete') {
@@ -32,7 +33,7 @@ export function describeRedacted(
     }
   }
   const { object } = decodeValue(change.value)
-  const fingerprint = fingerprintOf(fingerprintKey, change.value, object)
+  const fingerprint = fingerprintOf(fingerprintKey, change.value, object, keepMetadata)
   const compared =
     change.created || change.previousFingerprint === null
       ? null
@@ -48,7 +49,10 @@ export function describeRedacted(
   return {
     op,
     ...place,
-    manager: object === null || compared === 'same' ? null : (writerOf(null, object, [])?.manager ?? null),
+    manager:
+      object === null || compared === 'same'
+        ? null
+        : latestManager(object, setPaths(change.previousFingerprint, fingerprint)),
     significance: compared === null ? 'spec' : significances[compared],
     summary: isGoing(object) ? `${summary}, ${askedToGo}` : summary,
     fingerprint,
@@ -68,6 +72,20 @@ function newlyEncrypted({ previousFingerprint, value }: ChangeToDescribe): Reenc
 function entriesChanged(before: Uint8Array | null, after: Uint8Array): string | null {
   if (before === null) return null
   return entriesSummary(readFingerprint(before).entries, readFingerprint(after).entries)
+}
+
+/** The labels and entries of a Secret that this write added or replaced. */
+function setPaths(previous: Uint8Array | null, current: Uint8Array): string[][] {
+  if (previous === null) return []
+  const [before, after] = [readFingerprint(previous), readFingerprint(current)]
+  const labels = Object.entries((before.secret && after.secret?.metadata.labels) ?? {}).filter(
+    ([name, value]) => before.secret?.metadata.labels?.[name] !== value,
+  )
+  const entries = ((before.entries && after.entries) ?? []).filter(
+    ({ name, fingerprint }) =>
+      !before.entries?.some((old) => old.name === name && Buffer.compare(old.fingerprint, fingerprint) === 0),
+  )
+  return [...labels.map(([name]) => ['metadata', 'labels', name]), ...entries.map(({ name }) => ['data', name])]
 }
 
 const significances: Readonly<Record<'same' | 'rewritten' | 'changed', Significance>> = {

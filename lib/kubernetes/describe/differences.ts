@@ -3,6 +3,7 @@
  * are compared by that name and not by place, so that inserting one container is one difference. Bounded: after
  * `limit` differences the search stops, which is enough to class and summarise a change.
  */
+import { stringifyExactJson } from '../../core/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isSameQuantity } from './quantity'
 
@@ -96,7 +97,7 @@ class Search {
 /** Different references or types reach this; only below the depth limit can they still be equal containers. */
 function isSame(before: unknown, after: unknown): boolean {
   if (typeof before !== 'object' || typeof after !== 'object') return Object.is(before, after)
-  return JSON.stringify(before) === JSON.stringify(after)
+  return stringifyExactJson(before) === stringifyExactJson(after)
 }
 
 /** Every element is an object with this field, and no two share its value. An empty list has any name. */

@@ -2,6 +2,7 @@
  * Which manager wrote a version, as far as metadata.managedFields tells. Times there have whole seconds, so two
  * writes within one second need a second look at who owns the fields that changed.
  */
+import { stringifyExactJson } from '../../core/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 
@@ -23,7 +24,12 @@ export function managersOf(object: JsonObject): ManagerEntry[] {
     operation: textOf(entry.operation),
     subresource: textOf(entry.subresource),
     time: textOf(entry.time),
-    fields: typeof entry.fieldsV1 === 'string' ? entry.fieldsV1 : (JSON.stringify(entry.fieldsV1) ?? ''),
+    fields:
+      typeof entry.fieldsV1 === 'string'
+        ? entry.fieldsV1
+        : entry.fieldsV1 === undefined
+          ? ''
+          : stringifyExactJson(entry.fieldsV1),
   }))
 }
 
@@ -64,6 +70,18 @@ export function writerOf(
         recent.filter((e) => set.every((d) => holds(e.fields, d.path))),
         set,
       )
+}
+
+/**
+ * The manager with the latest entry, for when the previous value is unknown. If several wrote in that second, it is the only
+ * one that owns the fields that are known to have been set, and otherwise null.
+ */
+export function latestManager(object: JsonObject, setPaths: readonly (readonly string[])[]): string | null {
+  const latest = writerOf(null, object, [])
+  const tied = managersOf(object).filter(({ time }) => time === latest?.time)
+  const owners = tied.filter(({ fields }) => setPaths.every((path) => holds(fields, path)))
+  const [manager = null, ...others] = new Set(owners.map((entry) => entry.manager))
+  return others.length === 0 ? manager : null
 }
 
 /** Where the apiserver merges entries beyond ten; it names nobody. */

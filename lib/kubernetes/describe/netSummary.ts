@@ -57,7 +57,7 @@ function describeObjects({ resource, name }: NetPlace, old: JsonObject, now: Jso
   // What controllers report follows from the rest: named only where nothing else differs.
   const quiet = difference.desired.length + difference.metadata.length > 0
   const told = quiet ? { ...difference, status: [] } : difference
-  const summary = updateSummary(kindOf(now), told, now) ?? 'only what the apiserver keeps for itself'
+  const summary = updateSummary(kindOf(now), told, now, old) ?? 'only what the apiserver keeps for itself'
   const again = uidOf(old) === uidOf(now) ? '' : 'deleted and created again, '
   return {
     summary: `${again}${summary}`.slice(0, 300),

@@ -1,8 +1,10 @@
 /** One line about a change of a Kubernetes object that a person understands without opening it. */
+
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
 import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
+import { isGrant, rbacPhrases } from './rbacSummary'
 
 const maxLength = 300
 const maxPhrases = 4
@@ -26,13 +28,20 @@ export function cut(text: string): string {
 const echoes =
   /last-applied-configuration|deployment\.kubernetes\.io\/revision|last-change-trigger-time|\/bind-completed/
 
-export function updateSummary(kind: string, change: ObjectChange, after: JsonObject): string | null {
+export function updateSummary(
+  kind: string,
+  change: ObjectChange,
+  after: JsonObject,
+  before: JsonObject,
+): string | null {
   const special = kind === 'Event' ? eventText(after) : kind === 'Lease' ? leaseText(change, after) : null
   if (special !== null) return cut(special)
   const isEcho = (d: Difference) => echoes.test(d.path[2] ?? '')
+  const grants = rbacPhrases(before, after)
   const phrases = [
     ...change.metadata.filter((d) => d.path[1] === 'deletionTimestamp').map(metadataPhrase),
-    ...sortedByWeight(change.desired).map(desiredPhrase),
+    ...grants,
+    ...sortedByWeight(change.desired.filter((d) => grants.length === 0 || !isGrant(d))).map(desiredPhrase),
     ...change.metadata.filter((d) => !isEcho(d)).map(metadataPhrase),
     ...sortedByWeight(change.status).map(statusPhrase),
   ].filter((phrase) => phrase !== null)
@@ -67,13 +76,15 @@ function quietStatus(status: readonly Difference[]): string {
 /** `created, owner checkout-5d4, 3 replicas, image web:1.4` */
 export function createSummary(kind: string, object: JsonObject): string {
   if (kind === 'Event') return cut(eventText(object))
-  const phrases = [ownerPhrase(object), ...contentPhrases(kind, object)].filter((phrase) => phrase !== null)
+  const phrases = [ownerPhrase(object), joinPhrases(rbacPhrases(null, object)), ...contentPhrases(kind, object)].filter(
+    (phrase) => phrase !== null,
+  )
   return cut(['created', ...phrases].join(', '))
 }
 
 export function deleteSummary(object: JsonObject | null): string {
   const owner = object === null ? null : ownerPhrase(object)
-  return owner === null ? 'deleted' : cut(`deleted, ${owner}`)
+  return cut(['deleted', owner, joinPhrases(rbacPhrases(object, null))].filter((phrase) => phrase !== null).join(', '))
 }
 
 /** The controlling owner, as kubectl shows it. */

@@ -1,3 +1,4 @@
+import { stringifyExactJson } from '../../core/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
@@ -66,7 +67,7 @@ export const longAfterMs = 60_000
 function nobodyWrote(old: JsonObject, now: JsonObject, change: ObjectChange, seen: Seen): boolean {
   const { observedMs, recentlyMs } = seen
   if (observedMs === null || recentlyMs !== null) return false
-  if (JSON.stringify(old.managedFields) !== JSON.stringify(now.managedFields)) return false
+  if (stringifyExactJson(old.managedFields) !== stringifyExactJson(now.managedFields)) return false
   const newestMs = Date.parse(newestEntry(now))
   if (Number.isNaN(newestMs) || observedMs - newestMs < longAfterMs) return false
   const isGoing = now.deletionTimestamp !== undefined

@@ -3,21 +3,30 @@
  * the secret's content (type and entries), the last eight the whole stored value: equal content shows as equal across
  * namespaces and under changed labels, and any rewrite still shows as one. Behind them stand the entries, of Secrets
  * that have them in the usual form (secretEntries.ts), or how the value was encrypted (encryptionAtRest.ts); older
- * records hold the sixteen bytes only.
+ * records hold the sixteen bytes only. A Secret's type and labels come before its entries (secretMetadata.ts).
  */
+
 import { createHmac } from 'node:crypto'
+import { stringifyExactJson } from '../../core/exactJson'
 import type { JsonObject } from '../decode/decodeObject'
 import { type Encryption, encryptionOf, readEncryption, writeEncryption } from '../decode/encryptionAtRest'
 import { readEntries, type SecretEntry, secretEntries, writeEntries } from './secretEntries'
+import { readSecretMetadata, type SecretMetadata, writeSecretMetadata } from './secretMetadata'
 
 const halfBytes = 8
 const wholeBytes = 2 * halfBytes
 
-export function fingerprintOf(key: Uint8Array, value: Uint8Array, object: JsonObject | null): Uint8Array {
+export function fingerprintOf(
+  key: Uint8Array,
+  value: Uint8Array,
+  object: JsonObject | null,
+  keepMetadata = false,
+): Uint8Array {
   const content = object === null ? value : contentBytes(object, value)
   const whole = [half(key, 'content', content), half(key, 'value', value)]
   const written = object === null ? formOfEncrypted(value) : formOfEntries(key, object)
-  return Buffer.concat(written === null ? whole : [...whole, written])
+  const metadata = keepMetadata && object?.kind === 'Secret' ? [writeSecretMetadata(object)] : []
+  return Buffer.concat([...whole, ...metadata, ...(written === null ? [] : [written])])
 }
 
 function formOfEncrypted(value: Uint8Array): Uint8Array | null {
@@ -32,6 +41,7 @@ function formOfEntries(key: Uint8Array, object: JsonObject): Uint8Array | null {
 
 export interface ReadFingerprint {
   readonly whole: Uint8Array
+  readonly secret: SecretMetadata | null
   /** Null where only the whole is known. */
   readonly entries: readonly SecretEntry[] | null
   /** Null: it was not encrypted, or is older than this was kept. */
@@ -39,8 +49,8 @@ export interface ReadFingerprint {
 }
 
 export function readFingerprint(stored: Uint8Array): ReadFingerprint {
-  const rest = stored.subarray(wholeBytes)
-  return { whole: stored.subarray(0, wholeBytes), entries: readEntries(rest), encryption: readEncryption(rest) }
+  const { secret, rest } = readSecretMetadata(stored.subarray(wholeBytes))
+  return { whole: stored.subarray(0, wholeBytes), secret, entries: readEntries(rest), encryption: readEncryption(rest) }
 }
 
 /** Of one entry of a Secret, or of a part redacted by its path: equal parts have equal ones wherever they stand. */
@@ -56,11 +66,11 @@ function contentBytes(object: JsonObject, value: Uint8Array): Uint8Array {
   if (object.kind === 'Secret') {
     const entries = Object.entries((object.data ?? {}) as JsonObject).sort(([a], [b]) => (a < b ? -1 : 1))
     const { type = '', stringData = null, immutable = false } = object
-    return Buffer.from(JSON.stringify([type, entries, stringData, immutable]))
+    return Buffer.from(stringifyExactJson([type, entries, stringData, immutable]))
   }
   if (typeof object.kind !== 'string') return value
   const { metadata: _, status: __, ...content } = object
-  return Buffer.from(JSON.stringify(content))
+  return Buffer.from(stringifyExactJson(content))
 }
 
 function half(key: Uint8Array, purpose: string, bytes: Uint8Array): Buffer {

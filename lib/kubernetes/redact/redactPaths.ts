@@ -4,6 +4,7 @@
  * with the dots of a name left unquoted, with a list on the way, and with a string on the way that may hold what is
  * meant. Pure.
  */
+import { parseExactJson, stringifyExactJson } from '../../core/exactJson'
 import type { PathStep } from '../../core/jsonPath'
 import { isJsonObject } from '../decode/decodeObject'
 import { recogniseValue } from '../decode/recogniseValue'
@@ -23,7 +24,7 @@ export function redactParts(
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 'whole'
   const redact = (part: unknown) => (isRedactedText(part) ? null : redactedText(part, fingerprintKey))
   const found = replaceAll(recognised.object, paths.map(wordsOf), redact)
-  return found === 0 ? null : Buffer.from(JSON.stringify(recognised.object))
+  return found === 0 ? null : Buffer.from(stringifyExactJson(recognised.object))
 }
 
 /** How many parts of a stored value a path leads to, redacted and not. */
@@ -66,7 +67,7 @@ function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): n
     const copy = /^\s*\{\s*"/.test(text) ? parsed(text) : packed.test(text) ? null : undefined
     if (copy === undefined) continue
     const inside = copy === null ? 1 : replaceAll(copy, paths, redact)
-    if (inside > 0) annotations[name] = copy === null ? (redact(text) ?? text) : JSON.stringify(copy)
+    if (inside > 0) annotations[name] = copy === null ? (redact(text) ?? text) : stringifyExactJson(copy)
     found += inside
   }
   return found
@@ -77,7 +78,7 @@ const packed = /^H4sI/
 
 function parsed(text: string): unknown {
   try {
-    return JSON.parse(text)
+    return parseExactJson(text)
   } catch {
     return null // not readable, so what it holds is not known
   }
@@ -119,7 +120,7 @@ function mayHold(part: unknown, rest: Words, byStar: boolean): boolean {
 }
 
 function redactedText(part: unknown, key: Uint8Array): string {
-  const bytes = Buffer.from(typeof part === 'string' ? part : JSON.stringify(part))
+  const bytes = Buffer.from(typeof part === 'string' ? part : stringifyExactJson(part))
   return `redacted, ${bytes.length} B, fingerprint ${fingerprintOfEntry(key, bytes).toString('hex')}`
 }
 

@@ -3,11 +3,13 @@
  * it is gone. What its owners wrote stays as recorded; what the server keeps is left out, and so is what would harm.
  * docs/guides/rollback.md has the reasons. Pure.
  */
+
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
 import { asServed } from './asServed'
-import { isJob, omitted, volumeRemarks, withoutBinding } from './boundFields'
+import { isJob, volumeRemarks, withoutBinding } from './boundFields'
 import { lockedRemark } from './lockedFields'
+import { restorableService } from './restorableService'
 
 export interface Restorable {
   /** apiVersion, kind, metadata first. */
@@ -44,7 +46,8 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
   const { apiVersion, kind, metadata, status: _status, ...content } = served.object
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || !isJsonObject(metadata)) return null
   if (typeof metadata.name !== 'string' || metadata.name === '') return null
-  const spec = kind === 'Service' ? { spec: serviceSpec(recorded) } : {}
+  const service = kind === 'Service' ? restorableService(recorded, live) : null
+  const spec = service === null ? {} : { spec: service.spec }
   const owners = live === null ? undefined : metadataOf(live).ownerReferences
   const own = { ...ownMetadata(metadata), ...(owners === undefined ? {} : { ownerReferences: owners }) }
   const bound = withoutBinding({ apiVersion, kind, metadata: own, ...content, ...spec }, live)
@@ -53,6 +56,7 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
     remarks: [
       ...served.remarks,
       ...bound.remarks,
+      ...(service?.remarks ?? []),
       ...volumeRemarks(recorded, live),
       ...lockedRemarks(served.object, live),
       ...(owners === undefined ? ownerRemarks(metadata) : []),
@@ -85,14 +89,6 @@ function ownMetadata(metadata: JsonObject): JsonObject {
     if (annotations.length > 0) kept[name] = Object.fromEntries(annotations)
   }
   return kept
-}
-
-function serviceSpec(service: JsonObject): unknown {
-  const { spec } = service
-  if (!isJsonObject(spec) || spec.clusterIP === 'None') return spec
-  // Addresses that the apiserver allocated appear in nobody's field set.
-  if (managersOf(service).some((entry) => entry.fields.includes('"f:clusterIP"'))) return spec
-  return omitted(omitted(spec, ['clusterIP']), ['clusterIPs'])
 }
 
 /** What the control plane makes in every cluster: certificates of the cluster, endpoints, accounts of its own. */

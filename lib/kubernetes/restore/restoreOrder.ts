@@ -4,12 +4,17 @@ import { parseKey } from '../decode/parseKey'
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],
+  // Admission reads these when a Pod or claim is created, and never applies them afterwards.
+  ['limitranges', 'priorityclasses', 'resourcequotas', 'runtimeclasses', 'storageclasses'],
+  ['networkpolicies'],
   ['serviceaccounts'],
   ['secrets'],
   ['configmaps'],
   ['persistentvolumes'],
   ['persistentvolumeclaims'],
   ['clusterroles', 'roles', 'clusterrolebindings', 'rolebindings'],
+  // A container gets environment variables only for the Services that exist when it starts.
+  ['services'],
 ]
 const last = [
   'mutatingadmissionpolicybindings',

@@ -49,6 +49,16 @@ export async function authorsOf(
   }
 }
 
-function byOf({ request, certainty }: ChangeAuthor): NonNullable<Change['by']> {
-  return { user: request.user, actingAs: request.actingAs || null, tool: toolOf(request.agent), certainty }
+function byOf({ request, certainty, alternatives }: ChangeAuthor): NonNullable<Change['by']> {
+  return {
+    ...clientOf(request),
+    certainty,
+    ...(alternatives.length > 0 && { alternatives: alternatives.map(clientOf) }),
+  }
 }
+
+const clientOf = ({ user, actingAs, agent }: AuditRequest) => ({
+  user,
+  actingAs: actingAs || null,
+  tool: toolOf(agent),
+})

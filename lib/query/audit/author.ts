@@ -1,6 +1,6 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import type { AuditRequest, ClusterRef } from '../../store'
+import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
 import type { ChangeRow } from '../../store/store'
 import { changeItem } from '../common/changeItem'
 import { clusterOf, type Scope } from '../common/scope'
@@ -29,14 +29,19 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<An
   }
   const known = (await scope.reader.auditSpan(cluster)) !== null
   const [found] = known ? await scope.reader.authorsOf(cluster, [row]) : []
+  const request = soleRequest(found)
   return {
     known,
     request: found === undefined ? null : auditItem(found.request),
     certainty: found?.certainty ?? null,
-    because: found === undefined ? [] : await becauseOf(scope, cluster, row, found.request),
-    refusedBefore: found === undefined ? [] : await refusedBefore(scope, cluster, found.request),
+    alternatives: found?.alternatives.map(auditItem) ?? [],
+    because: request === null ? [] : await becauseOf(scope, cluster, row, request),
+    refusedBefore: request === null ? [] : await refusedBefore(scope, cluster, request),
   }
 }
+
+/** Conclusions about a user are drawn only if there is a single candidate. */
+const soleRequest = (found: ChangeAuthor | undefined) => (found && found.certainty !== 'oneOf' ? found.request : null)
 
 async function becauseOf(
   scope: Scope,
@@ -50,7 +55,7 @@ async function becauseOf(
     const cause = await causeOf(scope, cluster, at.row, at.request)
     if (cause === null) break
     const [found] = await scope.reader.authorsOf(cluster, [cause])
-    at = { row: cause, request: found?.request ?? null }
+    at = { row: cause, request: soleRequest(found) }
     steps.push({ change: changeItem(cause), request: at.request && auditItem(at.request) })
   }
   return steps

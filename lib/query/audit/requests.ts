@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { AnswerOf, InputOf } from '../../contract'
+import { maxClientLoads } from '../../store/audit'
 import { parseRange, timeOf } from '../common/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
@@ -28,7 +29,7 @@ export async function requests(scope: Scope, input: InputOf<'requests'>): Promis
   )
 }
 
-/** Who asks the apiserver for what, those who ask most first. */
+/** The API server's clients, busiest first. */
 export async function clients(scope: Scope, input: InputOf<'clients'>): Promise<AnswerOf<'clients'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
@@ -40,6 +41,17 @@ export async function clients(scope: Scope, input: InputOf<'clients'>): Promise<
       tool: toolOf(load.agent),
       points: minutes.map(([atMs, count]): [number, number] => [atMs, count]),
     })),
+    truncated: loads.length >= maxClientLoads,
     span: span && { requests: span.requests, from: timeOf(span.firstMs), to: timeOf(span.lastMs) },
+    webhook: {
+      externalUrl: scope.webhook?.externalUrl ?? null,
+      needsToken: scope.webhook?.needsToken ?? false,
+      rejected: (scope.webhook?.rejected.of(cluster.name) ?? []).map(({ status, reason, batches, lastMs }) => ({
+        status,
+        reason,
+        batches,
+        lastAt: timeOf(lastMs),
+      })),
+    },
   }
 }

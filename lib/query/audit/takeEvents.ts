@@ -1,6 +1,6 @@
 import { parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
-import { eventsIn } from '../../audit/unwrap'
+import { eventsIn, sourceClusterOf } from '../../audit/unwrap'
 import type { AnswerOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { AuditStore, ClusterRef } from '../../store'
@@ -14,6 +14,11 @@ export async function takeEvents(
   const events = [...eventsIn(parsedOrNull(text))]
   if (events.length === 0) {
     throw new ScopeError('BAD_REQUEST', 'The request body contains no audit events. Send an audit.k8s.io EventList.', {
+      subject: 'body',
+    })
+  }
+  if (new Set(events.map(sourceClusterOf)).size > 1) {
+    throw new ScopeError('BAD_REQUEST', 'The request body contains audit events from several clusters.', {
       subject: 'body',
     })
   }

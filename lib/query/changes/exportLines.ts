@@ -1,10 +1,11 @@
+import { stringifyExactJson } from '../../core/exactJson'
 import { printYaml } from '../../core/printYaml'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
 import { keyFieldsOf } from '../common/keyBytes'
-import { entriesOf, fingerprintOf } from '../values/value'
+import { entriesOf, fingerprintOf, secretMetadataOf } from '../values/value'
 
 /**
  * A recorded version as it stands in an export. Pure. Of a Secret neither form holds more than its fingerprint and
@@ -21,7 +22,7 @@ export function ndjsonLine(row: ValueRow): string {
     leaseId: row.leaseId === 0n ? null : String(BigInt.asUintN(64, row.leaseId)),
     ...contentOf(row),
   }
-  return `${JSON.stringify(line, int64AsText)}\n`
+  return `${stringifyExactJson(line)}\n`
 }
 
 function contentOf(row: ValueRow): Record<string, unknown> {
@@ -33,11 +34,6 @@ function contentOf(row: ValueRow): Record<string, unknown> {
   // JSON as its text: a number of 64 bits, the order and the spaces stay what they were.
   if (shown.text !== undefined) return { text: shown.text }
   return { base64: Buffer.from(row.value).toString('base64') }
-}
-
-/** Decoded objects may hold a 64-bit number, which JSON's numbers cannot. */
-function int64AsText(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value
 }
 
 export interface YamlPart {
@@ -118,14 +114,32 @@ function withheld(
   }
 }
 
-/** What is gone and others need: all of it but the values. A comment until somebody has filled them in. */
+/** Values that no user can fill in, by the Secret's type. */
+const generatedSecrets: Readonly<Record<string, string>> = {
+  'helm.sh/release.v1':
+    "this is Helm's release history, which cannot be filled in: run helm upgrade --install after the rollback",
+  'bootstrap.kubernetes.io/token': 'this is a bootstrap token: run kubeadm token create for a new one',
+}
+
+/** A deleted Secret without its values. It is a comment, so that a placeholder is never applied by accident. */
 function secretToFillIn(row: ValueRow, name: string): string {
-  const entries = entriesOf(row) ?? []
-  const metadata = { name, ...(row.namespace === null ? {} : { namespace: row.namespace }) }
-  const stringData = Object.fromEntries(entries.map((entry) => [entry.name, 'FILL IN']))
-  const lines = printYaml({ apiVersion: 'v1', kind: 'Secret', metadata, stringData }).trimEnd().split('\n')
-  const intro = 'this Secret no longer exists: uncomment it, fill in its values and create it before the other objects'
-  return [intro, '---', ...lines].map(comment).join('')
+  const secret = secretMetadataOf(row)
+  const generated =
+    generatedSecrets[secret?.type ?? (name.startsWith('sh.helm.release.v1.') ? 'helm.sh/release.v1' : '')]
+  if (generated !== undefined) return comment(generated)
+  const isToken = secret?.type === 'kubernetes.io/service-account-token'
+  const metadata = { name, ...(row.namespace === null ? {} : { namespace: row.namespace }), ...secret?.metadata }
+  const stringData = isToken
+    ? undefined
+    : Object.fromEntries((entriesOf(row) ?? []).map((entry) => [entry.name, 'FILL IN']))
+  const lines = printYaml({ apiVersion: 'v1', kind: 'Secret', ...secret, metadata, stringData })
+    .trimEnd()
+    .split('\n')
+  const intro = isToken
+    ? 'this Secret no longer exists: uncomment it here, and Kubernetes issues a new token'
+    : 'this Secret no longer exists: uncomment it here and fill in its values'
+  const unknown = secret === null ? ['its type and labels were not recorded: add them if it had any'] : []
+  return [intro, ...unknown, '---', ...lines].map(comment).join('')
 }
 
 function keyText(key: Uint8Array): string {

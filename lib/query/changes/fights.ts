@@ -20,13 +20,14 @@ export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<An
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
   const items: Fight[] = []
-  for (const { writes, ...place } of await contestsWithin(scope.reader, cluster, range)) {
+  const rows = await newestUpdates(scope.reader, cluster, range)
+  for (const { writes, ...place } of await contestsIn(scope.reader, cluster, rows, range)) {
     const turns = turnsOf(writes, range)
     if (turns === null) continue
     const { lastMs, ...fight } = turns
     items.push({ ...place, ...fight, lastAt: timeOf(lastMs) })
   }
-  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null }
+  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated: rows.length === rowsRead }
 }
 
 /** An object and who wrote it, newest first; two of them set the same field. */
@@ -35,8 +36,15 @@ interface Contest extends Pick<Fight, 'field' | 'key' | 'name' | 'namespace' | '
 }
 
 export async function contestsWithin(reader: Reader, cluster: ClusterRef, range: Span): Promise<Contest[]> {
+  return contestsIn(reader, cluster, await newestUpdates(reader, cluster, range), range)
+}
+
+function newestUpdates(reader: Reader, cluster: ClusterRef, range: Span): Promise<ChangeRow[]> {
   const filter = { ops: ['update'] as const, significances: ['spec', 'metadata'] as const, ...range }
-  const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsRead, after: null })
+  return reader.changes(cluster, filter, { order: 'desc', limit: rowsRead, after: null })
+}
+
+async function contestsIn(reader: Reader, cluster: ClusterRef, rows: ChangeRow[], range: Span): Promise<Contest[]> {
   const byKey = new Map<string, ChangeRow[]>()
   for (const row of rows) {
     const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`

@@ -2,6 +2,7 @@ import type { Access, Caller } from '../../access'
 import type { NotifySettings, RedactSettings } from '../../config/settings'
 import type { AnswerOf, ConnectionInput, RetentionPolicy } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/operator'
 import type { ClusterRow, RecordReader } from '../../store/store'
 
@@ -15,6 +16,14 @@ export interface Scope {
   readonly filePolicies?: Readonly<Record<string, RetentionPolicy>>
   /** What the settings redact, by cluster. */
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
+  /** Absent in a process that serves no HTTP. */
+  readonly webhook?: AuditWebhook | undefined
+}
+
+export interface AuditWebhook {
+  readonly externalUrl: string | null
+  readonly needsToken: boolean
+  readonly rejected: RejectedBatches
 }
 
 export interface RedactedCluster {

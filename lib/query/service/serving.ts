@@ -9,7 +9,7 @@ import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'
 import type { RecordReader } from '../../store/store'
-import type { EtcdNow, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
+import type { AuditWebhook, EtcdNow, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
 /**
@@ -22,6 +22,7 @@ export interface ServingInput {
   readonly notify: NotifyAccess
   /** Absent: this process takes no audit events. */
   readonly audit?: AuditStore
+  readonly webhook?: AuditWebhook
   readonly access: Access
   readonly etcd?: EtcdNow
   readonly version: string
@@ -127,5 +128,6 @@ export function scopeOf(provided: Served, signal?: AbortSignal): WriteScope {
     signal,
     filePolicies: Object.fromEntries(policies),
     redacted,
+    webhook: provided.webhook,
   }
 }

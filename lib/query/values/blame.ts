@@ -122,7 +122,7 @@ function originFields(
   if (origin === null) return { revision: null, at: null, manager: null, afterGap: false }
   const { row, afterGap } = origin
   const by = byOf(row)
-  const user = by === undefined ? {} : { user: by.user }
+  const user = by === undefined || by.certainty === 'oneOf' ? {} : { user: by.user }
   return { revision: String(row.revision), at: timeOf(row.atMs), manager: row.manager, ...user, afterGap }
 }
 

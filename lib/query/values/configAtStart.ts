@@ -1,4 +1,5 @@
 import type { PodConfigItem } from '../../contract'
+import { stringifyExactJson } from '../../core/exactJson'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'
@@ -122,7 +123,7 @@ export class ConfigVersions {
 
   /** Equal for equal content of the entries, null for all: labels and annotations are none. */
   content(row: ChangeRow, keys: readonly string[] | null): Promise<string> {
-    const id = `${row.revision} ${Buffer.from(row.key).toString('latin1')} ${JSON.stringify(keys)}`
+    const id = `${row.revision} ${Buffer.from(row.key).toString('latin1')} ${stringifyExactJson(keys)}`
     const known = this.#contents.get(id)
     if (known !== undefined) return known
     const content = this.#read(row, keys)
@@ -135,7 +136,7 @@ export class ConfigVersions {
     if (row?.fingerprint && row.value === null) return contentOfSecret(row.fingerprint, keys)
     const object = row?.value ? decodeValue(row.value).object : null
     if (object === null) return Buffer.from(row?.value ?? []).toString('latin1')
-    return JSON.stringify([object.data, object.binaryData].map((map) => entriesIn(map, keys)))
+    return stringifyExactJson([object.data, object.binaryData].map((map) => entriesIn(map, keys)))
   }
 }
 
@@ -149,5 +150,5 @@ function contentOfSecret(fingerprint: Uint8Array, keys: readonly string[] | null
   const { entries, whole } = readFingerprint(fingerprint)
   if (keys === null || entries === null) return Buffer.from(whole.subarray(0, 8)).toString('hex')
   const read = entries.filter(({ name }) => keys.includes(name))
-  return JSON.stringify(read.map(({ name, fingerprint: print }) => [name, Buffer.from(print).toString('hex')]))
+  return stringifyExactJson(read.map(({ name, fingerprint: print }) => [name, Buffer.from(print).toString('hex')]))
 }

@@ -7,7 +7,7 @@ import { keyOf, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { writtenObject } from '../restore/writtenObject'
 import { redactedEntries, redactedText } from './redactedText'
-import { structuralDiff } from './structuralDiff'
+import { stepLimit, structuralDiff } from './structuralDiff'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
 import { shownBytesLimit, versionAt } from './value'
 
@@ -38,6 +38,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
   const before = sideOf(old.row, other !== null)
   const after = sideOf(now.row, other !== null)
   const name = textOfBytes(key) ?? Buffer.from(key).toString('base64')
+  const changes = stepsOf(before, after)
   return {
     from: before.end,
     to: after.end,
@@ -45,7 +46,8 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
     before: before.text,
     after: after.text,
     language: languageOf(before, after),
-    changes: stepsOf(before, after),
+    changes,
+    truncated: changes.length >= stepLimit || [before, after].some(({ text }) => text.length >= shownBytesLimit),
   }
 }
 

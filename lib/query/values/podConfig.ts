@@ -36,7 +36,7 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
     revision: String(moment.revision),
     items: items.slice(0, itemLimit),
     pods: Math.min(pods, podLimit),
-    truncated,
+    truncated: truncated || items.length > itemLimit,
   }
 }
 

@@ -4,34 +4,39 @@ type Step = DiffAnswer['changes'][number]
 type Fields = Readonly<Record<string, unknown>>
 
 /** An answer lists at most this many; whoever has more reads the unified diff. */
-const stepLimit = 2_000
+export const stepLimit = 2_000
 
 /**
  * What changed between two objects, by path such as `spec.containers[name=app].image`. Lists whose elements all carry
  * one unique identity are matched by it, so that a moved element is not a rewritten list; others by index.
  */
-export function structuralDiff(before: unknown, after: unknown): Step[] {
-  const steps: Step[] = []
+export function structuralDiff(before: unknown, after: unknown, limit = stepLimit): Step[] {
+  const steps: Steps = { found: [], limit }
   compare(before, after, '', steps)
-  return steps
+  return steps.found
 }
 
-function compare(before: unknown, after: unknown, path: string, steps: Step[]): void {
-  if (steps.length >= stepLimit || Object.is(before, after)) return
-  if (before === undefined) steps.push({ path, op: 'add', after })
-  else if (after === undefined) steps.push({ path, op: 'remove', before })
+interface Steps {
+  readonly found: Step[]
+  readonly limit: number
+}
+
+function compare(before: unknown, after: unknown, path: string, steps: Steps): void {
+  if (steps.found.length >= steps.limit || Object.is(before, after)) return
+  if (before === undefined) steps.found.push({ path, op: 'add', after })
+  else if (after === undefined) steps.found.push({ path, op: 'remove', before })
   else if (Array.isArray(before) && Array.isArray(after)) compareLists(before, after, path, steps)
   else if (isFields(before) && isFields(after)) compareFields(before, after, path, steps)
-  else steps.push({ path, op: 'replace', before, after })
+  else steps.found.push({ path, op: 'replace', before, after })
 }
 
-function compareFields(before: Fields, after: Fields, path: string, steps: Step[]): void {
+function compareFields(before: Fields, after: Fields, path: string, steps: Steps): void {
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
     compare(own(before, name), own(after, name), join(path, name), steps)
   }
 }
 
-function compareLists(before: readonly unknown[], after: readonly unknown[], path: string, steps: Step[]): void {
+function compareLists(before: readonly unknown[], after: readonly unknown[], path: string, steps: Steps): void {
   const identity = identityOf(before, after)
   if (identity === null) {
     const length = Math.max(before.length, after.length)

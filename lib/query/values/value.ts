@@ -65,7 +65,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       truncated: false,
       // kstatus looks at nothing of a Secret but its deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
-      note: 'Secrets are never stored. Only their lengths and keyed fingerprints are kept, which show whether two values are equal.',
+      note: 'Secret values are never stored. Their lengths and keyed fingerprints show whether two values are equal.',
     }
   }
   const shown = presentValue(row.key, row.value, row.revision)
@@ -98,3 +98,6 @@ export function entriesOf(row: ValueRow): RedactedEntry[] | null {
   const entries = row.fingerprint ? readFingerprint(row.fingerprint).entries : null
   return entries?.map((entry) => ({ ...entry, fingerprint: Buffer.from(entry.fingerprint).toString('hex') })) ?? null
 }
+
+/** The type and labels of a redacted Secret. Null if they were not recorded. */
+export const secretMetadataOf = (row: ValueRow) => (row.fingerprint ? readFingerprint(row.fingerprint).secret : null)

@@ -7,7 +7,8 @@ import { readVarint, varintsOf } from '../value/varint'
  * Requests of an audit log, column by column, each word once, deflated as one: a quarter of what gzip makes of the log.
  *
  * Format: deflate over varints (count, words, bytes of each word …) ‖ the words ‖ varints of each column in turn. Ids do
- * not deflate and stand apart: 17 bytes each, the last one 1 where the request had only started.
+ * not deflate and stand apart: 17 bytes each, the last one 1 where the request had only started. Pages written before
+ * format 6 end before the `manager` column.
  */
 
 const largestPageBytes = 64 * 1024 * 1024
@@ -37,6 +38,7 @@ export function packRequests(requests: readonly AuditRequest[], firstMs: number)
     column(({ code }) => code),
     ...[...texts, ...moreTexts].map((name) => column((request) => numberOf(request[name]))),
     ...lists.map((name) => column((request) => numberOf(request[name].join(separator)))),
+    column(({ manager }) => numberOf(manager)),
   ]
   const bodies = [...words.keys()].map((word) => Buffer.from(word))
   const head = [requests.length, bodies.length, ...bodies.map(({ byteLength }) => byteLength)]
@@ -63,6 +65,7 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
   const wordColumn = () => column().map((number) => words[number] ?? '')
   const [steps, took, codes] = [column(), column(), column()]
   const named = Object.fromEntries([...texts, ...moreTexts, ...lists].map((name) => [name, wordColumn()]))
+  const managers = at < bytes.length ? wordColumn() : []
   let endMs = firstMs
   return steps.map((step, place) => {
     endMs += step
@@ -85,6 +88,7 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
       reason: text('reason'),
       detail: text('detail'),
       claim: text('claim'),
+      manager: managers[place] ?? '',
       groups: list('groups'),
       from: list('from'),
     }

@@ -6,6 +6,7 @@ import { createOperatorLogReader } from './access/operatorLog'
 import { createAlertReader } from './alerts/alertReader'
 import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
+import { readNewestLink } from './chain/recordHead'
 import { createVerify } from './chain/verify'
 import { createActivityReader } from './changes/activityReader'
 import { createChangesReader } from './changes/changesReader'
@@ -135,6 +136,7 @@ function createQueries(db: Database): Queries {
       const bounds = epochs.find(cluster.id, epoch)
       return bounds === null ? null : epochs.timeOf(bounds, revision)
     },
+    chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
     ...createKeysReader({ statements, epochs, labels, thinned }),
     valueAt,

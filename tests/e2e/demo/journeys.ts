@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { watchErrors } from '../../support/browser'
@@ -138,13 +139,33 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it.each(clusters)('to put back what a ConfigMap of %s was before', async (cluster) => {
+  it.each(clusters)('rolling back a ConfigMap of %s', async (cluster) => {
     const { page, click, search, done } = await visit()
     await search(changed[cluster])
     await click(page.getByRole('option', { name: new RegExp(`^${changed[cluster]} ConfigMap`) }))
     const saved = page.waitForEvent('download')
-    await click(page.getByText(/^Put back /))
+    await click(page.getByRole('button', { name: 'Roll back…' }))
+    const dialog = page.getByRole('dialog', { name: 'Roll back' })
+    await dialog.locator('[data-side=added]').first().waitFor()
+    await dialog.getByText(`kubectl replace -f ${changed[cluster]}`).waitFor()
+    // Confirming is not a step of the search.
+    await dialog.getByRole('button', { name: 'Download' }).click()
     expect((await saved).suggestedFilename()).toMatch(new RegExp(`${changed[cluster]}.*\\.yaml$`))
+    await done()
+  })
+
+  it('a week of RBAC changes as a complete file', async () => {
+    const { page, click, done } = await visit()
+    await page.goto(`${product.address}/c/demo`)
+    await click(page.getByRole('link', { name: 'History', exact: true }))
+    await click(page.getByRole('button', { name: 'Export', exact: true }))
+    const saved = page.waitForEvent('download')
+    await click(page.getByRole('menuitem', { name: 'RBAC' }))
+    const lines = readFileSync(await (await saved).path(), 'utf8')
+      .trimEnd()
+      .split('\r\n')
+    expect(lines[1]).toContain('clusterrolebindings')
+    expect(lines.at(-1)).toContain(`Changes: ${lines.filter((line) => line.startsWith('change,')).length}.`)
     await done()
   })
 

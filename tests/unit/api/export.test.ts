@@ -270,9 +270,9 @@ describe('a YAML export', () => {
     const { objects, text, response } = await yamlOf({ prefix: '/registry/', at: '16' })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'ConfigMap/settings',
-      'Pod/web-1',
       'Service/headless',
       'Service/web',
+      'Pod/web-1',
     ])
     for (const one of objects) {
       expect(one).not.toHaveProperty('status')
@@ -280,7 +280,7 @@ describe('a YAML export', () => {
         one.kind === 'ConfigMap' ? ['annotations', 'name', 'namespace'] : ['name', 'namespace'],
       )
     }
-    const [settings, , headless, web] = objects
+    const [settings, headless, web] = objects
     expect(settings.metadata.annotations).toEqual({ team: 'shop' })
     expect(settings.data).toEqual({ mode: 'on', version: '1.10' })
     expect(web.spec).toEqual({ ports: [{ port: 80 }] })
@@ -359,7 +359,7 @@ describe('what a file puts back', () => {
     const { text, objects } = await yamlOf({ namespace: 'bank', at: lastMoment })
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).toMatch(
-      /# Secret bank\/keys, .*nothing to apply\n# this Secret no longer exists: uncomment it.*\n# ---\n# apiVersion: v1\n/,
+      /# Secret bank\/keys, .*nothing to apply\n# this Secret no longer exists: uncomment it.*\n# its type and labels were not recorded.*\n# ---\n# apiVersion: v1\n/,
     )
   })
   it('is as NDJSON the same namespace, and the same app', async () => {

@@ -40,7 +40,7 @@ beforeAll(async () => {
     settings: { databaseUrl: 'file:x', clusters: [{ name: 'prod', endpoints: [] }] },
   })
   undo.push(withdraw, record.close)
-}, 60_000)
+})
 afterAll(async () => {
   for (const step of undo) await step()
 })
@@ -73,6 +73,8 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['compare', { from: '', to: 'now', limit: '200' }],
   ['export', { format: 'ndjson' }],
   ['export', { format: 'yaml' }],
+  ['exportChanges', { format: 'ndjson', prefix: '/registry/configmaps/' }],
+  ['exportChanges', { format: 'csv', prefix: '/registry/deployments/' }],
   ['workloads', { limit: '1000' }],
   ['workloadSummary', { ...range, by: 'namespace' }],
 ]

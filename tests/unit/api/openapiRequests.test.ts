@@ -71,7 +71,7 @@ beforeAll(async () => {
     'alert-rules.id': builtInRules.slice(0, 3).map(({ name }) => name),
     cursor: [],
   }
-}, 60_000)
+})
 afterAll(async () => {
   for (const step of undo) await step()
 })

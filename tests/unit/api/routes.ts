@@ -18,6 +18,7 @@ import * as activity from '@/app/api/v1/clusters/[cluster]/activity/route'
 import * as sendAuditEvents from '@/app/api/v1/clusters/[cluster]/audit-events/route'
 import * as author from '@/app/api/v1/clusters/[cluster]/author/route'
 import * as blame from '@/app/api/v1/clusters/[cluster]/blame/route'
+import * as exportChanges from '@/app/api/v1/clusters/[cluster]/changes/export/route'
 import * as changes from '@/app/api/v1/clusters/[cluster]/changes/route'
 import * as clients from '@/app/api/v1/clusters/[cluster]/clients/route'
 import * as compare from '@/app/api/v1/clusters/[cluster]/compare/route'
@@ -110,6 +111,7 @@ const routes = {
   blame,
   compare,
   export: exported,
+  exportChanges,
   deletions,
   encryption,
   fights,

@@ -14,11 +14,14 @@ const lines = readAuditText('audit.log.gz').trimEnd().split('\n')
 async function read(file: string): Promise<{ requests: AuditRequest[]; leftOut: number }> {
   const found = { requests: [] as AuditRequest[], leftOut: 0 }
   for await (const run of auditRuns(file, signal)) {
-    found.requests.push(...run.requests)
+    for (const event of run.events) found.requests.push(...[requestOf(event)].filter((one) => one !== null))
     found.leftOut = run.leftOut
   }
   return found
 }
+
+const split = (text: string) => text.trimEnd().split('\n')
+const events = (text: string) => split(text).map((line) => JSON.parse(line))
 
 function saved(content: string | Buffer): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-log-'))
@@ -73,10 +76,85 @@ describe('a saved audit log', () => {
     ['cut at both ends', (text) => text.slice(500, -500), 18, 2],
     ['between other lines', (text) => `I1217 starting\n${text}\nI1217 over\n`, 20, 2],
     ['from the log of a container', (text) => text.trimEnd().replace(/^/gm, '2026-12-17T19:27:14.6Z stdout F '), 20, 0],
+    ['as documents back to back', (text) => text.replaceAll('\n', ''), 20, 0],
+    ['as an indented list', (text) => JSON.stringify(events(text), null, 2), 20, 0],
+    [
+      'from Firehose',
+      (text) =>
+        split(text)
+          .map((message) => JSON.stringify({ logEvents: [{ message }] }))
+          .join(''),
+      20,
+      0,
+    ],
+    [
+      'from Logs Insights',
+      (text) => JSON.stringify({ results: split(text).map((value) => [{ field: '@message', value }]) }, null, 2),
+      20,
+      0,
+    ],
+    [
+      'from AzureDiagnostics',
+      (text) =>
+        JSON.stringify(
+          split(text).map((log_s) => ({ log_s })),
+          null,
+          2,
+        ),
+      20,
+      0,
+    ],
     ['as one list', (text) => `[\n${text.trimEnd().replaceAll('\n', ',\n')}\n]`, 20, 0],
   ])('is read %s', async (_how, save, requests, leftOut) => {
     const found = await read(saved(save(`${lines.slice(0, 20).join('\n')}\n`)))
     expect([found.requests.length, found.leftOut]).toEqual([requests, leftOut])
+  })
+
+  it('from the AKSAudit table has the same requests as the log', async () => {
+    const rows = events(lines.slice(0, 20).join('\n')).map((event) => ({
+      AuditId: event.auditID,
+      Stage: event.stage,
+      RequestUri: event.requestURI,
+      Verb: event.verb,
+      UserAgent: event.userAgent,
+      RequestReceivedTime: event.requestReceivedTimestamp,
+      StageReceivedTime: event.stageTimestamp,
+      User: JSON.stringify(event.user),
+      SourceIps: JSON.stringify(event.sourceIPs),
+      ObjectRef: event.objectRef,
+      ResponseStatus: JSON.stringify(event.responseStatus),
+      ResponseObject: JSON.stringify(event.responseObject),
+      Annotations: JSON.stringify(event.annotations),
+    }))
+    expect((await read(saved(JSON.stringify(rows, null, 2)))).requests).toEqual(readAuditRequests().slice(0, 20))
+  })
+
+  it('from Google has the full API group, and none of the calls to other services', async () => {
+    const entry = (serviceName: string) => ({
+      insertId: serviceName,
+      timestamp: '2026-12-17T19:27:14Z',
+      protoPayload: {
+        serviceName,
+        methodName: 'io.k8s.authorization.rbac.v1.clusterrolebindings.create',
+        resourceName: 'rbac.authorization.k8s.io/v1/clusterrolebindings/admins',
+      },
+    })
+    const { requests } = await read(saved(JSON.stringify([entry('compute.googleapis.com'), entry('k8s.io')])))
+    expect(requests).toMatchObject([{ verb: 'create', resource: 'clusterrolebindings', name: 'admins' }])
+  })
+
+  it('that is one large document arrives in several runs', async () => {
+    const event = JSON.stringify({ auditID: 'a', padding: 'x'.repeat(30) })
+    const sizes: number[] = []
+    for await (const run of auditRuns(saved(`{"items":[${Array(140_000).fill(event)}]}`), signal))
+      sizes.push(run.events.length)
+    expect(sizes.reduce((sum, size) => sum + size)).toBe(140_000)
+    expect(Math.max(...sizes)).toBeLessThan(10_000)
+  })
+
+  it('that is a truncated document is reported', async () => {
+    const text = JSON.stringify(events(lines.slice(0, 20).join('\n')), null, 2)
+    await expect(read(saved(text.slice(0, -200)))).rejects.toThrow('is cut off after 19 audit events')
   })
 
   it.each(['', 'no log at all\n', '{"kind":"Pod"}\n'])('is refused when it holds no event: %j', async (text) => {

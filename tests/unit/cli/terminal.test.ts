@@ -17,7 +17,7 @@ describe('what people stored never commands the terminal', () => {
   it('lines stay lines, and JSON stays the same JSON', () => {
     expect(visibleLines('a:\r\n\tb\u0007\n')).toBe('a:\n\tb\\x07\n')
     const value = { key: '\u009b\u202e\u007f', size: 1n }
-    expect(visibleJson(value)).toBe('{"key":"\\u009b\\u202e\\u007f","size":"1"}')
+    expect(visibleJson(value)).toBe('{"key":"\\u009b\\u202e\\u007f","size":1}')
     expect(JSON.parse(visibleJson(value)).key).toBe(value.key)
   })
 })

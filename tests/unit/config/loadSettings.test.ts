@@ -235,7 +235,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
     [
       'ETCDCTL_KEY',
       { ETCDCTL_ENDPOINTS: 'a:1', ETCDCTL_CERT: 'one.crt', ETCDCTL_KEY: 'two.key' },
-      /does not match the client certificate/,
+      /does not match the certificate/,
     ],
     ['ETCDCTL_USER', { ETCDCTL_USER: 'root' }, /without a password/],
     ['ETCDCTL_USER', { ETCDCTL_USER: `:${secret}` }, /no user/],

@@ -96,7 +96,7 @@ describe(`the demo's story (seed ${seed})`, () => {
     const perSecond = writes.length / (6 * 60)
     expect(perSecond).toBeGreaterThan(3)
     expect(perSecond).toBeLessThan(25)
-  }, 30_000)
+  })
 
   it('the same seed tells the same story', async () => {
     const keys = async () => (await live(1)).writes.map(({ key }) => key)

@@ -137,7 +137,7 @@ describe('what the tables do not know', () => {
   })
 
   it.each([
-    ['2^53 and more as decimal text', '9223372036854775807', '9223372036854775807'],
+    ['2^53 and more as bigint', '9223372036854775807', 9_223_372_036_854_775_807n],
     ['safe numbers as numbers', '9007199254740991', 9_007_199_254_740_991],
     ['negative numbers', '-1', -1],
   ])('int64: %s', (_name, generation, shown) => {

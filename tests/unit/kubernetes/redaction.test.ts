@@ -194,7 +194,7 @@ describe('entries of a Secret', () => {
     ['no texts', { a: 1 }],
   ])('that are %s are left out', (_why, data) => {
     const described = put(key, JSON.stringify({ kind: 'Secret', apiVersion: 'v1', metadata: {}, data }))
-    expect(described.fingerprint).toHaveLength(16)
+    expect(entriesOf(described)).toBeNull()
     expect(everything(described)).not.toContain(canary)
   })
   it('read back whole or not at all, whatever the bytes', () => {

@@ -5,7 +5,7 @@ import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../
 const encoder = new TextEncoder()
 
 /** One write a second: by whom, and what the object then wants. */
-async function fightsOver(writes: readonly (readonly [manager: string, spec: object])[]) {
+async function responseFor(writes: readonly (readonly [manager: string, spec: object])[]) {
   const record = emptyRecord()
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 90n, firstMs: 0, lastMs: 90_000 })] }))
   for (const [at, [manager, spec]] of writes.entries()) {
@@ -20,9 +20,10 @@ async function fightsOver(writes: readonly (readonly [manager: string, spec: obj
       }),
     )
   }
-  const scope = { reader: fakeReader(record), nowMs: 90_000, version: 'test' }
-  return (await fights(scope, { cluster: 'prod', from: '-90s', to: 'now' })).items
+  const scope = { reader: fakeReader(record), nowMs: Math.max(90, writes.length) * 1_000, version: 'test' }
+  return fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })
 }
+const fightsOver = async (writes: Parameters<typeof responseFor>[0]) => (await responseFor(writes)).items
 
 const inTurn = [3, 1, 3, 1, 3, 1, 3].map(
   (replicas) => [replicas === 1 ? 'argocd-controller' : 'kube-controller-manager', { replicas }] as const,
@@ -50,4 +51,10 @@ it('who each write their own field fight over none', async () => {
     return [manager, { replicas: mine, minReadySeconds: at - mine }] as const
   })
   expect(await fightsOver(apart)).toEqual([])
+})
+
+it('says so if it examined only the newest updates', async () => {
+  expect((await responseFor(inTurn)).truncated).toBe(false)
+  const busy = Array.from({ length: 2_000 }, (_, n) => ['robot', { n }] as const)
+  expect(await responseFor([...inTurn, ...busy])).toMatchObject({ items: [], truncated: true })
 })

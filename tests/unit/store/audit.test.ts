@@ -2,6 +2,7 @@ import { gzipSync } from 'node:zlib'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type AuditRequest, openAuditStore } from '@/lib/store'
+import { unpackRequests } from '@/lib/store/audit/requestPage'
 import { readAuditRequests, readAuditText } from '../../support/recordedAudit'
 import { openTables } from '../../support/recordTables'
 import { testRecord } from './recordFixture'
@@ -24,18 +25,16 @@ describe('requests of an audit log', () => {
   it('come back as they were, and take less than the gzipped log', async () => {
     const { store, cluster, path } = await world()
     expect(await store.append(cluster, requests)).toEqual({ stored: requests.length, doubles: 0 })
-    const pages: AuditRequest[] = []
-    for (let open = await store.nextOpen(cluster); open !== null; open = await store.nextOpen(cluster)) {
-      pages.push(...open.requests)
-      await store.closePage(cluster, open.seq, [])
-    }
+    const db = openTables(path)
+    onTestFinished(db.close)
+    const pages = db
+      .rows('SELECT ids, packed, first_ms FROM audit_page')
+      .flatMap(({ ids, packed, first_ms }) => unpackRequests(ids as Uint8Array, packed as Uint8Array, Number(first_ms)))
     const sorted = (list: readonly AuditRequest[]) =>
       [...list].sort((a, b) => (a.id + a.stage < b.id + b.stage ? -1 : 1))
     expect(sorted(pages)).toEqual(sorted(requests))
     // Sizes are promised of the file alone.
     if (process.env.ETCDSCOPE_TEST_POSTGRESQL !== undefined) return
-    const db = openTables(path)
-    onTestFinished(db.close)
     const sizeOf = `SELECT sum(pgsize) AS bytes FROM dbstat WHERE name LIKE 'audit%'`
     const [size] = db.rows(sizeOf)
     expect(Number(size?.bytes)).toBeLessThan(gzipSync(readAuditText('audit.log.gz')).byteLength)
@@ -65,6 +64,14 @@ describe('requests of an audit log', () => {
     expect(stored).toBe(requests.length)
     expect(await store.append(cluster, requests)).toEqual({ stored: 0, doubles: requests.length })
     expect((await reader.auditSpan(cluster))?.requests).toBe(requests.length)
+  })
+
+  it('are all stored when a client reuses an audit ID', async () => {
+    const { store, cluster } = await world()
+    const [first] = requests
+    const reused = [first, { ...first, verb: 'delete' }, { ...first, name: 'other' }, { ...first, user: 'other' }]
+    expect(await store.append(cluster, [...reused, ...reused])).toEqual({ stored: 4, doubles: 4 })
+    expect(await store.append(cluster, reused)).toEqual({ stored: 0, doubles: 4 })
   })
 
   it('tell who asks most, who was refused and who read Secrets', async () => {

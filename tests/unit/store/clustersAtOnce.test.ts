@@ -54,7 +54,7 @@ it('clusters that several processes write at once keep every value, and words an
     }
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   }
-}, 120_000)
+})
 
 it('goes on at the second try where an earlier version has taken the next numbers meanwhile', async () => {
   const { databaseUrl, reader, cluster, append } = await testRecord()

@@ -64,9 +64,11 @@ describe('a record of the version before values were spliced and summaries paged
       expect(read === null ? null : Buffer.compare(read, value ?? Buffer.of(0))).toBe(value === null ? null : 0)
     }
     const described = await describedAnew(events)
-    expect(rows.map((row) => row.summary)).toEqual(described)
+    // Stored summaries never change, and the fixture is older than the summaries that name RBAC grants.
+    const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
+    expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
-  }, 30_000)
+  })
 })
 
 /** Summaries as a describer that sees the whole history makes them. */

@@ -49,7 +49,7 @@ describe('a writer in a process of its own', () => {
       reader ??= await openReader({ databaseUrl })
       await everythingIsThere(databaseUrl, reader, child.acknowledged())
     }
-  }, 180_000)
+  })
 
   it('is seen by a reader in another process: versions move, pulses tell where to', async () => {
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
@@ -74,7 +74,7 @@ describe('a writer in a process of its own', () => {
       expect(stored?.revision).toBe(BigInt(revision ?? 0))
     }
     child.process.kill('SIGKILL')
-  }, 120_000)
+  })
 })
 
 async function everythingIsThere(databaseUrl: string, reader: RecordReader, acknowledged: bigint): Promise<void> {

@@ -3,12 +3,13 @@ import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadChannels } from '@/lib/alerts/notify/loadChannels'
 import { systemClock } from '@/lib/core/clock'
+import { secretMetadataOf } from '@/lib/query/values/value'
 import { openAccessStore, openReader, openWriter, upgradeRecord } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { releasedRecords, unpackRecord } from '../../support/releasedRecord'
 import { change, temporaryFolder } from './recordFixture'
 
-/** The records of formats 4 and 5 are this one, gone on with. */
+/** The databases of later formats continue this one. */
 const third = {
   changes: 2_754,
   values: 2_531,
@@ -54,6 +55,15 @@ const known = {
   3: third,
   4: { ...third, samples: 1_440 },
   5: { ...third, samples: 1_440 },
+  6: {
+    ...third,
+    changes: 2_757,
+    values: 2_533,
+    revision: 2_777n,
+    head: '0450ad4816565059834a0bcf64fd75ce7742508b49c95f0c2ccbee4fc275b762',
+    requests: { stored: 2_845, head: 'd55adb23421943cabd36bc99617eaa4d3c3f940533d4ec9016d8d84cb826211d' },
+    samples: 1_440,
+  },
 }
 
 describe('a record that a released version wrote', () => {
@@ -129,6 +139,19 @@ describe('a record that a released version wrote', () => {
       })
     },
   )
+
+  it("of format 6 keeps a Secret's type and every candidate for an author", async () => {
+    const { databaseUrl } = unpackRecord('6', temporaryFolder())
+    await upgradeRecord({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const [cluster] = await reader.clusters()
+    const secret = await reader.valueAt(cluster, 1, Buffer.from('/registry/secrets/shop/tls'), 2_777n)
+    expect(secretMetadataOf(secret)).toEqual({ type: 'kubernetes.io/tls', metadata: { labels: { app: 'shop' } } })
+    expect(await reader.authorsOf(cluster, [{ epoch: 1, revision: 2_777n }])).toMatchObject([
+      { certainty: 'oneOf', request: { user: 'ada', manager: 'ada-cli' }, alternatives: [{ user: 'grace' }] },
+    ])
+  })
 
   it('between releases, with tables of another meaning under the same names, is refused with a sentence', async () => {
     const { databaseUrl } = unpackRecord('1', temporaryFolder())

@@ -167,7 +167,7 @@ describe(`summaries of a record (seed ${seed})`, () => {
       }
     }
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
-  }, 30_000)
+  })
 
   it('of transactions that fill pages by themselves are all in pages, and found', async () => {
     const record = await testRecord()

@@ -148,5 +148,5 @@ describe('stored values', () => {
     const stored = Number(db.cell('SELECT sum(length(bytes)) FROM value'))
     const raw = events.reduce((sum, event) => sum + event.value.byteLength, 0)
     expect(stored * 10).toBeLessThan(raw)
-  }, 30_000)
+  })
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { verdictOf } from '@/app/_screens/alerts/channels/ChannelsScreen'
 import { sentWords, stateOf, troubleWords, wantedWords } from '@/app/_screens/alerts/channels/channelColumns'
 import { bodyOf, draftOf, newChannel, spanMs, spanText, targetWords } from '@/app/_screens/alerts/channels/channelDraft'
+import { verdictOf } from '@/app/_screens/alerts/channels/channelsVerdict'
 import { heldWords, timeWords } from '@/app/_screens/alerts/silences/silenceColumns'
 import {
   bodyOf as bodyOfSilence,

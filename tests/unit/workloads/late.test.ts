@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import type { ChangeInput, GapInput, RecordWriter } from '@/lib/store'
 import { createDeriver, type Deriver } from '@/lib/workloads/deriver'
+import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
@@ -30,11 +31,8 @@ const gapOf = (from: bigint, to: bigint, changes: readonly ChangeInput[]): GapIn
   atMs: changes.findLast(({ revision }) => revision <= to)?.atMs ?? 0,
 })
 
-it.each([1, 12, 14])(
+it.each(byRun([12], [1, 12, 14]))(
   'streams that fall behind and come back in any order, a gap, and one of some resources (seed %i)',
-  {
-    timeout: 60_000,
-  },
   async (seed) => {
     const random = seededRandom(seed)
     const pick = (below: number) => Math.floor(random() * below)

@@ -22,7 +22,7 @@ beforeAll(async () => {
   changes = recordedChanges()
   await record.append(changes)
   await record.derive()
-}, 60_000)
+})
 afterAll(() => record.close())
 
 const resources: Readonly<Record<string, string>> = {

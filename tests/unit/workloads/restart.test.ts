@@ -8,9 +8,7 @@ import { derivedRows } from './derivedRows'
 
 /** However often the derivation is stopped, or its writes fail, the rows are those of one that never was. */
 
-it('a derivation that is stopped and that fails at random places leaves the same rows', {
-  timeout: 90_000,
-}, async () => {
+it('a derivation that is stopped and that fails at random places leaves the same rows', async () => {
   const changes = recordedChanges()
   const [whole, broken] = [await openWorkloadRecord(), await openWorkloadRecord()]
   try {

@@ -62,6 +62,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
             rowKey={({ id }) => id}
             twoLines
             holdNew
+            hasMore={query.hasNextPage}
             onEnd={() => {
               if (query.hasNextPage && !query.isFetchingNextPage) void query.fetchNextPage()
             }}

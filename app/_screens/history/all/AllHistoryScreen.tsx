@@ -111,6 +111,7 @@ export function AllHistoryScreen() {
                 if (row.kind === 'change') open(row.change)
               }}
               holdNew
+              hasMore={log.query.data?.nextCursor != null}
               onEnd={log.readOlder}
             />
           ))}

@@ -7,7 +7,7 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { ExportLinks } from '@/app/_screens/compare/ExportLinks'
-import { PutBack } from '@/app/_screens/compare/PutBack'
+import { RollBack } from '@/app/_screens/compare/RollBack'
 import { Bytes, Time } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import { EmptyState, FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
@@ -72,7 +72,7 @@ function OfKey({
       <Crumb cluster={cluster} named={title}>
         <StandingWords cluster={cluster} newest={newest} />
         <WorkloadLink cluster={cluster} objectKey={newest.key} />
-        <PutBackVersion cluster={cluster} named={named} version={choice.compared.from} />
+        <RollBackVersion cluster={cluster} named={named} version={choice.compared.from} />
         <ExportVersion cluster={cluster} named={named} version={choice.compared.to} />
       </Crumb>
       <TrackPanel cluster={cluster} named={named} versions={versions} more={more} choice={choice} />
@@ -126,10 +126,21 @@ function ExportVersion({ cluster, named, version }: { cluster: string; named: Ke
 }
 
 /** The version that the comparison begins with. */
-function PutBackVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
-  if (version === null || version.op === 'delete' || version.redacted || version.name === null) return null
+function RollBackVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
+  if (version === null || version.op === 'delete' || version.redacted) return null
   const when = formatMoment(Date.parse(version.at), Date.now())
-  return <PutBack cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
+  const fileName = `${(version.name ?? 'key').replace(/[^\w.-]+/g, '-')}-r${version.revision}`
+  return (
+    <RollBack
+      cluster={cluster}
+      named={named}
+      fileName={fileName}
+      at={version.revision}
+      time={version.at}
+      epoch={version.epoch}
+      when={when}
+    />
+  )
 }
 
 /** Whether the key is there, since when it is as it is, and how large. */

@@ -10,9 +10,9 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
+import { writerOf } from '@/lib/words/author'
 import { ChangeSummary, ObjectName } from '../ChangeParts'
 import { rowIdOf } from '../changeId'
-import { writerOf } from '../shortUser'
 import { nearbyRows } from './prepareNearby'
 
 const REACH_MS = 60_000

@@ -3,44 +3,58 @@
 import { endpointHref } from '@/app/_client/api'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
+import type { AnswerOf } from '@/lib/contract'
+import { auditWebhookFile } from '@/lib/words/auditWebhookFile'
 
-/** What an audit log would add, and the file that connects one. */
-export function ConnectAuditLog({ cluster }: { cluster: string }) {
-  const address = `${window.location.origin}${endpointHref('sendAuditEvents', { cluster })}`
-  const file = webhookFile(address)
+export type Webhook = AnswerOf<'clients'>['webhook']
+
+/** Instructions for connecting the API server's audit webhook. */
+export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook: Webhook }) {
+  const origin = webhook.externalUrl ?? window.location.origin
+  const isHttps = origin.startsWith('https:')
+  const file = auditWebhookFile(`${origin}${endpointHref('sendAuditEvents', { cluster })}`, webhook.needsToken)
   return (
-    <Panel title="What it would add">
+    <Panel title="Connect the audit webhook">
       <div className="connect-audit">
         <p>
-          etcd keeps what changed, and not who did it. With the apiserver’s audit log each change names the person or
-          service account, the address and the tool, also of deletions; and this page tells who reads most, who was
-          refused, who opened a shell and who read Secrets.
+          The API server’s audit log adds the user, address and client to each change. You can also follow a log file
+          with <code>audit.logFile</code>, or load one with <code>etcdscope import-audit</code>.
         </p>
-        <p>
-          Give the apiserver this file as <code>--audit-webhook-config-file</code>, with a token for sending from
-          Settings, People and tokens. A log that was saved is taken in by <code>etcdscope import-audit</code>.
-        </p>
-        <pre>{file}</pre>
-        <CopyButton label="Copy" text={() => file} />
+        {webhook.needsToken && !isHttps ? (
+          <p>
+            <b>The webhook needs HTTPS.</b> The API server does not send its token to <code>{origin}</code>. Set{' '}
+            <code>ETCDSCOPE_TLS_CERT_FILE</code> and <code>ETCDSCOPE_TLS_KEY_FILE</code>, or use a TLS proxy. Then set{' '}
+            <code>ETCDSCOPE_EXTERNAL_URL</code> to the https:// URL.
+          </p>
+        ) : (
+          <>
+            <p>
+              Pass this file to <code>--audit-webhook-config-file</code>, and add{' '}
+              <code>--audit-webhook-truncate-enabled</code>.
+              {isHttps && (
+                <>
+                  {' '}
+                  Save the CA certificate next to it as <code>etcdscope-ca.crt</code>.
+                </>
+              )}
+              {webhook.needsToken && (
+                <>
+                  {' '}
+                  Create a token with the sender role in Settings, and save it there as <code>etcdscope-token</code>.
+                </>
+              )}
+            </p>
+            {webhook.externalUrl === null && (
+              <p>
+                The URL is the one in your browser. If the API server needs another one, set{' '}
+                <code>ETCDSCOPE_EXTERNAL_URL</code>.
+              </p>
+            )}
+            <pre>{file}</pre>
+            <CopyButton label="Copy" text={() => file} />
+          </>
+        )}
       </div>
     </Panel>
   )
 }
-
-const webhookFile = (address: string) => `apiVersion: v1
-kind: Config
-clusters:
-  - name: etcdscope
-    cluster:
-      server: ${address}
-users:
-  - name: apiserver
-    user:
-      token: TOKEN
-contexts:
-  - name: audit
-    context:
-      cluster: etcdscope
-      user: apiserver
-current-context: audit
-`

@@ -11,7 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import type { AuditRequestItem } from '@/lib/contract'
-import { personOf } from '../shortUser'
+import { personOf } from '@/lib/words/author'
 
 const kinds = [
   { value: 'refused', label: 'Refused' },
@@ -59,6 +59,7 @@ export function NotablePanel({ cluster }: { cluster: string }) {
           rows={items}
           columns={columns}
           rowKey={({ id, at }) => id + at}
+          hasMore={query.hasNextPage}
           onEnd={() => void (query.hasNextPage && !query.isFetchingNextPage && query.fetchNextPage())}
           maxHeightPx={520}
         />
@@ -111,7 +112,11 @@ const columns: readonly Column<AuditRequestItem>[] = [
     id: 'from',
     head: 'From',
     width: 'minmax(110px, 1fr)',
-    cell: ({ from }) => <span title={from.join(', ')}>{from[0] ?? ''}</span>,
+    cell: ({ from }) => (
+      <span title={from.length > 1 ? `Forwarded for ${from.slice(0, -1).join(', ')} (unverified)` : undefined}>
+        {from.at(-1) ?? ''}
+      </span>
+    ),
     text: ({ from }) => from.join(' '),
   },
   {

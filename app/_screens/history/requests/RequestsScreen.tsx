@@ -16,6 +16,7 @@ import { ConnectAuditLog } from './ConnectAuditLog'
 import { clientColumns } from './clientColumns'
 import { NotablePanel } from './NotablePanel'
 import { brokenWatchWords, clientSeries, minuteMs, readerSentence } from './prepareClients'
+import { RejectedBatches } from './RejectedBatches'
 import './requests.css'
 
 /** Who asks the apiserver for what, and the requests that people look for one by one. */
@@ -32,8 +33,9 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   if (data?.span === null) {
     return (
       <div className="stack">
-        <Verdict sentence="No audit log is taken in for this cluster" actions={tabs} />
-        <ConnectAuditLog cluster={cluster} />
+        <Verdict sentence="No audit events have been received for this cluster" actions={tabs} />
+        <RejectedBatches rejected={data.webhook.rejected} />
+        <ConnectAuditLog cluster={cluster} webhook={data.webhook} />
       </div>
     )
   }
@@ -49,6 +51,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
         reasons={brokenWatchWords(data?.items ?? [])}
         actions={tabs}
       />
+      <RejectedBatches rejected={data?.webhook.rejected ?? []} />
       <Panel title="Who asks" note="requests to the apiserver, by minute">
         {blocked ?? (
           <>
@@ -61,7 +64,11 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
         )}
       </Panel>
       {blocked === null && (
-        <Panel title="Clients" note="and what they ask for" flush>
+        <Panel
+          title="Clients"
+          note={data?.truncated ? `only the ${data.items.length} busiest` : 'by verb and resource'}
+          flush
+        >
           <DataTable
             id="clients"
             label="Clients and what they ask for"
@@ -71,12 +78,19 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
               [user, agent, verb, resource, everywhere].join('\n')
             }
             defaultSort={{ column: 'requests', descending: true }}
+            hasMore={data?.truncated === true}
             holdPlaces="clients"
             maxHeightPx={480}
           />
         </Panel>
       )}
       {!query.isPending && <NotablePanel cluster={cluster} />}
+      {data !== undefined && (
+        <details className="requests-setup">
+          <summary>Webhook configuration</summary>
+          <ConnectAuditLog cluster={cluster} webhook={data.webhook} />
+        </details>
+      )}
     </div>
   )
 }

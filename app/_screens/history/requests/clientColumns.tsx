@@ -1,7 +1,7 @@
 import { formatCount, formatDuration } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import type { AnswerOf } from '@/lib/contract'
-import { shortUser } from '../shortUser'
+import { shortUser } from '@/lib/words/author'
 import { askedFor } from './prepareClients'
 
 type Client = AnswerOf<'clients'>['items'][number]

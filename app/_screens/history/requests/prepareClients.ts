@@ -1,7 +1,7 @@
 import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import type { AnswerOf } from '@/lib/contract'
-import { shortUser } from '../shortUser'
+import { shortUser } from '@/lib/words/author'
 
 type Client = AnswerOf<'clients'>['items'][number]
 

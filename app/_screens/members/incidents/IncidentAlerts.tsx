@@ -12,16 +12,17 @@ import { severityTone } from '@/lib/words/severity'
 const AROUND_MS = 10 * 60_000
 
 export function IncidentAlerts({ cluster, change }: { cluster: string; change: LeaderChange }) {
-  const firing = useAlerts({ cluster, state: 'firing', limit: 1000 })
+  const firing = useAlerts({ cluster, state: 'firing' })
   const resolved = useAlerts({ cluster, state: 'resolved', limit: 1000 })
   const alerts = [...(firing.data?.items ?? []), ...(resolved.data?.items ?? [])].filter((one) => isNear(one, change))
+  const isPartial = resolved.data?.nextCursor != null
   const blocked = queryState(resolved, {
     failed: 'The alerts could not be read',
     isEmpty: alerts.length === 0,
-    empty: { title: 'No alert fired around this change' },
+    empty: { title: isPartial ? 'No alert was found' : 'No alert fired around this change' },
   })
   return (
-    <Panel title="Alerts around it" flush>
+    <Panel title="Alerts around it" note={isPartial ? 'among the newest 1,000' : undefined} flush>
       {blocked ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={notifiedWords} />}
     </Panel>
   )

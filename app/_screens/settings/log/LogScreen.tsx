@@ -53,6 +53,7 @@ export function LogScreen({ cluster }: { cluster: string }) {
             rowKey={({ seq }) => String(seq)}
             selectedKey={open}
             onOpen={({ seq }) => setOpen(String(seq))}
+            hasMore={query.hasNextPage}
             onEnd={() => void (query.hasNextPage && !query.isFetchingNextPage && query.fetchNextPage())}
             twoLines
           />

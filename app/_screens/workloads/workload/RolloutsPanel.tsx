@@ -10,7 +10,7 @@ import { EmptyState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadAnswer } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-import { writerOf } from '../../history/shortUser'
+import { writerOf } from '@/lib/words/author'
 import { outcomeWords } from '../workloadWords'
 import {
   compareWords,

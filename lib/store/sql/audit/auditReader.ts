@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto'
-import { type AuditReader, notableKinds } from '../../audit'
+import { type AuditReader, maxClientLoads, notableKinds } from '../../audit'
 import { certaintyCodes, wordOf } from '../../codes'
 import { bytesOf, bytesOrNull, numberOf, numberOrNull, type Statements, textOf } from '../engine/statements'
 import { clientOf, createPageReader, firstHash, hashOfPage } from './pages'
 
 /** Clients of which sums are told, and of which also the time is. */
-const clientsMost = 500
 const chartedMost = 10
 const minuteMs = 60_000
 const pagesATurn = 50
@@ -24,7 +23,7 @@ export function createAuditReader(statements: Statements): AuditReader {
     },
     async authorsOf(cluster, revisions) {
       const find = statements.raw(
-        `SELECT revision, page_id, place, certainty FROM audit_match
+        `SELECT revision, page_id, place, certainty, alternatives FROM audit_match
          WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
            AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
       )
@@ -40,7 +39,10 @@ export function createAuditReader(statements: Statements): AuditReader {
         const row = matches.get(`${epoch} ${revision}`)
         const request = row === undefined ? undefined : pageOf(numberOf(row[1]))[numberOf(row[2])]
         if (row === undefined || request === undefined) return []
-        return [{ epoch, revision, certainty: wordOf(certaintyCodes, numberOf(row[3])), request }]
+        // attributionWriter.ts wrote this JSON.
+        const places = JSON.parse(textOf(row[4] ?? '[]')) as [page: number, place: number][]
+        const alternatives = places.flatMap(([page, place]) => pageOf(page)[place] ?? [])
+        return [{ epoch, revision, certainty: wordOf(certaintyCodes, numberOf(row[3])), request, alternatives }]
       })
     },
     async notableRequests(cluster, { kind, fromMs, toMs, limit, before }) {
@@ -65,7 +67,7 @@ export function createAuditReader(statements: Statements): AuditReader {
           `SELECT l.client_id, w.text, sum(l.requests), sum(l.failed), sum(l.took_ms) FROM audit_load AS l
            JOIN audit_word AS w ON w.id = l.client_id
            WHERE l.cluster_id = ? AND l.minute >= ? AND l.minute <= ?
-           GROUP BY l.client_id, w.text ORDER BY sum(l.requests) DESC LIMIT ${clientsMost}`,
+           GROUP BY l.client_id, w.text ORDER BY sum(l.requests) DESC LIMIT ${maxClientLoads}`,
         )
         .all(cluster.id, from, to)
       const minutes = statements.raw(

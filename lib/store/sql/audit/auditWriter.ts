@@ -1,24 +1,17 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import {
-  type AuditMatch,
-  type AuditPage,
-  type AuditRequest,
-  type AuditStore,
-  type NotableKind,
-  notableKinds,
-} from '../../audit'
-import { bytesAnId, endOf, idOf, packRequests } from '../../audit/requestPage'
-import { certaintyCodes, codeOf } from '../../codes'
+import { type AuditRequest, type AuditStore, type NotableKind, notableKinds } from '../../audit'
+import { endOf, idOf, packRequests } from '../../audit/requestPage'
 import type { ClusterRef } from '../../identity'
 import type { OperatorParts } from '../access/operatorParts'
-import { bigOf, bytesOf, numberOf, type Statements } from '../engine/statements'
-import { clientText, firstHash, hashOfPage, readPage, whoText } from './pages'
+import { bytesOf, numberOf, type Statements } from '../engine/statements'
+import { createAttributionWriter } from './attributionWriter'
+import { clientText, createPageReader, firstHash, hashOfPage, type PageReader } from './pages'
 
 /** Requests a page: more make it smaller and slower to look into. */
 const requestsAPage = 2_000
 /** Ids of pages in memory: what comes twice comes soon. */
-const keptIds = 256
+const keptIds = 64
 /** Names of users and clients in memory: clients may call themselves something else each time. */
 const keptWords = 20_000
 const minuteMs = 60_000
@@ -29,7 +22,8 @@ type AuditVerbs = Omit<AuditStore, 'close'>
 
 export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'write'>): AuditVerbs {
   const { statements } = parts
-  let known = new KnownIds(statements)
+  let pageOf = createPageReader(statements)
+  let known = new KnownIds(statements, pageOf)
   const words = new Map<string, number>()
 
   /** Ids of a transaction that was rolled back are given to other rows. */
@@ -38,7 +32,8 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
       return parts.write(work)
     } catch (error) {
       words.clear()
-      known = new KnownIds(statements)
+      pageOf = createPageReader(statements)
+      known = new KnownIds(statements, pageOf)
       throw error
     }
   }
@@ -123,31 +118,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
       }
       return { stored, doubles: requests.length - stored }
     },
-    async nextOpen(cluster): Promise<AuditPage | null> {
-      const row = statements
-        .raw('SELECT id, seq FROM audit_page WHERE cluster_id = ? AND joined = false ORDER BY seq LIMIT 1')
-        .get(cluster.id)
-      if (row === undefined) return null
-      return { seq: numberOf(row[1]), requests: readPage(statements, numberOf(row[0])) }
-    },
-    async taken(cluster, epoch, { from, to }) {
-      const rows = statements
-        .big(
-          `SELECT revision FROM audit_match
-           WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?) AND revision >= ? AND revision <= ?`,
-        )
-        .all(cluster.id, epoch, from, to)
-      return new Set(rows.map((row) => bigOf(row[0])))
-    },
-    closePage: async (cluster, seq, matches) =>
-      write(() => {
-        const [pageId] =
-          statements.raw('SELECT id FROM audit_page WHERE cluster_id = ? AND seq = ?').get(cluster.id, seq) ?? []
-        if (pageId === undefined) return
-        const requests = matches.length === 0 ? [] : readPage(statements, numberOf(pageId))
-        for (const match of matches) insertMatch(cluster, numberOf(pageId), match, requests[match.place])
-        statements.run('UPDATE audit_page SET joined = true WHERE id = ?').run(pageId)
-      }),
+    ...createAttributionWriter({ statements, write, wordId, pageOf: (id) => pageOf(id) }),
     drop: async (cluster, beforeMs) =>
       write(() => {
         const old = 'SELECT id FROM audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
@@ -163,31 +134,17 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
         return pages.length
       }),
   }
-
-  function insertMatch(
-    cluster: ClusterRef,
-    pageId: number,
-    match: AuditMatch,
-    request: AuditRequest | undefined,
-  ): void {
-    if (request === undefined) return
-    const [certainty, whoId] = [codeOf(certaintyCodes, match.certainty), wordId(whoText(request))]
-    statements
-      .run(
-        `INSERT INTO audit_match (epoch_id, revision, page_id, place, certainty, who_id)
-         SELECT id, ?, ?, ?, ?, ? FROM epoch WHERE cluster_id = ? AND epoch = ? ON CONFLICT DO NOTHING`,
-      )
-      .run(match.revision, pageId, match.place, certainty, whoId, cluster.id, match.epoch)
-  }
 }
 
-/** Which ids are stored: pages are looked at by the time in which theirs lie. */
+/** Recognizes requests that are already stored, from the pages that cover their time. */
 class KnownIds {
   readonly #statements: Statements
+  readonly #pageOf: PageReader
   readonly #pages = new Map<number, ReadonlySet<string>>()
 
-  constructor(statements: Statements) {
+  constructor(statements: Statements, pageOf: PageReader) {
     this.#statements = statements
+    this.#pageOf = pageOf
   }
 
   without(cluster: ClusterRef, requests: readonly AuditRequest[]): AuditRequest[] {
@@ -196,16 +153,16 @@ class KnownIds {
     const stored = this.#within(cluster, endOf(first), endOf(last))
     const seen = new Set<string>()
     return requests.filter((request) => {
-      const id = textOfId(idOf(request))
-      if (seen.has(id) || stored.some((ids) => ids.has(id))) return false
-      seen.add(id)
+      const identity = identityOf(request)
+      if (seen.has(identity) || stored.some((identities) => identities.has(identity))) return false
+      seen.add(identity)
       return true
     })
   }
 
-  hasStarted(cluster: ClusterRef, { id, atMs }: AuditRequest): boolean {
-    const started = textOfId(idOf({ id, stage: 'started' }))
-    return this.#within(cluster, atMs, atMs + startedWithinMs).some((ids) => ids.has(started))
+  hasStarted(cluster: ClusterRef, request: AuditRequest): boolean {
+    const started = identityOf({ ...request, stage: 'started' })
+    return this.#within(cluster, request.atMs, request.atMs + startedWithinMs).some((known) => known.has(started))
   }
 
   #within(cluster: ClusterRef, fromMs: number, toMs: number): ReadonlySet<string>[] {
@@ -215,22 +172,24 @@ class KnownIds {
          WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND ids IS NOT NULL ORDER BY last_ms`,
       )
       .all(cluster.id, fromMs, toMs)
-    return rows.map((row) => this.#idsOf(numberOf(row[0])))
+    return rows.map((row) => this.#identitiesOf(numberOf(row[0])))
   }
 
-  #idsOf(pageId: number): ReadonlySet<string> {
+  #identitiesOf(pageId: number): ReadonlySet<string> {
     const kept = this.#pages.get(pageId)
     if (kept !== undefined) return kept
-    const ids = bytesOf(this.#statements.raw('SELECT ids FROM audit_page WHERE id = ?').get(pageId)?.[0])
-    const found = new Set<string>()
-    for (let at = 0; at < ids.byteLength; at += bytesAnId) found.add(textOfId(ids.subarray(at, at + bytesAnId)))
+    const found = new Set(this.#pageOf(pageId).map(identityOf))
     if (this.#pages.size >= keptIds) this.#pages.delete(this.#pages.keys().next().value ?? 0)
     this.#pages.set(pageId, found)
     return found
   }
 }
 
-const textOfId = (id: Buffer) => id.toString('latin1')
+/** A client can choose its audit ID, so the ID alone would let it hide a request behind an earlier one. */
+function identityOf(request: AuditRequest): string {
+  const { atMs, user, verb, subresource, namespace, name } = request
+  return [idOf(request).toString('latin1'), atMs, user, verb, request.resource, subresource, namespace, name].join('\n')
+}
 
 const tunnels = new Set(['exec', 'attach', 'portforward'])
 const isLong = ({ verb, subresource, stage }: AuditRequest) =>

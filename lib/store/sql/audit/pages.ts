@@ -1,26 +1,29 @@
 import { createHash } from 'node:crypto'
+import { createBoundedCache } from '@/lib/core/boundedCache'
 import type { AuditRequest } from '../../audit'
 import { unpackRequests } from '../../audit/requestPage'
 import { bytesOrNull, numberOf, type Statements } from '../engine/statements'
 
 /** Empty where retention has removed it. */
-export function readPage(statements: Statements, pageId: number): AuditRequest[] {
+function readPage(statements: Statements, pageId: number): AuditRequest[] {
   const row = statements.raw('SELECT ids, packed, first_ms FROM audit_page WHERE id = ?').get(pageId)
   const [ids, packed] = [bytesOrNull(row?.[0] ?? null), bytesOrNull(row?.[1] ?? null)]
   return ids === null || packed === null ? [] : unpackRequests(ids, packed, numberOf(row?.[2]))
 }
 
-/** The pages that are looked into lately: a list of changes leads to a few of them. */
-const keptPages = 16
+/** Attribution reads the last few minutes repeatedly, and a list of changes refers to a few pages. */
+const cacheBytes = 48 * 1024 * 1024
+const bytesPerRequest = 400
 
-export function createPageReader(statements: Statements): (pageId: number) => readonly AuditRequest[] {
-  const kept = new Map<number, readonly AuditRequest[]>()
+export type PageReader = (pageId: number) => readonly AuditRequest[]
+
+export function createPageReader(statements: Statements): PageReader {
+  const cache = createBoundedCache<number, readonly AuditRequest[]>(cacheBytes)
   return (pageId) => {
-    const known = kept.get(pageId)
+    const known = cache.get(pageId)
     if (known !== undefined) return known
     const requests = readPage(statements, pageId)
-    if (kept.size >= keptPages) kept.delete(kept.keys().next().value ?? 0)
-    kept.set(pageId, requests)
+    cache.set(pageId, requests, requests.length * bytesPerRequest)
     return requests
   }
 }

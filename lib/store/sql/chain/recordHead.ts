@@ -27,12 +27,16 @@ export interface EpochFacts {
   readonly stretches: bigint
 }
 
-/** Inside the transaction of its caller. */
-export function readRecordHead(statements: Statements, clusterId: number): RecordHead {
+export function readNewestLink(statements: Statements, clusterId: number): Pick<RecordHead, 'links' | 'hash'> {
   const newest = statements
     .raw('SELECT seq, hash FROM chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
     .get(clusterId)
-  const links = numberOf(newest?.[0] ?? 0)
+  return { links: numberOf(newest?.[0] ?? 0), hash: newest === undefined ? null : bytesOf(newest[1]) }
+}
+
+/** Inside the transaction of its caller. */
+export function readRecordHead(statements: Statements, clusterId: number): RecordHead {
+  const { links, hash } = readNewestLink(statements, clusterId)
   const epochs = statements
     .big(
       `SELECT ${epochColumns}, id, cursor_revision, first_revision, last_ms
@@ -43,7 +47,7 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
   const sums = stretchSums(statements, clusterId)
   return {
     links,
-    hash: newest === undefined ? null : bytesOf(newest[1]),
+    hash,
     epochs: epochs.map(({ row, id }) => ({
       id,
       epoch: numberOf(row[0]),

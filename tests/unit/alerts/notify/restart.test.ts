@@ -70,7 +70,7 @@ describe('a notifier in a process of its own', () => {
     // Every message was decided once, however often it was sent.
     expect(new Set(keys.values()).size).toBe(keys.size)
     expect([...keys.values()].sort()).toEqual(all.flatMap((id) => [`firing ${id}`, `resolved ${id}`]).sort())
-  }, 180_000)
+  })
 })
 
 function messagesOf(receiver: { requests: readonly { body: string }[] }): Message[] {

@@ -1,17 +1,10 @@
-import { pieceStream } from '@/app/api/_http/pieceStream'
+import { downloadResponse } from '@/app/api/_http/pieceStream'
 import { rawRouteOf } from '@/app/api/_http/routeOf'
 import { exportKeys } from '@/lib/query/changes/export'
 import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
 
-export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('export', async (serving, input, request) => {
-  const { fileName, mediaType, pieces } = await exportKeys(scopeOf(serving, request.signal), input)
-  return new Response(pieceStream(pieces), {
-    headers: {
-      'content-type': mediaType,
-      'content-disposition': `attachment; filename="${fileName}"`,
-      'cache-control': 'no-store',
-    },
-  })
-})
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('export', async (serving, input, request) =>
+  downloadResponse(await exportKeys(scopeOf(serving, request.signal), input)),
+)

@@ -1,0 +1,35 @@
+'use client'
+
+import dynamic from 'next/dynamic'
+import { useRef, useState } from 'react'
+import { Button, IconButton } from '@/app/_ui/Button'
+import type { RollBackTarget } from './RollBackSteps'
+import './rollBack.css'
+
+const RollBackSteps = dynamic(async () => (await import('./RollBackSteps')).RollBackSteps, { ssr: false })
+
+/** `when` names the target state, such as "14:02:11". */
+export function RollBack({ when, ...target }: RollBackTarget & { readonly when: string }) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const [isOpen, setOpen] = useState(false)
+  const open = () => {
+    setOpen(true)
+    dialog.current?.showModal()
+  }
+  return (
+    <>
+      <Button tone="ink" onClick={open}>
+        Roll back…
+      </Button>
+      <dialog ref={dialog} className="roll-back" aria-label="Roll back" onClose={() => setOpen(false)}>
+        <div className="panel-head">
+          <h2>Roll back to {when}</h2>
+          <div className="panel-actions">
+            <IconButton icon="x" label="Close" onClick={() => dialog.current?.close()} />
+          </div>
+        </div>
+        {isOpen && <RollBackSteps {...target} />}
+      </dialog>
+    </>
+  )
+}

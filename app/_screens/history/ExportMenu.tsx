@@ -1,0 +1,25 @@
+'use client'
+
+import { endpointHref, type Query } from '@/app/_client/api'
+import { Button } from '@/app/_ui/Button'
+import { Menu, MenuItem, MenuLabel } from '@/app/_ui/Menu'
+import { download } from '@/app/_ui/SaveButton'
+import { presetNames, presets } from '@/lib/contract/plain'
+
+/** The server streams the file, so it has every matching change and not only the rows on screen. */
+export function ExportMenu({ cluster, params }: { cluster: string; params: Query<'changes'> }) {
+  const save = (query: Query<'exportChanges'>) => download(endpointHref('exportChanges', { cluster, ...query }))
+  return (
+    <Menu label="Export" trigger={<Button icon="download">Export</Button>}>
+      <MenuLabel>Current filters and time range</MenuLabel>
+      <MenuItem onSelect={() => save({ ...params, format: 'csv' })}>Download CSV</MenuItem>
+      <MenuItem onSelect={() => save({ ...params, format: 'ndjson' })}>Download NDJSON</MenuItem>
+      <MenuLabel>Last 7 days, as CSV</MenuLabel>
+      {presetNames.map((preset) => (
+        <MenuItem key={preset} onSelect={() => save({ preset, from: '-7d' })}>
+          {presets[preset].label}
+        </MenuItem>
+      ))}
+    </Menu>
+  )
+}

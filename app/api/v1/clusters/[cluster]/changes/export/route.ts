@@ -1,0 +1,10 @@
+import { downloadResponse } from '@/app/api/_http/pieceStream'
+import { rawRouteOf } from '@/app/api/_http/routeOf'
+import { exportChanges } from '@/lib/query/evidence/exportChanges'
+import { scopeOf } from '@/lib/query/service/serving'
+
+export const dynamic = 'force-dynamic'
+
+export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('exportChanges', async (serving, input, request) =>
+  downloadResponse(await exportChanges(scopeOf(serving, request.signal), input)),
+)

@@ -1,0 +1,158 @@
+import type { Attribution, StoredRequest } from '../../store'
+import { type Candidates, candidatesOf } from './candidates'
+import type { Evidence } from './evidence'
+import type { Step } from './fit'
+import { type Interval, intersect, overlaps } from './interval'
+import { type Sequence, sequencesOf } from './sequences'
+import type { RecordedChange, Version } from './versions'
+import { succeeded, userOf, type Write, writesOf } from './writes'
+
+/** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
+
+/** More candidates than this say nothing useful about the author. */
+const maxCandidates = 10
+
+/** Returns one attribution for every version. The result does not depend on the order of `requests`. */
+export async function attribute<Change extends RecordedChange>(
+  versions: readonly Version<Change>[],
+  requests: readonly StoredRequest[],
+  readEvidence: (change: Change) => Promise<Evidence>,
+): Promise<Attribution[]> {
+  const changes = new Map(versions.map(({ change }) => [change.revision, change]))
+  const evidenceOf = async ({ version }: Step) => {
+    const change = changes.get(version.change.revision)
+    return change === undefined ? {} : readEvidence(change)
+  }
+  const firstPass: { sequence: Sequence; possible: Candidates }[] = []
+  for (const sequence of sequencesOf(versions, requests.flatMap(writesOf))) {
+    const { steps, writes } = sequence
+    const windows = steps.map(({ version }) => version.possible)
+    firstPass.push({ sequence, possible: candidatesOf(steps, writes, windows) })
+    await yieldSometimes()
+  }
+  const offsetMs = clockOffset(firstPass)
+  const attributions: Attribution[] = []
+  for (const { sequence, possible } of firstPass) {
+    attributions.push(...(await decide(sequence, possible, offsetMs, evidenceOf)))
+    await yieldSometimes()
+  }
+  return attributions
+}
+
+let yieldedMs = 0
+/** Recording and member polling share this process. */
+async function yieldSometimes(): Promise<void> {
+  if (performance.now() - yieldedMs < 10) return
+  await new Promise(setImmediate)
+  yieldedMs = performance.now()
+}
+
+/** How far the API server's clock is ahead of ours. The upper quartile ignores changes that were recorded late. */
+function clockOffset(firstPass: readonly { sequence: Sequence; possible: Candidates }[]): number {
+  const offsets = firstPass.flatMap(({ sequence, possible }) =>
+    sequence.steps.flatMap(({ version: { change } }, index) => {
+      const only = onlyOf(possible.remaining[index])
+      return only && change.atSource === 'observed' ? only.request.atMs + only.request.tookMs - change.atMs : []
+    }),
+  )
+  return offsets.sort((a, b) => a - b)[Math.floor(offsets.length * 0.75)] ?? 0
+}
+
+async function decide(
+  sequence: Sequence,
+  firstPass: Candidates,
+  offsetMs: number,
+  evidenceOf: (step: Step) => Promise<Evidence>,
+): Promise<Attribution[]> {
+  const { writes } = sequence
+  let { steps } = sequence
+  let recorded = steps.map(({ version: { change, recorded } }) =>
+    shift(recorded, change.atSource === 'observed' ? offsetMs : 0),
+  )
+  let possible = firstPass
+  let prompt = candidatesOf(steps, writes, recorded)
+  let evidence: Evidence[] = []
+  // Most sequences are explained completely without reading a value.
+  const isSettled =
+    prompt.score === possible.score &&
+    steps.every((step, index) => isClear(step, possible.fitting[index], prompt.remaining[index]))
+  if (!isSettled) {
+    evidence = await Promise.all(steps.map((step, index) => (firstPass.fitting[index]?.length ? evidenceOf(step) : {})))
+    steps = steps.map((step, index) => ({ ...step, wasTerminating: evidence[index]?.wasTerminating }))
+    const stamped = (window: Interval, index: number) => intersect(window, evidence[index]?.stamp ?? window)
+    recorded = recorded.map(stamped)
+    possible = candidatesOf(
+      steps,
+      writes,
+      steps.map(({ version }, index) => stamped(version.possible, index)),
+    )
+    prompt = candidatesOf(steps, writes, recorded)
+  }
+  // Recorded times only break ties, and only if no change of this object contradicts them.
+  const remaining = prompt.score === possible.score ? prompt.remaining : withDoubts(possible, prompt)
+  return steps.map(({ version }, index) => {
+    const { revision, origin } = version.change
+    const window = recorded[index] ?? version.recorded
+    const candidates = onePerUser(remaining[index] ?? [], version.change.atMs + offsetMs)
+    const only = onlyOf(remaining[index])
+    const isTimeConfirmed =
+      only !== undefined && (evidence[index]?.stamp !== undefined || overlaps(only.during, window))
+    // A re-listed value can contain several writes.
+    const isExact = isTimeConfirmed && origin !== 'resync' && isProven(only, index, revision, possible)
+    return {
+      revision,
+      certainty: isExact ? 'exact' : candidates.length > 1 ? 'oneOf' : 'likely',
+      candidates: candidates.length > maxCandidates ? [] : candidates.map(({ stored }) => stored),
+    }
+  })
+}
+
+function isClear({ version }: Step, fitting: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
+  if (fitting.length === 0) return true
+  const needsFinalizers = version.change.op === 'delete' && remaining.some(({ effect }) => effect === 'update')
+  return version.change.atSource === 'observed' && !needsFinalizers && new Set(remaining.map(userOf)).size === 1
+}
+
+/**
+ * If a request is missing from the log, the order alone can shift every author by one version. A write and a version that
+ * fit only each other in recorded time therefore stay candidates, and cast doubt on any other use of that write.
+ */
+function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
+  const pinned = prompt.fitting.map((fitting, index) => {
+    const only = onlyOf(fitting)
+    return only !== undefined && fitsOnly(only, index, prompt) ? only : undefined
+  })
+  const disputed = new Set(pinned.filter((write, index) => write && !possible.remaining[index]?.includes(write)))
+  return possible.remaining.map((writes, index) => {
+    const own = pinned[index]
+    if (own !== undefined) return disputed.has(own) && writes.length > 0 ? [own, ...writes] : writes
+    return writes.some((write) => disputed.has(write)) ? [] : writes
+  })
+}
+
+/** Any other request can have been a no-op, even an update that names the version it replaces. */
+function isProven(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
+  const rivals = (possible.fitting[index] ?? []).filter((other) => other !== write)
+  if (write.claim?.kind === 'made' && write.claim.revision === revision) return rivals.length === 0
+  return certainlyWrote(write) && !rivals.some(certainlyWrote) && fitsOnly(write, index, possible)
+}
+
+function certainlyWrote(write: Write): boolean {
+  const { effect, claim, request } = write
+  if (!succeeded(write) || request.name === '') return false
+  return effect === 'create' || (effect === 'remove' && claim?.kind === 'removed')
+}
+
+const fitsOnly = (write: Write, index: number, { fitting }: Candidates) =>
+  fitting.every((writes, other) => other === index || !writes.includes(write))
+
+const onlyOf = (writes: readonly Write[] = []) => (writes.length === 1 ? writes[0] : undefined)
+
+const shift = ({ fromMs, toMs }: Interval, byMs: number): Interval => ({ fromMs: fromMs + byMs, toMs: toMs + byMs })
+
+/** Each user's request that ended closest to the given time, closest first. */
+function onePerUser(writes: readonly Write[], atMs: number): Write[] {
+  const sorted = writes.toSorted((a, b) => Math.abs(a.during.toMs - atMs) - Math.abs(b.during.toMs - atMs))
+  const seen = new Set<string>()
+  return sorted.filter((write) => !seen.has(userOf(write)) && seen.add(userOf(write)))
+}

@@ -1,0 +1,124 @@
+import type { AuditStore, ChangeRow, ClusterRef, OpenPage, RecordReader } from '../../store'
+import { recordedThrough } from '../recordedThrough'
+import { attribute } from './attribute'
+import { createEvidenceReader } from './evidence'
+import { type Interval, overlaps, spanOf, widen } from './interval'
+import { maxPauseMs, toleranceMs, versionsOf } from './versions'
+import { writesOf } from './writes'
+
+/**
+ * Keeps the stored authors of one cluster up to date. A new page of requests causes every change that they can have made
+ * to be evaluated again, against all stored requests. The order in which requests arrive therefore does not matter.
+ */
+
+export interface AttributorOptions {
+  readonly reader: Pick<RecordReader, 'cluster' | 'changes' | 'revisionAt' | 'timeOf' | 'valueAt'>
+  readonly store: Pick<AuditStore, 'openPages' | 'closePages' | 'requestsOf' | 'requestsWithin' | 'saveAttributions'>
+  readonly cluster: ClusterRef
+  readonly signal: AbortSignal
+}
+
+export interface Attributor {
+  /** Evaluates open pages, newest first, until none is left or `budgetMs` is used up. Resolves to true if none is left. */
+  run(budgetMs?: number): Promise<boolean>
+}
+
+/** These bound the memory of one evaluation. */
+const maxSpanMs = 300_000
+const maxRequests = 50_000
+const maxChanges = 300_000
+const pagesPerBatch = 600
+const rowsPerRead = 1_000
+
+export function createAttributor({ reader, store, cluster, signal }: AttributorOptions): Attributor {
+  const readEvidence = createEvidenceReader(reader, cluster)
+
+  /** Reads every change that can have been written within the interval, and one before them. */
+  async function changesAround(epoch: number, { fromMs, toMs }: Interval): Promise<ChangeRow[]> {
+    const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
+    const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
+    const fromRevision = (startMs === null ? null : await reader.revisionAt(cluster, epoch, startMs - 1)) ?? 0n
+    const changes: ChangeRow[] = []
+    let pastEndMs = Number.POSITIVE_INFINITY
+    while (changes.length < maxChanges) {
+      const page = { order: 'asc', limit: rowsPerRead, after: changes.at(-1) ?? null } as const
+      const rows = await reader.changes(cluster, { epoch, fromRevision }, page)
+      for (const row of rows) {
+        // The first changes after a pause can be much older than their recorded time.
+        if (row.atMs > toMs + toleranceMs) pastEndMs = Math.min(pastEndMs, row.atMs + toleranceMs)
+        changes.push(row)
+        if (row.atMs > pastEndMs) return changes
+      }
+      if (rows.length < rowsPerRead) break
+      await new Promise(setImmediate)
+    }
+    return changes
+  }
+
+  async function evaluate(epoch: number, span: Interval): Promise<void> {
+    // The neighbours of a change help to attribute it. They are not saved, because their own neighbours are missing.
+    const context = widen(span, toleranceMs)
+    const versions = versionsOf(await changesAround(epoch, context)).filter(({ possible }) =>
+      overlaps(possible, context),
+    )
+    const affected = new Set(
+      versions.flatMap(({ possible, change }) => (overlaps(possible, span) ? change.revision : [])),
+    )
+    if (affected.size === 0) return
+    const requests = await store.requestsWithin(cluster, spanOf(versions.map(({ possible }) => possible)))
+    const attributions = await attribute(versions, requests, readEvidence)
+    await store.saveAttributions(
+      cluster,
+      epoch,
+      attributions.filter(({ revision }) => affected.has(revision)),
+    )
+  }
+
+  return {
+    async run(budgetMs = Number.POSITIVE_INFINITY) {
+      const startedMs = performance.now()
+      let open = await store.openPages(cluster, { before: null, limit: pagesPerBatch })
+      const row = open.length === 0 ? null : await reader.cluster(cluster.name)
+      const recordedMs = row === null ? null : recordedThrough(row)
+      if (row === null || recordedMs === null) return true
+      // The newest pages stay open. Evaluating at least two batches lets an older backlog advance too.
+      for (let batches = 0; open.length > 0 && !signal.aborted; ) {
+        if (batches >= 2 && performance.now() - startedMs > budgetMs) return false
+        const batch = leadingBatch(open)
+        const due = batch.filter(({ firstMs }) => firstMs - toleranceMs <= recordedMs)
+        if (due.length > 0) batches++
+        for (const span of await writeSpans(due)) {
+          for (const { epoch, firstMs, lastMs } of row.epochs) {
+            const history = { fromMs: firstMs ?? Number.NaN, toMs: lastMs ?? Number.NaN }
+            if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span)
+          }
+        }
+        // Until then, more changes can be recorded that these requests made.
+        await store.closePages(due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs))
+        open = await store.openPages(cluster, { before: batch.at(-1) ?? null, limit: pagesPerBatch })
+      }
+      return true
+    },
+  }
+
+  /** The intervals in which the pages have writes. A page of a quiet log can cover days. */
+  async function writeSpans(pages: readonly OpenPage[]): Promise<Interval[]> {
+    const writes = (await store.requestsOf(pages)).flatMap(writesOf).map(({ during }) => during)
+    const spans: Interval[] = []
+    for (const during of writes.sort((a, b) => a.toMs - b.toMs)) {
+      const last = spans.at(-1)
+      if (last !== undefined && during.toMs - last.fromMs <= maxSpanMs) spans[spans.length - 1] = spanOf([last, during])
+      else spans.push(during)
+    }
+    return spans
+  }
+}
+
+function leadingBatch(pages: readonly OpenPage[]): readonly OpenPage[] {
+  let requests = 0
+  const end = pages.findIndex((page, index) => {
+    requests += page.requests
+    return index > 0 && (requests > maxRequests || (pages[0]?.lastMs ?? 0) - page.firstMs > maxSpanMs)
+  })
+  return end === -1 ? pages : pages.slice(0, end)
+}

@@ -1,0 +1,106 @@
+import { align } from './align'
+import { type Step, weightOf } from './fit'
+import { type Interval, intersect, overlaps } from './interval'
+import { succeeded, type Write } from './writes'
+
+/** Finds the writes that can have made each version of one object. */
+
+export interface Candidates {
+  /** How much of the history the writes explain. */
+  readonly score: number
+  /** For each step, every write that fits it. */
+  readonly fitting: readonly (readonly Write[])[]
+  /** For each step, the writes that remain once the order of all versions and requests is considered. */
+  readonly remaining: readonly (readonly Write[])[]
+}
+
+/** `writes` are sorted by start time. `windows` say when each step can have been written. */
+export function candidatesOf(
+  steps: readonly Step[],
+  writes: readonly Write[],
+  windows: readonly Interval[],
+): Candidates {
+  const bounds = narrow(steps, writes, windows)
+  const outlived = outlivedWrites(writes)
+  const weighted = steps.map((step, index) => {
+    const weights = new Map<Write, number>()
+    for (const write of writes) {
+      if (!overlaps(write.during, bounds[index] ?? write.during)) continue
+      const weight = step.version.change.op === 'delete' && outlived.has(write) ? 0 : weightOf(step, write)
+      if (weight > 0) weights.set(write, weight)
+    }
+    return weights
+  })
+  const useful = new Set(weighted.flatMap((weights) => [...weights.keys()]))
+  // Concurrent requests can commit in any order, so each of them can take any slot of its group.
+  const slots = concurrentGroups(writes.filter((write) => useful.has(write))).flatMap((group) => group.map(() => group))
+  const bestIn = (group: readonly Write[], weights: ReadonlyMap<Write, number>) =>
+    group.reduce((best, write) => Math.max(best, weights.get(write) ?? 0), 0)
+  const { score, slotsOf } = align(
+    weighted.map((weights) => slots.map((group) => bestIn(group, weights))),
+    slots.length,
+  )
+  const aligned = weighted.map((weights, index) =>
+    [...new Set(slotsOf[index]?.map((slot) => slots[slot] ?? []))].flatMap((group) => {
+      const best = bestIn(group, weights)
+      return group.filter((write) => weights.get(write) === best)
+    }),
+  )
+  return { score, fitting: weighted.map((weights) => [...weights.keys()]), remaining: eliminate(aligned) }
+}
+
+/** A request that names a version shows that this version was current at some time during the request. */
+function narrow(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
+  const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))
+  const bounds = [...windows]
+  const limit = (index: number, { fromMs = -Infinity, toMs = Infinity }: Partial<Interval>) => {
+    const bound = bounds[index]
+    if (bound !== undefined) bounds[index] = intersect(bound, { fromMs, toMs })
+  }
+  for (const { claim, during, effect } of writes.filter(succeeded)) {
+    const index = claim !== null && 'revision' in claim && effect === 'update' ? indexOf.get(claim.revision) : undefined
+    if (index === undefined) continue
+    limit(index, { toMs: during.toMs })
+    limit(index + 1, { fromMs: during.fromMs })
+  }
+  for (let index = 1; index < bounds.length; index++) limit(index, { fromMs: bounds[index - 1]?.fromMs ?? -Infinity })
+  for (let index = bounds.length - 2; index >= 0; index--) limit(index, { toMs: bounds[index + 1]?.toMs ?? Infinity })
+  return bounds
+}
+
+/** The writes that did not remove the object, because a later request still found it. */
+function outlivedWrites(writes: readonly Write[]): ReadonlySet<Write> {
+  const outlived = new Set<Write>()
+  let [existedMs, createdMs] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
+  for (const write of writes.toReversed()) {
+    if (write.during.toMs < existedMs) outlived.add(write)
+    if (write.effect === 'create') [existedMs, createdMs] = [Number.NEGATIVE_INFINITY, write.during.fromMs]
+    else if (succeeded(write) && write.request.name !== '' && write.during.toMs < createdMs) {
+      existedMs = Math.max(existedMs, write.during.fromMs)
+    }
+  }
+  return outlived
+}
+
+function concurrentGroups(writes: readonly Write[]): Write[][] {
+  const groups: Write[][] = []
+  let endMs = Number.NEGATIVE_INFINITY
+  for (const write of writes) {
+    if (write.during.fromMs > endMs) groups.push([])
+    groups.at(-1)?.push(write)
+    endMs = Math.max(endMs, write.during.toMs)
+  }
+  return groups
+}
+
+/** A write that is the only candidate of one version cannot have made another. If two need it, neither gets it. */
+function eliminate(candidates: readonly (readonly Write[])[]): (readonly Write[])[] {
+  const needed = new Map<Write, number>()
+  for (const [only, ...others] of candidates) {
+    if (only !== undefined && others.length === 0) needed.set(only, (needed.get(only) ?? 0) + 1)
+  }
+  const next = candidates.map((writes) =>
+    writes.filter((write) => (needed.get(write) ?? 0) < (writes.length === 1 ? 2 : 1)),
+  )
+  return next.some((writes, index) => writes.length !== candidates[index]?.length) ? eliminate(next) : next
+}

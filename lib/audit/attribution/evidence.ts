@@ -1,0 +1,41 @@
+import { createBoundedCache } from '../../core/boundedCache'
+import { decodeValue } from '../../kubernetes/decode/decodedObjects'
+import { managersOf } from '../../kubernetes/describe/managedFields'
+import { askedToGo, isGoing } from '../../kubernetes/describe/phrases'
+import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
+import type { Interval } from './interval'
+
+/** What a stored value says about the write that produced it. */
+export interface Evidence {
+  /** The second that the API server recorded in managedFields. */
+  readonly stamp?: Interval
+  /** Of a deletion: whether the object was terminating before. */
+  readonly wasTerminating?: boolean
+}
+
+const cacheBytes = 8 * 1024 * 1024
+
+/** Decoding a value is expensive and a change is evaluated repeatedly while requests arrive, so results are cached. */
+export function createEvidenceReader(reader: Pick<RecordReader, 'valueAt'>, cluster: ClusterRef) {
+  const cache = createBoundedCache<string, Evidence>(cacheBytes)
+
+  async function read({ epoch, key, revision, op, manager }: ChangeRow): Promise<Evidence> {
+    if (op !== 'delete' && manager === null) return {}
+    const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
+    const object = row?.value == null ? null : decodeValue(row.value).object
+    if (op === 'delete') return { wasTerminating: isGoing(object) || row?.summary?.includes(askedToGo) === true }
+    if (object === null) return {}
+    // A write through the scale subresource records no time, which makes the result NaN.
+    const fromMs = Math.max(
+      ...managersOf(object).flatMap((entry) => (entry.manager === manager ? Date.parse(entry.time) : [])),
+    )
+    return Number.isFinite(fromMs) ? { stamp: { fromMs, toMs: fromMs + 999 } } : {}
+  }
+
+  return async (change: ChangeRow): Promise<Evidence> => {
+    const id = `${change.epoch} ${change.revision}`
+    const evidence = cache.get(id) ?? (await read(change))
+    cache.set(id, evidence, 0)
+    return evidence
+  }
+}

@@ -1,0 +1,82 @@
+import type { Version } from './versions'
+import type { Write } from './writes'
+
+/** A version with its neighbours in the object's history. They are undefined outside the range that was read. */
+export interface Step {
+  readonly version: Version
+  readonly previous: Version | undefined
+  readonly next: Version | undefined
+  /** Of a deletion: whether the object was terminating before. Undefined until its stored value has been read. */
+  readonly wasTerminating: boolean | undefined
+}
+
+/** Two matches outweigh one, whatever its evidence. */
+const matched = 10
+const confirmed = 3
+
+/** How well a write explains a version, apart from time and order. 0 means that it cannot have made it. */
+export function weightOf(step: Step, write: Write): number {
+  if (!fitsEffect(step, write) || !fitsClaim(step, write)) return 0
+  if (write.effect === 'remove' && write.claim?.kind === 'removed') return matched + confirmed
+  // The other writes of a deletion are optional, so any update request explains an update better.
+  if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.isMark)
+    return matched - confirmed
+  const agrees = managersAgree(step.version, write)
+  if (agrees === false) return 0
+  return agrees ? matched + confirmed : matched
+}
+
+function fitsEffect({ version, next, wasTerminating }: Step, { effect, request }: Write): boolean {
+  const { op, resource, significance, manager } = version.change
+  const isPlainUpdate = op === 'update' && !version.isMark
+  switch (effect) {
+    case 'create':
+      return op === 'create'
+    case 'remove':
+      return op === 'delete'
+    case 'mark':
+      // A Pod's grace period is set to 0 just before it is removed.
+      return version.isMark || (isPlainUpdate && resource === 'pods' && next?.change.op === 'delete')
+    case 'condition':
+      return isPlainUpdate && next?.isMark === true
+    case 'update':
+      // Removing the last finalizer deletes the object.
+      if (op === 'delete') return wasTerminating !== false && ['', 'finalize'].includes(request.subresource)
+      return isPlainUpdate && !(request.subresource === 'status' && significance === 'spec' && manager !== null)
+  }
+}
+
+function fitsClaim({ version: { change }, previous, next }: Step, { claim, effect }: Write): boolean {
+  const follows = (revision: bigint) => change.revision > revision && (previous?.change.revision ?? 0n) <= revision
+  switch (claim?.kind) {
+    case 'before':
+      return follows(claim.revision)
+    case 'made':
+      // The response to a deletion can contain the last version that existed.
+      if (change.op === 'delete' && follows(claim.revision)) return true
+      return change.revision === claim.revision || (effect === 'mark' && next?.change.revision === claim.revision)
+    case 'gone':
+      return claim.objects.some(
+        ({ namespace, name, revision }) =>
+          name === change.name &&
+          namespace === (change.namespace ?? '') &&
+          (follows(revision) || change.revision === revision),
+      )
+    default:
+      return true
+  }
+}
+
+/** Null if either manager is unknown or only a guess. */
+function managersAgree({ change }: Version, { request, effect }: Write): boolean | null {
+  const setsManager =
+    (effect === 'create' || effect === 'update') && ['', 'status', 'scale'].includes(request.subresource)
+  if (change.manager === null || !setsManager) return null
+  if (request.manager === '') {
+    // Requests from older versions and from Google's format lack the manager. `kubectl` writes as `kubectl-edit`.
+    const [client = ''] = request.agent.split('/')
+    return (client !== '' && change.manager.startsWith(client)) || null
+  }
+  // The manager of a redacted update is derived without the previous value.
+  return request.manager === change.manager || (change.op === 'update' && change.fingerprint !== null ? null : false)
+}

@@ -1,0 +1,79 @@
+import type { Step } from './fit'
+import { overlaps, spanOf } from './interval'
+import { collectionOf, objectOf, type Version } from './versions'
+import type { Write } from './writes'
+
+/** Versions in the order of their revisions, and the writes that compete for them in the order of their start times. */
+export interface Sequence {
+  readonly steps: readonly Step[]
+  readonly writes: readonly Write[]
+}
+
+/** Alignment needs time and memory for every pair of a version and a write. */
+const maxSteps = 100
+
+/**
+ * One sequence per object. A `generateName` request has no object name in the log, so the creations that no named request
+ * explains form one more sequence per resource and namespace.
+ */
+export function sequencesOf(versions: readonly Version[], writes: readonly Write[]): Sequence[] {
+  const sorted = writes.toSorted(
+    (a, b) => a.during.fromMs - b.during.fromMs || a.request.id.localeCompare(b.request.id),
+  )
+  const byObject = groupBy(sorted, ({ request }) => objectOf(request))
+  const unnamedOf = (collection: string, isCreate: boolean) =>
+    (byObject.get(`${collection} `) ?? []).filter(({ effect }) => (effect === 'create') === isCreate)
+
+  const generated: Version[] = []
+  const sequences = [...groupBy(versions, ({ change }) => objectOf(change))].flatMap(([object, own]) => {
+    const named = byObject.get(object) ?? []
+    const isNamed = named.some(({ effect }) => effect === 'create')
+    if (!isNamed) generated.push(...own.filter(({ change }) => change.op === 'create'))
+    const steps = own
+      .map(
+        (version, index): Step => ({
+          version,
+          previous: own[index - 1],
+          next: own[index + 1],
+          wasTerminating: undefined,
+        }),
+      )
+      .filter(({ version }) => isNamed || version.change.op !== 'create')
+    const isDeleted = own.some(({ change, isMark }) => isMark || change.op === 'delete')
+    const collectionDeletes = isDeleted && own[0] !== undefined ? unnamedOf(collectionOf(own[0].change), false) : []
+    return split(
+      steps,
+      [...named, ...collectionDeletes].sort((a, b) => a.during.fromMs - b.during.fromMs),
+    )
+  })
+  generated.sort((a, b) => Number(a.change.revision - b.change.revision))
+  for (const [collection, own] of groupBy(generated, ({ change }) => collectionOf(change))) {
+    const steps = own.map(
+      (version): Step => ({ version, previous: undefined, next: undefined, wasTerminating: undefined }),
+    )
+    sequences.push(...split(steps, unnamedOf(collection, true)))
+  }
+  return sequences
+}
+
+/** Each part keeps every write that may belong to it. The surplus can make a result ambiguous, but not wrong. */
+function split(steps: readonly Step[], writes: readonly Write[]): Sequence[] {
+  const parts: Sequence[] = []
+  for (let from = 0; from < steps.length; from += maxSteps) {
+    const part = steps.slice(from, from + maxSteps)
+    const span = spanOf(part.map(({ version }) => version.possible))
+    parts.push({ steps: part, writes: writes.filter(({ during }) => overlaps(during, span)) })
+  }
+  return parts
+}
+
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
+  const groups = new Map<string, T[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, [item])
+    else group.push(item)
+  }
+  return groups
+}

@@ -1,0 +1,78 @@
+import { askedToGo } from '../../kubernetes/describe/phrases'
+import type { ChangeRow } from '../../store'
+import type { Interval } from './interval'
+
+export type RecordedChange = Pick<
+  ChangeRow,
+  | 'revision'
+  | 'op'
+  | 'resource'
+  | 'namespace'
+  | 'name'
+  | 'manager'
+  | 'significance'
+  | 'summary'
+  | 'fingerprint'
+  | 'atMs'
+  | 'atSource'
+  | 'origin'
+>
+
+/** A change to a Kubernetes object, with what the history says about when it was written. */
+export interface Version<Change extends RecordedChange = RecordedChange> {
+  readonly change: Change
+  /** The change set the object's deletionTimestamp. */
+  readonly isMark: boolean
+  /** It was written within this interval, however late it was recorded. */
+  readonly possible: Interval
+  /** It was written within this interval if it was recorded promptly and the clocks agree. */
+  readonly recorded: Interval
+}
+
+/** The limit for clock skew between etcdscope and the API server, and for a constant recording lag. */
+export const toleranceMs = 40_000
+/** A backlog that built up during a pause is read within this time. */
+const backlogMs = 5_000
+export const maxPauseMs = 3_600_000
+const promptMs = { before: 500, after: 100 }
+/** Inferred times come from timestamps in whole seconds. */
+const inferredMs = 1_000
+
+/** `changes` must be consecutive and ascending, and include every resource: a pause shows as a time without any change. */
+export function versionsOf<Change extends RecordedChange>(changes: readonly Change[]): Version<Change>[] {
+  const versions: Version<Change>[] = []
+  const terminating = new Set<string>()
+  let [earlier, later] = [-1, 0]
+  for (const [index, change] of changes.entries()) {
+    const { atMs, revision } = change
+    while ((changes[earlier + 1]?.atMs ?? atMs) <= atMs - backlogMs) earlier++
+    while ((changes[later]?.atMs ?? Number.POSITIVE_INFINITY) <= atMs) later++
+    // An author is stored per revision. The API server writes one object per revision, but a re-list can share one.
+    const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
+    if (change.name === null || isShared) continue
+
+    // The summary of a redacted value repeats the phrase for as long as the object is terminating.
+    const object = objectOf(change)
+    const hasPhrase = change.summary?.includes(askedToGo) === true
+    const isMark = change.op === 'update' && hasPhrase && !terminating.has(object)
+    if (hasPhrase) terminating.add(object)
+    else if (change.op !== 'update') terminating.delete(object)
+
+    const isObserved = change.atSource === 'observed'
+    const earliestMs = Math.max(changes[earlier]?.atMs ?? atMs, atMs - maxPauseMs)
+    const latestMs = isObserved ? atMs : Math.min(changes[later]?.atMs ?? Number.POSITIVE_INFINITY, atMs + maxPauseMs)
+    versions.push({
+      change,
+      isMark,
+      possible: { fromMs: earliestMs - toleranceMs, toMs: latestMs + toleranceMs },
+      recorded: isObserved
+        ? { fromMs: atMs - promptMs.before, toMs: atMs + promptMs.after }
+        : { fromMs: atMs - inferredMs, toMs: latestMs + inferredMs },
+    })
+  }
+  return versions
+}
+
+type Named = Pick<ChangeRow, 'resource' | 'namespace' | 'name'>
+export const collectionOf = ({ resource, namespace }: Omit<Named, 'name'>): string => `${resource} ${namespace ?? ''}`
+export const objectOf = (named: Named): string => `${collectionOf(named)} ${named.name ?? ''}`

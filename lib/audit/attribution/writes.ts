@@ -1,0 +1,47 @@
+import type { AuditRequest, StoredRequest } from '../../store'
+import { type Claim, readClaim } from '../claim'
+import { dryRun, writeVerbs } from '../requestOf'
+import { type Interval, widen } from './interval'
+
+/**
+ * One storage write that a request may have made. A deletion can make several: it marks the object as terminating and
+ * then removes it, and an eviction first adds a Pod condition.
+ */
+export interface Write {
+  readonly stored: StoredRequest
+  readonly request: AuditRequest
+  readonly effect: 'create' | 'update' | 'condition' | 'mark' | 'remove'
+  readonly claim: Claim | null
+  /** The write happened within this interval, by the API server's clock. */
+  readonly during: Interval
+}
+
+/** Allows for the clocks of several API servers. */
+const serverSkewMs = 5
+/** Google's format has one timestamp, and does not say whether it is the start or the end. */
+const withoutDurationMs = 1_000
+/** These requests look like writes but store nothing. */
+const unstored =
+  /(accessreviews|rulesreviews|subjectreviews|tokenreviews|\/(token|exec|attach|portforward|proxy|log))(\.|$)/
+
+export function writesOf(stored: StoredRequest): Write[] {
+  const { request } = stored
+  const { atMs, tookMs } = request
+  const during = widen({ fromMs: atMs, toMs: atMs + tookMs }, tookMs === 0 ? withoutDurationMs : serverSkewMs)
+  return effectsOf(request).map((effect) => ({ stored, request, effect, claim: readClaim(request.claim), during }))
+}
+
+function effectsOf({ verb, code, stage, detail, resource, subresource }: AuditRequest): Write['effect'][] {
+  // A request that timed out or failed on the server may still have been committed.
+  const isRejected = code >= 400 && code < 500
+  if (!writeVerbs.has(verb) || isRejected || stage !== 'complete' || detail === dryRun || resource === '') return []
+  if (unstored.test(subresource === '' ? resource : `${resource}/${subresource}`)) return []
+  if (subresource === 'eviction') return ['condition', 'mark', 'remove']
+  if (verb.startsWith('delete')) return ['mark', 'remove']
+  return subresource === '' && (verb === 'create' || code === 201) ? ['create'] : ['update']
+}
+
+/** Only a successful request shows what state the object was in. */
+export const succeeded = ({ request }: Write): boolean => request.code < 400
+
+export const userOf = ({ request }: Write): string => `${request.user}\n${request.actingAs}`

@@ -1,0 +1,9 @@
+/** One line of RFC 4180, without its end. A cell that a spreadsheet could run as a formula gets a leading apostrophe. */
+export function csvLine(cells: readonly string[]): string {
+  return cells
+    .map((text) => {
+      const safe = /^\s*[=+\-@＝＋－＠]/.test(text) && !/^-?\d+(\.\d+)?$/.test(text) ? `'${text}` : text
+      return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
+    })
+    .join(',')
+}

@@ -1,0 +1,45 @@
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import type { Difference } from './differences'
+
+/** Summaries of RBAC objects name who gets which role, and what a role allows. */
+
+const isRbac = ({ apiVersion }: JsonObject) => String(apiVersion).startsWith('rbac.authorization.k8s.io/')
+const objectsIn = (value: unknown) => (Array.isArray(value) ? value.filter(isJsonObject) : [])
+
+const subjectsOf = (binding: JsonObject) =>
+  objectsIn(binding.subjects).map(({ kind, namespace, name }) => `${kind} ${namespace ? `${namespace}/` : ''}${name}`)
+
+const roleOf = ({ roleRef }: JsonObject) => (isJsonObject(roleRef) ? `${roleRef.kind} ${roleRef.name}` : null)
+
+/** Formats a list as `kubectl describe` does. Commas separate the parts of a summary, and resources contain slashes. */
+function list(value: unknown): string {
+  const items = Array.isArray(value) ? value : []
+  return items.length > 1 ? `[${items.map((item) => item || '""').join(' ')}]` : items.join()
+}
+
+const rulesOf = (role: JsonObject) =>
+  objectsIn(role.rules).map(({ verbs, resources, nonResourceURLs, resourceNames, apiGroups }) => {
+    const [groups, names] = [list(apiGroups), list(resourceNames)]
+    return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
+  })
+
+/** What was granted and revoked between two versions. Null stands for a version that does not exist. Empty for other kinds. */
+export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
+  const object = after ?? before
+  if (object === null || !isRbac(object)) return []
+  const role = roleOf(object)
+  const grantsOf = (version: JsonObject | null) =>
+    version === null ? [] : role === null ? rulesOf(version) : subjectsOf(version)
+  const [old, current] = [grantsOf(before), grantsOf(after)]
+  return [
+    ...current
+      .filter((one) => !old.includes(one))
+      .map((one) => (role === null ? `allows ${one}` : `grants ${role} to ${one}`)),
+    ...old
+      .filter((one) => !current.includes(one))
+      .map((one) => (role === null ? `no longer allows ${one}` : `revokes ${role} from ${one}`)),
+  ]
+}
+
+/** The differences that {@link rbacPhrases} describes. */
+export const isGrant = ({ path }: Difference): boolean => path[0] === 'subjects' || path[0] === 'rules'

@@ -1,0 +1,54 @@
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+
+/**
+ * What is kept of a Secret so that it can be re-created: its type, labels and the annotations of known controllers. Other
+ * annotations can contain a copy of the data. It is stored before the entries, as a version byte, a u16 length and JSON.
+ */
+
+const formVersion = 3
+const maxBytes = 4096
+const safeAnnotations =
+  /^(meta\.helm\.sh\/release-(name|namespace)|helm\.sh\/resource-policy|kubernetes\.io\/service-account\.name|argocd\.argoproj\.io\/tracking-id|cert-manager\.io\/(certificate-name|issuer-(name|kind|group)))$/
+
+/** Empty if the metadata is too large. */
+export function writeSecretMetadata({ type, immutable, metadata }: JsonObject): Uint8Array {
+  const texts = (part: string, isKept: (name: string) => boolean) => {
+    const map = isJsonObject(metadata) ? metadata[part] : undefined
+    const entries = Object.entries(isJsonObject(map) ? map : {})
+    const kept = entries.filter(([name, value]) => isKept(name) && typeof value === 'string')
+    return kept.length === 0 ? undefined : Object.fromEntries(kept)
+  }
+  const json = Buffer.from(
+    JSON.stringify({
+      metadata: {
+        labels: texts('labels', () => true),
+        annotations: texts('annotations', (name) => safeAnnotations.test(name)),
+      },
+      type: typeof type === 'string' ? type : 'Opaque',
+      immutable: immutable === true || undefined,
+    }),
+  )
+  if (json.length > maxBytes) return new Uint8Array(0)
+  return Buffer.concat([Uint8Array.of(formVersion, json.length & 0xff, json.length >> 8), json])
+}
+
+export interface SecretMetadata {
+  readonly metadata: { readonly labels?: Record<string, string>; readonly annotations?: Record<string, string> }
+  readonly type: string
+  readonly immutable?: true
+}
+
+/** `secret` is null for versions that were recorded before format 6. */
+export function readSecretMetadata(stored: Uint8Array): { secret: SecretMetadata | null; rest: Uint8Array } {
+  if (stored[0] !== formVersion) return { secret: null, rest: stored }
+  const end = 3 + (stored[1] ?? 0) + ((stored[2] ?? 0) << 8)
+  try {
+    // writeSecretMetadata wrote it, and the hash chain covers it.
+    return {
+      secret: JSON.parse(Buffer.from(stored.subarray(3, end)).toString()) as SecretMetadata,
+      rest: stored.subarray(end),
+    }
+  } catch {
+    return { secret: null, rest: stored }
+  }
+}

@@ -1,0 +1,36 @@
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { managersOf } from '../describe/managedFields'
+import { omitted } from './boundFields'
+
+/** Leaves out the addresses and ports that the API server assigned, because another Service may have them by now. */
+export function restorableService(service: JsonObject, live: JsonObject | null): { spec: unknown; remarks: string[] } {
+  if (!isJsonObject(service.spec)) return { spec: service.spec, remarks: [] }
+  // An assigned field has no field manager.
+  const fieldSets = managersOf(service).map(({ fields }) => fields)
+  const isChosen = (field: string) => fieldSets.some((fields) => fields.includes(`"f:${field}"`))
+  let spec = service.spec
+  if (spec.clusterIP !== 'None' && !isChosen('clusterIP')) spec = omitted(omitted(spec, ['clusterIP']), ['clusterIPs'])
+
+  const assigned: unknown[] = []
+  const withoutAssigned = (object: JsonObject, field: string, isKept: boolean) => {
+    // Without managedFields, nothing shows that the port was assigned.
+    if (object[field] === undefined || isKept || fieldSets.length === 0) return object
+    assigned.push(object[field])
+    return omitted(object, [field])
+  }
+  const hasChosenNodePort = ({ port, protocol = 'TCP' }: JsonObject) => {
+    const entry = JSON.stringify(`k:{"port":${port},"protocol":"${protocol}"}`)
+    return fieldSets.some((fields) => fields.split(entry)[1]?.split('}}')[0]?.includes('"f:nodePort"'))
+  }
+  spec = withoutAssigned(spec, 'healthCheckNodePort', isChosen('healthCheckNodePort'))
+  if (Array.isArray(spec.ports)) {
+    const ports = spec.ports.map((port) =>
+      isJsonObject(port) ? withoutAssigned(port, 'nodePort', hasChosenNodePort(port)) : port,
+    )
+    spec = { ...spec, ports }
+  }
+  // A Service that still exists keeps its current ports.
+  const remarks =
+    assigned.length > 0 && live === null ? [`gets new node ports; the old ones were ${assigned.join(', ')}`] : []
+  return { spec, remarks }
+}

@@ -1,0 +1,62 @@
+import type { DiffAnswer } from '../../contract'
+import { ScopeError } from '../../core/errors'
+import { isJsonObject } from '../../kubernetes/decode/decodeObject'
+import { presentValue } from '../../kubernetes/decode/presentValue'
+import { omitted } from '../../kubernetes/restore/boundFields'
+import type { ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store/store'
+import { redactedEntries, redactedText } from '../values/redactedText'
+import { structuralDiff } from '../values/structuralDiff'
+import { secretMetadataOf } from '../values/value'
+
+export interface ChangedFields {
+  /** The empty path is the whole value. */
+  readonly fields: readonly DiffAnswer['changes'][number][]
+  /** Why the fields say less than the change did. Null if they are complete. */
+  readonly note: string | null
+}
+
+/** The full values of the fields that a change set or removed. */
+export async function changedFields(
+  reader: RecordReader,
+  cluster: ClusterRef,
+  change: ChangeRow,
+): Promise<ChangedFields> {
+  const { epoch, key, revision, op, origin } = change
+  const read = (at: bigint) =>
+    reader.valueAt(cluster, epoch, key, at).catch((error: unknown) => {
+      if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+      throw error
+    })
+  const [previous, current] = await Promise.all([
+    op === 'create' ? null : read(revision - 1n),
+    op === 'delete' ? null : read(revision),
+  ])
+  if (op !== 'delete' && current?.revision !== revision) return { fields: [], note: 'Retention removed the value.' }
+  const [before, after] = [contentOf(previous), contentOf(current)]
+  const notes = [
+    op !== 'create' && before.value === undefined ? 'The previous value is unknown.' : null,
+    origin === 'resync' ? 'Found by a re-list after a gap. It can combine several writes.' : null,
+    ...new Set([before.note, after.note]),
+  ]
+  return {
+    fields: structuralDiff(before.value, after.value, Number.POSITIVE_INFINITY),
+    note: notes.filter((note) => note !== null).join(' ') || null,
+  }
+}
+
+function contentOf(row: ValueRow | null): { value: unknown; note: string | null } {
+  if (row === null || row.op === 'delete') return { value: undefined, note: null }
+  if (row.value === null) {
+    const data = redactedEntries(row)
+    const value = data === null ? redactedText(row).trimEnd() : { ...secretMetadataOf(row), data }
+    return { value, note: 'The value is redacted.' }
+  }
+  const { encoding, object, text, note } = presentValue(row.key, row.value, row.revision)
+  // An older version may have stored a Secret that was outside the known key prefixes.
+  if (isJsonObject(object) && object.kind === 'Secret') return { value: 'redacted', note: 'The value is redacted.' }
+  if (encoding === 'kubernetes' && isJsonObject(object)) {
+    // These two change with every write.
+    return { value: omitted(omitted(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion']), note }
+  }
+  return { value: object ?? text ?? { base64: Buffer.from(row.value).toString('base64') }, note }
+}

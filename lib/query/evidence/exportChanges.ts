@@ -1,0 +1,82 @@
+import { type InputOf, presets } from '../../contract'
+import { ScopeError } from '../../core/errors'
+import { minBigInt } from '../../core/int64'
+import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
+import { authorsOf } from '../audit/auditItem'
+import { changeFilter } from '../changes/changes'
+import type { Export } from '../changes/export'
+import { changeItem } from '../common/changeItem'
+import { timeOf } from '../common/instant'
+import { kindNames } from '../common/kinds'
+import { clusterOf, type Scope } from '../common/scope'
+import { changedFields } from './changedFields'
+import { type Format, formats, type Header } from './formats'
+import { limitationsOf } from './limitations'
+
+const rowsPerRead = 500
+/** Concurrent reads share round trips to PostgreSQL. Each can return values of several megabytes. */
+const concurrentValues = 16
+
+/** Every matching change, oldest first. Changes that are recorded during the export are not included. */
+export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
+  const { cluster: name, format, from, to, ...filters } = input
+  if (filters.preset !== undefined && filters.resource?.length) {
+    throw new ScopeError('BAD_REQUEST', 'Specify either preset or resource, not both.', { subject: 'preset' })
+  }
+  const cluster = await clusterOf(scope, name)
+  const resource = filters.preset === undefined ? filters.resource : [...presets[filters.preset].resources]
+  const filter = await changeFilter(scope, cluster, { ...input, resource })
+  const header: Header = {
+    cluster: name,
+    exportedAt: timeOf(scope.nowMs),
+    etcdscopeVersion: scope.version,
+    filters: { ...filters, resource },
+    from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
+    to: timeOf(filter.toMs ?? scope.nowMs),
+    // It is read after the cluster's position, so it covers every exported change.
+    chainHead: await scope.reader.chainHead(cluster),
+    ...(await limitationsOf(scope, cluster, filter)),
+  }
+  return {
+    fileName: `${name}-${filters.preset ?? 'changes'}-${header.exportedAt.replace(/[-:]|\.\d+/g, '')}.${format}`,
+    mediaType: formats[format].mediaType,
+    pieces: pieces(scope, cluster, filter, formats[format], header),
+  }
+}
+
+async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, format: Format, header: Header) {
+  yield format.header(header)
+  const kinds = await kindNames(scope, cluster)
+  const totals = { changes: 0, estimatedTimes: 0, withoutAuthor: 0 }
+  for await (const rows of matchingRows(scope, cluster, filter)) {
+    const byOf = await authorsOf(scope, cluster, rows)
+    for (let from = 0; from < rows.length; from += concurrentValues) {
+      const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
+        ...changeItem(row, kinds, byOf(row)),
+        ...(await changedFields(scope.reader, cluster, row)),
+      }))
+      for (const change of await Promise.all(changes)) {
+        totals.changes++
+        if (change.atSource !== 'observed') totals.estimatedTimes++
+        if (change.by === undefined || change.by.certainty === 'oneOf') totals.withoutAuthor++
+        yield format.change(change)
+      }
+    }
+  }
+  yield format.footer(totals)
+}
+
+async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFilter): AsyncGenerator<ChangeRow[]> {
+  for (const { epoch, storedRevision } of cluster.epochs) {
+    if ((filter.epoch ?? epoch) !== epoch) continue
+    const toRevision = minBigInt(filter.toRevision ?? storedRevision, storedRevision)
+    for (let after: ChangeRow | null = null; ; ) {
+      scope.signal?.throwIfAborted()
+      const page = { order: 'asc', limit: rowsPerRead, after } as const
+      const rows: ChangeRow[] = await scope.reader.changes(cluster, { ...filter, epoch, toRevision }, page)
+      yield rows
+      if (rows.length < rowsPerRead) break
+      after = rows.at(-1) ?? null
+    }
+  }
+}

@@ -1,0 +1,106 @@
+import type { Change } from '../../contract'
+import { csvLine } from '../../core/csv'
+import { stringifyExactJson } from '../../core/exactJson'
+import type { ChangedFields } from './changedFields'
+import type { limitationsOf } from './limitations'
+
+/** docs/guides/auditing.md describes both formats. */
+
+export interface Header extends Awaited<ReturnType<typeof limitationsOf>> {
+  readonly cluster: string
+  readonly exportedAt: string
+  readonly etcdscopeVersion: string
+  readonly filters: Readonly<Record<string, unknown>>
+  readonly from: string | null
+  readonly to: string
+  readonly chainHead: string | null
+}
+
+export interface Totals {
+  changes: number
+  estimatedTimes: number
+  withoutAuthor: number
+}
+
+export interface Format {
+  readonly mediaType: string
+  header(header: Header): string
+  change(change: Change & ChangedFields): string
+  footer(totals: Totals): string
+}
+
+const ndjsonLine = (type: string, content: object) => `${stringifyExactJson({ type, ...content })}\n`
+
+const ndjson: Format = {
+  mediaType: 'application/x-ndjson; charset=utf-8',
+  header: (header) => ndjsonLine('export', header),
+  change: (change) => ndjsonLine('change', change),
+  footer: (totals) => ndjsonLine('end', totals),
+}
+
+const columns = [
+  ...['type', 'time', 'time_estimated', 'epoch', 'revision', 'operation', 'resource', 'namespace', 'name', 'summary'],
+  ...['user', 'impersonated_user', 'client', 'confidence', 'candidates', 'field_manager', 'key', 'fields', 'note'],
+] as const
+
+/** Statements about the export are rows too, because CSV has no comments. */
+const row = (cells: Partial<Record<(typeof columns)[number], string | null | undefined>>) =>
+  `${csvLine(columns.map((column) => cells[column] ?? ''))}\r\n`
+
+const csv: Format = {
+  mediaType: 'text/csv; charset=utf-8',
+  header: ({ cluster, exportedAt, etcdscopeVersion, filters, from, to, chainHead, gaps, warnings }) =>
+    [
+      // Excel needs the byte order mark to read UTF-8.
+      `\ufeff${csvLine(columns)}\r\n`,
+      row({
+        type: 'export',
+        time: exportedAt,
+        summary: `Changes in cluster ${cluster} from ${from ?? 'the start of the history'} to ${to}.`,
+        note: `Filters: ${JSON.stringify(filters)}. Gaps: ${gaps.length}. Chain head: ${chainHead ?? 'none'}. etcdscope ${etcdscopeVersion}.`,
+      }),
+      ...gaps.map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) =>
+        row({
+          type: 'gap',
+          epoch: String(epoch),
+          summary: `Revisions ${fromRevision} to ${toRevision} are not recorded: ${reason}.`,
+          key: keyPrefixes?.join(' '),
+        }),
+      ),
+      ...warnings.map((summary) => row({ type: 'warning', summary })),
+    ].join(''),
+  change({ by, ...change }) {
+    const author = by?.certainty === 'oneOf' ? undefined : by
+    const candidates = by?.certainty === 'oneOf' ? [by, ...(by.alternatives ?? [])] : []
+    return row({
+      type: 'change',
+      time: change.at,
+      time_estimated: String(change.atSource !== 'observed'),
+      epoch: String(change.epoch),
+      revision: change.revision,
+      operation: change.op,
+      resource: change.resource,
+      namespace: change.namespace,
+      name: change.name,
+      summary: change.summary,
+      user: author?.user,
+      impersonated_user: author?.actingAs,
+      client: author?.tool,
+      confidence: by?.certainty ?? 'unknown',
+      candidates: candidates
+        .map(({ user, actingAs }) => (actingAs === null ? user : `${user} as ${actingAs}`))
+        .join('; '),
+      field_manager: change.manager,
+      key: change.key ?? `base64:${change.keyBase64}`,
+      fields: stringifyExactJson(change.fields),
+      note: change.note,
+    })
+  },
+  footer: ({ changes, estimatedTimes, withoutAuthor }) =>
+    row({
+      type: 'end',
+      summary: `Changes: ${changes}. With an estimated time: ${estimatedTimes}. Without a single known author: ${withoutAuthor}.`,
+    }),
+}
+
+export const formats = { csv, ndjson }

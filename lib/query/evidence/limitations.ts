@@ -1,0 +1,48 @@
+import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
+import { stateCoverage } from '../common/coverage'
+import { timeOf } from '../common/instant'
+import { snapshotOf } from '../common/recordedSnapshot'
+import type { Scope } from '../common/scope'
+import { thinnedSince } from '../common/thinned'
+
+/** A live collector confirms its position every few seconds. */
+const currentWithinMs = 10_000
+
+/** Everything that can make an export of the history incomplete. */
+export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: ChangeFilter) {
+  const { fromMs = Number.NEGATIVE_INFINITY, toMs = scope.nowMs } = filter
+  const inRange = ({ epoch, fromRevision, toRevision, beforeMs, afterMs, atMs }: GapRow) =>
+    (filter.epoch ?? epoch) === epoch &&
+    toRevision >= (filter.fromRevision ?? toRevision) &&
+    fromRevision <= (filter.toRevision ?? fromRevision) &&
+    Math.max(atMs, afterMs ?? atMs) >= fromMs &&
+    (beforeMs ?? toMs) <= toMs
+  const gaps = cluster.gaps.filter(inRange).map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) => ({
+    epoch,
+    fromRevision: String(fromRevision),
+    toRevision: String(toRevision),
+    reason,
+    keyPrefixes: keyPrefixes ?? null,
+  }))
+
+  const snapshot = snapshotOf(cluster, scope.nowMs)
+  const firstMs = cluster.epochs[0]?.firstMs ?? null
+  const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
+  const warnings = [
+    firstMs === null ? 'Nothing has been recorded.' : null,
+    firstMs !== null && firstMs > fromMs ? `The history starts at ${timeOf(firstMs)}.` : null,
+    lastMs !== null && lastMs < Math.min(toMs, scope.nowMs) - currentWithinMs
+      ? `The history ends at ${timeOf(lastMs)}.`
+      : null,
+    snapshot?.document.error ? `The collector reports: ${snapshot.document.error}` : null,
+    ...cluster.epochs
+      .slice(1)
+      .filter(({ startedMs }) => startedMs >= fromMs && startedMs <= toMs)
+      .map(({ epoch, startedMs, reason }) => `Epoch ${epoch} started at ${timeOf(startedMs)}: ${reason}.`),
+    ...(await thinnedSince(scope, cluster, filter)).map(
+      ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
+    ),
+    (await scope.reader.auditSpan(cluster)) === null ? 'No audit events are stored, so no change has an author.' : null,
+  ]
+  return { gaps, warnings: warnings.filter((warning) => warning !== null) }
+}

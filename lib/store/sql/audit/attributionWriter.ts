@@ -1,0 +1,115 @@
+import type { Attribution, AuditStore, StoredRequest } from '../../audit'
+import { certaintyCodes, codeOf } from '../../codes'
+import { bigOf, numberOf, type Statements } from '../engine/statements'
+import { type PageReader, whoText } from './pages'
+
+type AttributionVerbs = Pick<
+  AuditStore,
+  'openPages' | 'closePages' | 'requestsOf' | 'requestsWithin' | 'saveAttributions'
+>
+
+interface Parts {
+  readonly statements: Statements
+  readonly pageOf: PageReader
+  write<T>(work: () => T): T
+  wordId(text: string): number
+}
+
+/** The API server's default request timeout. Pages are indexed by the time at which their requests ended. */
+const longestWriteMs = 60_000
+const rowsPerTransaction = 1_000
+
+export function createAttributionWriter({ statements, pageOf, write, wordId }: Parts): AttributionVerbs {
+  async function requestsOf(pages: readonly { id: number }[]): Promise<StoredRequest[]> {
+    const found: StoredRequest[] = []
+    for (const { id: page } of pages) {
+      for (const [place, request] of pageOf(page).entries()) {
+        if (!readVerbs.has(request.verb)) found.push({ page, place, request })
+      }
+      if (page % 20 === 0) await new Promise(setImmediate)
+    }
+    return found
+  }
+
+  function save(epochId: number, { revision, certainty, candidates }: Attribution): void {
+    const [first] = candidates
+    if (first === undefined) {
+      statements.run('DELETE FROM audit_match WHERE epoch_id = ? AND revision = ?').run(epochId, revision)
+      return
+    }
+    // A search for any of the candidates finds the change.
+    const whoId = wordId(candidates.map(({ request }) => whoText(request)).join('\t'))
+    statements
+      .run(
+        `INSERT OR REPLACE INTO audit_match (epoch_id, revision, page_id, place, certainty, who_id, alternatives)
+         VALUES (?, ?, ?, ?, ?, ?, ?)`,
+      )
+      .run(
+        epochId,
+        revision,
+        first.page,
+        first.place,
+        codeOf(certaintyCodes, certainty),
+        whoId,
+        alternativesOf(candidates),
+      )
+  }
+
+  return {
+    requestsOf,
+    async openPages(cluster, { before, limit }) {
+      const { lastMs, id } = before ?? { lastMs: Number.MAX_SAFE_INTEGER, id: 0 }
+      const rows = statements
+        .raw(
+          `SELECT id, first_ms, last_ms, requests FROM audit_page
+           WHERE cluster_id = ? AND joined = false AND (last_ms, id) < (?, ?) ORDER BY last_ms DESC, id DESC LIMIT ?`,
+        )
+        .all(cluster.id, lastMs, id, limit)
+      return rows.map((row) => {
+        const [id = 0, firstMs = 0, lastMs = 0, requests = 0] = row.map(numberOf)
+        return { id, firstMs, lastMs, requests }
+      })
+    },
+    async closePages(pages) {
+      if (pages.length === 0) return
+      const close = 'UPDATE audit_page SET joined = true WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))'
+      write(() => statements.run(close).run(JSON.stringify(pages.map(({ id }) => id))))
+    },
+    async requestsWithin(cluster, { fromMs, toMs }) {
+      const rows = statements
+        .raw('SELECT id FROM audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL')
+        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs) + longestWriteMs)
+      const found = await requestsOf(rows.map(([id]) => ({ id: numberOf(id) })))
+      return found.filter(({ request }) => request.atMs <= toMs && request.atMs + request.tookMs >= fromMs)
+    },
+    async saveAttributions(cluster, epoch, attributions) {
+      const epochRow = statements.raw('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
+      if (epochRow === undefined) return
+      const epochId = numberOf(epochRow[0])
+      const select = statements.big(
+        `SELECT revision, page_id, place, certainty, alternatives FROM audit_match
+         WHERE epoch_id = ? AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+      )
+      for (let from = 0; from < attributions.length; from += rowsPerTransaction) {
+        const part = attributions.slice(from, from + rowsPerTransaction)
+        const rows = select.all(epochId, JSON.stringify(part.map(({ revision }) => String(revision))))
+        const stored = new Map(rows.map(([revision, ...columns]) => [bigOf(revision), columns.join()]))
+        // A change is evaluated many times while its requests arrive, usually with the same result.
+        const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
+        if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))
+        await new Promise(setImmediate)
+      }
+    },
+  }
+}
+
+const readVerbs = new Set(['get', 'list', 'watch'])
+
+function alternativesOf([, ...others]: Attribution['candidates']): string | null {
+  return others.length === 0 ? null : JSON.stringify(others.map(({ page, place }) => [page, place]))
+}
+
+function columnsOf({ certainty, candidates }: Attribution): string | undefined {
+  const [first] = candidates
+  return first && [first.page, first.place, codeOf(certaintyCodes, certainty), alternativesOf(candidates)].join()
+}

@@ -1,0 +1,22 @@
+/** The file for `--audit-webhook-config-file`. The API server resolves relative paths against its directory. */
+export function auditWebhookFile(url: string, needsToken: boolean): string {
+  const authority = url.startsWith('https:')
+    ? '      # Remove this line if a public CA signed the certificate.\n      certificate-authority: etcdscope-ca.crt\n'
+    : ''
+  return `apiVersion: v1
+kind: Config
+clusters:
+  - name: etcdscope
+    cluster:
+      server: ${url}
+${authority}users:
+  - name: apiserver
+    user:${needsToken ? '\n      tokenFile: etcdscope-token' : ' {}'}
+contexts:
+  - name: audit
+    context:
+      cluster: etcdscope
+      user: apiserver
+current-context: audit
+`
+}

@@ -1,0 +1,34 @@
+import type { AuditRequestItem, Change } from '../contract'
+
+/** `shop/deployer` for `system:serviceaccount:shop:deployer`. */
+export function shortUser(user: string): string {
+  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user)
+  return account === null ? user : `${account[1]}/${account[2]}`
+}
+
+export function personOf({ user, actingAs }: Pick<AuditRequestItem, 'user' | 'actingAs'>): string {
+  const name = user === '' ? 'unknown user' : shortUser(user)
+  return actingAs === null ? name : `${name} as ${shortUser(actingAs)}`
+}
+
+/** Names every candidate, so that a guess never reads as a fact. */
+export function authorOf(by: NonNullable<Change['by']>): string {
+  if (by.certainty !== 'oneOf') return personOf(by)
+  const others = by.alternatives?.map(personOf) ?? []
+  // The count comes first, because a narrow column cuts the text off.
+  return others.length === 0
+    ? `possibly ${personOf(by)}`
+    : `one of ${others.length + 1}: ${[personOf(by), ...others].join(', ')}`
+}
+
+/** The user and client if the audit log has them, otherwise the field manager. */
+export function writerOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string | null {
+  if (by === undefined) return manager
+  return by.certainty === 'oneOf' || by.tool === '' ? authorOf(by) : `${authorOf(by)} with ${by.tool}`
+}
+
+export const certaintyText = {
+  exact: 'The audit event proves that this request made the change.',
+  likely: 'No other user’s request in the audit log fits this change.',
+  oneOf: 'Requests from several users fit this change.',
+} as const

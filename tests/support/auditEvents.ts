@@ -1,0 +1,39 @@
+import { requestOf } from '@/lib/audit/requestOf'
+import type { AuditRequest } from '@/lib/store'
+
+export interface EventOptions {
+  readonly user: string
+  readonly verb: string
+  readonly atMs: number
+  /** Empty for a `generateName` request. */
+  readonly name?: string
+  /** Defaults to `USER-cli`, which is also the field manager. */
+  readonly agent?: string
+  readonly subresource?: string
+  readonly code?: number
+  /** The resourceVersion that an update names. */
+  readonly replaces?: number
+  /** The resourceVersion in the response, at the RequestResponse level. */
+  readonly returns?: number
+}
+
+/** A request for a ConfigMap in the namespace `shop` that takes 10 ms. */
+export function configMapRequest(options: EventOptions): AuditRequest {
+  const { user, verb, atMs, name = 'menu', agent = `${user}-cli`, subresource, replaces, returns } = options
+  const request = requestOf({
+    level: returns === undefined ? 'Metadata' : 'RequestResponse',
+    auditID: `${user}-${verb}-${atMs}`,
+    stage: 'ResponseComplete',
+    verb,
+    requestURI: '/api/v1/namespaces/shop/configmaps',
+    user: { username: user },
+    userAgent: `${agent}/v1`,
+    objectRef: { resource: 'configmaps', namespace: 'shop', name, subresource, resourceVersion: replaces?.toString() },
+    responseStatus: { code: options.code ?? (verb === 'create' ? 201 : 200) },
+    responseObject: returns && { kind: 'ConfigMap', metadata: { name, resourceVersion: String(returns) } },
+    requestReceivedTimestamp: new Date(atMs).toISOString(),
+    stageTimestamp: new Date(atMs + 10).toISOString(),
+  })
+  if (request === null) throw new Error('The audit event was not accepted.')
+  return request
+}

@@ -1,0 +1,74 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { createAttributor } from '@/lib/audit/attribution/attributor'
+import { systemClock } from '@/lib/core/clock'
+import { type AuditRequest, openAuditStore, openReader, upgradeRecord } from '@/lib/store'
+import { configMapRequest } from '../../support/auditEvents'
+import { openTables } from '../../support/recordTables'
+import { unpackRecord } from '../../support/releasedRecord'
+import { change, temporaryFolder, testRecord } from '../store/recordFixture'
+
+const { signal } = new AbortController()
+const startMs = 1_700_000_000_000
+const users = ['mira', 'otto', 'robot']
+
+/** Three users take turns with one client. Before every fifth write, the previous user sends a no-op. */
+const writes = Array.from({ length: 30 }, (_, index) => {
+  const atMs = startMs + index * 2_000
+  const request = (turn: number, atMs: number) =>
+    configMapRequest({ user: users[turn % 3], verb: index === 0 ? 'create' : 'patch', agent: 'kubectl', atMs })
+  return {
+    requests: [request(index, atMs), ...(index % 5 === 4 ? [request(index - 1, atMs - 50)] : [])],
+    change: change({
+      ...{ revision: BigInt(index + 1), op: index === 0 ? 'create' : 'update', atMs: atMs + 15, manager: 'kubectl' },
+      ...{ key: Buffer.from('/registry/configmaps/shop/menu'), createRevision: 1n, version: BigInt(index + 1) },
+      ...{ resource: 'configmaps', namespace: 'shop', name: 'menu' },
+    }),
+  }
+})
+const changes = writes.map((write) => write.change)
+const requests = writes.flatMap((write) => write.requests)
+const expected = writes.map(({ requests }) => requests.map(({ user }) => user).sort())
+
+type Step = { requests: AuditRequest[] } | { changes: typeof changes }
+const oneByOne = (list: AuditRequest[]): Step[] => list.map((request) => ({ requests: [request] }))
+
+it.each<[string, Step[]]>([
+  ['after the changes', [{ changes }, { requests }]],
+  ['before the changes', [{ requests }, ...changes.map((one) => ({ changes: [one] }))]],
+  ['with the changes', writes.flatMap(({ requests, change }) => [{ changes: [change] }, { requests }])],
+  ['newest first', [{ changes }, ...oneByOne(requests.toReversed())]],
+  ['twice', [{ changes }, { requests: requests.slice(10) }, ...oneByOne(requests)]],
+])('finds the same authors if requests arrive %s, with a restart after each step', async (_name, steps) => {
+  const { reader, cluster, databaseUrl, append } = await testRecord()
+  const store = await openAuditStore({ databaseUrl, clock: systemClock })
+  onTestFinished(() => store.close())
+  for (const step of steps) {
+    await ('changes' in step ? append(step.changes) : store.append(cluster, step.requests))
+    await createAttributor({ reader, store, cluster, signal }).run()
+  }
+  const authors = await reader.authorsOf(
+    cluster,
+    changes.map(({ revision }) => ({ epoch: 1, revision })),
+  )
+  authors.sort((a, b) => Number(a.revision - b.revision))
+  expect(authors.map((one) => [one.request, ...one.alternatives].map(({ user }) => user).sort())).toEqual(expected)
+})
+
+it('evaluates the authors in a format 5 database again, and leaves both hash chains intact', async () => {
+  const { databaseUrl, folder } = unpackRecord('5', temporaryFolder())
+  await upgradeRecord({ databaseUrl, clock: systemClock })
+  const reader = await openReader({ databaseUrl })
+  const store = await openAuditStore({ databaseUrl, clock: systemClock })
+  const tables = openTables(`${folder}/etcdscope.db`)
+  onTestFinished(async () => void (await Promise.all([reader.close(), store.close(), tables.close()])))
+  const [cluster] = await reader.clusters()
+  const count = (where: string) => Number(tables.cell(`SELECT count(*) FROM audit_match WHERE ${where}`))
+  const [before, head] = [count('true'), await reader.verifyAudit(cluster)]
+  expect(count('certainty = 0')).toBe(0)
+
+  await createAttributor({ reader, store, cluster, signal }).run()
+  expect(count('certainty = 0')).toBeGreaterThan(100)
+  expect(count('true')).toBeGreaterThan(before * 0.95)
+  expect(await reader.verifyAudit(cluster)).toEqual({ ...head, firstBad: null })
+  expect((await reader.verify(cluster)).firstBad).toBeNull()
+})
