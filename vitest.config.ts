@@ -1,4 +1,3 @@
-import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
 import { prepareEnvironment } from './tests/support/environment.ts'
 import { requirementTags } from './tests/support/requirements.ts'
@@ -12,16 +11,18 @@ const suite = (name: string, options: TestUserConfig) => ({
 
 /** These suites are bound by CPU. A worker keeps its modules, because loading them takes longer than most files run. */
 const inProcess = { maxWorkers: '100%', isolate: false, sequence: { groupOrder: 1 } }
-/** These suites spend most of their time waiting for other processes, so they use more workers than two cores. */
-const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 2 } }
+/** These suites spend most of their time waiting for other processes, so they use one worker more than two cores. */
+const withProcesses = { maxWorkers: 3, sequence: { groupOrder: 2 } }
 
 export default defineConfig({
-  resolve: { alias: { '@': fileURLToPath(new URL('.', import.meta.url)) } },
   test: {
     tags: requirementTags(),
+    // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    execArgv: ['--import', 'tsx'],
     // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
-    testTimeout: 180_000,
-    hookTimeout: 180_000,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     expect: { poll: { timeout: 30_000 } },
     projects: [
       suite('unit', inProcess),

@@ -1,5 +1,7 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
+import { at } from './project.mjs'
 import { main, say, seconds } from './runStep.mjs'
 import { runSuites } from './suites.mjs'
 import { summarize } from './testResults.mjs'
@@ -16,12 +18,13 @@ const scripts = {
   verify: async () => [...(await allChecks()), await runSuites(['unit'], { args })],
   async acceptance() {
     await prepare({ webUi: true })
-    return [await runSuites(['acceptance'], { args, env: { ETCDSCOPE_TEST_LONG: '1' } })]
+    const files = args.length > 0 ? args : scalableTests()
+    return [await runSuites(allSuites, { args: files, env: { ETCDSCOPE_TEST_LONG: '1' } })]
   },
   async test() {
     if (args.length > 0) {
       await prepare({ webUi: true })
-      return [await runSuites(['unit', 'simulation', ...productSuites], { args })]
+      return [await runSuites(allSuites, { args })]
     }
     const first = [...(await allChecks()), await runSuites(['unit', 'simulation'])]
     await prepare({ webUi: true })
@@ -30,6 +33,13 @@ const scripts = {
 }
 /** These need the built product or an external program. */
 const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
+const allSuites = ['unit', 'simulation', ...productSuites]
+
+/** The test files that have a long version. */
+const scalableTests = () =>
+  readdirSync(at('tests'), { recursive: true, encoding: 'utf8' })
+    .map((file) => at('tests', file))
+    .filter((file) => file.endsWith('.test.ts') && readFileSync(file, 'utf8').includes('support/longRun'))
 
 await main(async () => {
   const run = scripts[script]

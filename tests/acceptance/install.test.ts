@@ -49,7 +49,10 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-async function start(command: readonly string[], options: Omit<StartOptions, 'newcomer'> & { newcomer?: Newcomer }): Promise<StartedProgram> {
+async function start(
+  command: readonly string[],
+  options: Omit<StartOptions, 'newcomer'> & { newcomer?: Newcomer },
+): Promise<StartedProgram> {
   const program = await startProgram(command, { newcomer, ...options })
   started.push(program)
   process.stderr.write(`${command.join(' ')}: the first page after ${Math.round(program.readyMs)} ms\n`)

@@ -56,7 +56,7 @@ const screens = [
   { path: '/c/default/workloads', title: 'Workloads', words: /No workloads at this moment/ },
   { path: '/c/default/history', title: 'History', words: /app\/items/ },
   { path: '/history', title: 'History', words: /app\/items/ },
-  { path: '/c/default/history/requests', title: 'History', words: /No audit log is taken in/ },
+  { path: '/c/default/history/requests', title: 'History', words: /No audit events have been received/ },
   { path: '/c/default/keys', title: 'Keys', words: /\d+ keys/ },
   { path: '/c/default/compare?from=2', title: 'Compare', words: /created/ },
   { path: '/c/default/record', title: 'Record', words: /Complete: no gap/ },

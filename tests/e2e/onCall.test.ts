@@ -153,4 +153,4 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   const ended = () => receiver.requests.filter(({ path, body }) => path === '/slack' && /RESOLVED/.test(body))
   await until('the end to be told', () => ended().length > 0, 60_000)
   expect(counts()).toEqual(each(2))
-}, 240_000)
+})

@@ -35,7 +35,7 @@ beforeAll(async () => {
   harness = await createCollectorHarness(cluster)
   await harness.start()
   alerts = await startAlerts(harness.databaseUrl, rules)
-}, 60_000)
+})
 
 afterAll(async () => {
   client?.close()
@@ -53,7 +53,7 @@ it('an alert that is pending when the engine stops fires once, after its whole h
   expect(fired.atMs - pending.atMs).toBeGreaterThanOrEqual(6_000)
   const steps = (await alerts.steps()).filter(({ alert }) => alert.rule === 'Slowly')
   expect(steps.map(({ kind }) => kind)).toEqual(['pending', 'firing'])
-}, 40_000)
+})
 
 it('each changed key is an alert of its own within half a second of the put', async () => {
   const waits: number[] = []
@@ -71,7 +71,7 @@ it('each changed key is an alert of its own within half a second of the put', as
   expect(changed).toHaveLength(12)
   // The middle one: the goal is 500 ms for 99 of 100, which the bench measures on a quiet machine.
   expect(waits.sort((a, b) => a - b)[6]).toBeLessThan(500)
-}, 60_000)
+})
 
 it('a collector that is gone is told by what it no longer says', async () => {
   const fromMs = Date.now()
@@ -82,4 +82,4 @@ it('a collector that is gone is told by what it no longer says', async () => {
   await harness.start()
   await alerts.step('Behind', 'resolved', fromMs)
   await alerts.step('Unreachable', 'resolved', fromMs)
-}, 90_000)
+})

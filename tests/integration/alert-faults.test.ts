@@ -63,7 +63,7 @@ beforeAll(async () => {
   reader = await harness.reader()
   alerts = await startAlerts(harness.databaseUrl, rules)
   await settled()
-}, 60_000)
+})
 
 afterAll(async () => {
   client?.close()
@@ -161,7 +161,7 @@ describe('a fault of a real cluster', () => {
     expect(changes.length).toBeGreaterThanOrEqual(1)
     expect(await stepped('firing', fromMs)).not.toContain('Churn')
     expect(await stepped('pending', fromMs)).not.toContain('etcdUnexplainedLeaderChurn')
-  }, 60_000)
+  })
 
   it('SIGKILL of the leader: member down, quorum at risk, and its restart stands first', async () => {
     const fromMs = Date.now()
@@ -176,7 +176,7 @@ describe('a fault of a real cluster', () => {
     await firstCause(change, 'crash')
     await churnNames(change)
     await settled()
-  }, 60_000)
+  })
 
   it('SIGSTOP of the leader: member down, then churn with its term, and the freeze stands first', async () => {
     const fromMs = Date.now()
@@ -193,7 +193,7 @@ describe('a fault of a real cluster', () => {
     await churnNames(change)
     await firstCause(change, 'freeze')
     await settled()
-  }, 60_000)
+  })
 
   it('the leader cut off from its peers: it has no leader, churn, and the partition stands first', async () => {
     const fromMs = Date.now()
@@ -211,7 +211,7 @@ describe('a fault of a real cluster', () => {
     }
     await settled()
     expect(await stepped('firing', fromMs)).not.toContain('MemberDown')
-  }, 60_000)
+  })
 
   it('a slow disk raises an alert for the member whose fsync is slow', { tags: ['strace'] }, async () => {
     const [member] = cluster.members
@@ -253,7 +253,7 @@ describe('a fault of a real cluster', () => {
     const alarm = await alerts.step('Alarm', 'firing', fromMs)
     expect(alarm.alert.labels.type).toBe('NOSPACE')
     await alerts.step('etcdDatabaseQuotaLowSpace', 'pending', fromMs)
-  }, 60_000)
+  })
 })
 
 async function fires(rule: string): Promise<boolean> {

@@ -11,6 +11,7 @@ import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type FakeApiserver, startApiserver } from '../support/apiserver'
 import type { ApiserverModel, ServedChange } from '../support/apiserverModel'
 import { testClusterName } from '../support/collectorHarness'
+import { byRun } from '../support/longRun'
 import { everythingTold, prefixOfPath, recordedModel } from '../support/recordedApiserver'
 import { type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
 import { readRecordedStreams } from '../support/recordedStreams'
@@ -174,54 +175,57 @@ function told({ revision, ordinal, op, key, resource, namespace, name, manager, 
 }
 
 describe('a hostile way to the apiserver', () => {
-  it.each([1, 2, 3])('cuts, 410s, refusals, silence: nothing is lost or invented (seed %i)', async (seed) => {
-    const random = seededRandom(seed)
-    const model = recordedModel(streams)
-    const paths = [...model.kinds.keys()]
-    const pick = () => paths[Math.floor(random() * paths.length)] ?? ''
-    const { server, recording } = await begin(model, 300n)
-    const end = 4_000n
-    const last = model.changes.findIndex(({ revision }) => revision > end)
-    model.changes.splice(last)
-    model.head = model.changes.at(-1)?.revision ?? 0n
-    const deeds: (() => unknown)[] = [
-      () => server.cut(),
-      () => server.endWatches(),
-      () => server.bookmark(),
-      () => server.bookmark(),
-      () => server.cutInLine(pick()),
-      () => server.stall(pick(), true),
-      () => paths.map((path) => server.stall(path, false)),
-      () => server.refuse({ status: 500, times: 3, match: ({ watch }) => watch }),
-      () => server.refuse({ status: 429, times: 2, headers: { 'retry-after': '0.05' }, match: ({ watch }) => watch }),
-      () => {
-        server.forget(server.told(), random() < 0.5 ? 'status' : 'event')
-        server.cut()
-      },
-    ]
-    while (server.told() < model.head) {
-      const next = server.told() + BigInt(1 + Math.floor(random() * 120))
-      server.tellThrough(next < model.head ? next : model.head)
-      const deed = deeds[Math.floor(random() * deeds.length)]
-      try {
-        deed?.()
-      } catch {
-        // Nothing follows on that path: there is no line to cut.
+  it.each(byRun([1], [1, 2, 3]))(
+    'cuts, 410s, refusals, silence: nothing is lost or invented (seed %i)',
+    async (seed) => {
+      const random = seededRandom(seed)
+      const model = recordedModel(streams)
+      const paths = [...model.kinds.keys()]
+      const pick = () => paths[Math.floor(random() * paths.length)] ?? ''
+      const { server, recording } = await begin(model, 300n)
+      const end = 4_000n
+      const last = model.changes.findIndex(({ revision }) => revision > end)
+      model.changes.splice(last)
+      model.head = model.changes.at(-1)?.revision ?? 0n
+      const deeds: (() => unknown)[] = [
+        () => server.cut(),
+        () => server.endWatches(),
+        () => server.bookmark(),
+        () => server.bookmark(),
+        () => server.cutInLine(pick()),
+        () => server.stall(pick(), true),
+        () => paths.map((path) => server.stall(path, false)),
+        () => server.refuse({ status: 500, times: 3, match: ({ watch }) => watch }),
+        () => server.refuse({ status: 429, times: 2, headers: { 'retry-after': '0.05' }, match: ({ watch }) => watch }),
+        () => {
+          server.forget(server.told(), random() < 0.5 ? 'status' : 'event')
+          server.cut()
+        },
+      ]
+      while (server.told() < model.head) {
+        const next = server.told() + BigInt(1 + Math.floor(random() * 120))
+        server.tellThrough(next < model.head ? next : model.head)
+        const deed = deeds[Math.floor(random() * deeds.length)]
+        try {
+          deed?.()
+        } catch {
+          // Nothing follows on that path: there is no line to cut.
+        }
+        if (random() < 0.4) await new Promise(setImmediate)
+        if (random() < 0.2) await until('the watches to come back', () => server.openWatches.length > 0)
       }
-      if (random() < 0.4) await new Promise(setImmediate)
-      if (random() < 0.2) await until('the watches to come back', () => server.openWatches.length > 0)
-    }
-    for (const path of paths) server.stall(path, false)
-    await recording.recorded(model.head)
-    // Late ones come when their stream is back; a bookmark then says that nothing is behind.
-    await until('every watch to be open', () => server.openWatches.length === paths.length, 30_000)
-    server.bookmark()
-    const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
-    await until('every resource to be told', async () =>
-      [...(await cursors()).values()].every((at) => at >= model.head),
-    )
-    await expectEqualsModel(recording, model)
-  })
+      for (const path of paths) server.stall(path, false)
+      await recording.recorded(model.head)
+      // Late ones come when their stream is back; a bookmark then says that nothing is behind.
+      await until('every watch to be open', () => server.openWatches.length === paths.length, 30_000)
+      server.bookmark()
+      const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
+      await until('every resource to be told', async () =>
+        [...(await cursors()).values()].every((at) => at >= model.head),
+      )
+      await expectEqualsModel(recording, model)
+    },
+  )
 
   it('a restart of the apiserver that lost nothing leaves no gap', async () => {
     const model = smallCluster()

@@ -114,7 +114,7 @@ beforeAll(async () => {
   const [gap] = (await recordedCluster(recording.reader, testClusterName)).gaps
   await recordThroughEtcd(gap?.atMs ?? 0)
   await derive(etcd, ownership)
-}, 60_000)
+})
 
 afterAll(async () => {
   await recording.dispose()

@@ -45,13 +45,16 @@ function heldState(endpoints: readonly string[]) {
 }
 
 async function expectSameState(harness: CollectorHarness, reader: RecordReader, endpoints: readonly string[]) {
-  const { revision, state } = await heldState(endpoints)
+  // The demo writes its first objects over several seconds.
+  const { revision, state } = await until('more than 100 keys', async () => {
+    const held = await heldState(endpoints)
+    return held.state.size > 100 && held
+  })
   await harness.recorded(revision)
   const cluster = await recordedCluster(reader, testClusterName)
   expect(cluster.epochs).toHaveLength(1)
   expect(cluster.gaps).toEqual([])
   expect(await recordedState(reader, cluster, 1, revision)).toEqual(state)
-  expect(state.size).toBeGreaterThan(100)
 }
 
 describe(`the demo without an etcd (seed ${seed})`, () => {

@@ -64,6 +64,8 @@ describe('collectors over one PostgreSQL', () => {
     const loads = [...clusters.values()].map(async ({ endpoints }, at) => {
       for (let round = 0; writing; round++) {
         await writeSeededLoad(endpoints, { seed: seed + at * 1_000 + round, operations: 100, leases: false })
+        // An unthrottled load would take the CPU that the collectors need.
+        await new Promise((resolve) => setTimeout(resolve, 400))
       }
     })
     for (let mishap = 0; mishap < mishaps; mishap++) {

@@ -22,7 +22,7 @@ beforeAll(async () => {
   await cluster.restoreSnapshot(saved('tuesday.db'), { first: saved('monday.db') })
   watching = watchMembers(cluster)
   await watching.settled()
-}, 90_000)
+})
 
 afterAll(async () => {
   await watching?.watch.stop()
@@ -48,4 +48,4 @@ it('the member that is alone is named by its revision, and the alarm that etcd r
       )
   await until('its sample', () => newest('etcdscope_alarm', { type: 'CORRUPT', member_id: '0' })?.value === 1)
   expect(newest('etcdscope_hash_agrees', { member: 'm1' })?.value).toBe(0)
-}, 60_000)
+})

@@ -33,7 +33,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     // The idle connection to the leader is opened after the first poll.
     const polls = watching.views.length
     await until('another poll', () => watching.views.length > polls)
-  }, 60_000)
+  })
 
   it('a killed leader is one unplanned change with its leaderless time, and its lane says down', async () => {
     const old = leaderName()
@@ -52,7 +52,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.member(old)).toMatchObject({ healthy: false, isLeader: false })
     expect(watching.member(old).error).toMatch(/\w+/)
     expect(watching.view().healthy).toBe(true)
-  }, 60_000)
+  })
 
   it('a leader move that was asked for is one planned change', async () => {
     const old = leaderName()
@@ -64,7 +64,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     ])
     expect(watching.view().leader?.sinceMs).not.toBeNull()
     expect(lanesOf(old)).not.toContain('down')
-  }, 60_000)
+  })
 
   it('a leader that is killed and back before the next look is unplanned all the same', async () => {
     const old = leaderName()
@@ -73,14 +73,14 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     await processOf(old).start()
     await until('the change', () => watching.writer.changes.length > 0, 15_000)
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
-  }, 60_000)
+  })
 
   it('a leader that is stopped gracefully hands over, and the change is planned', async () => {
     const old = leaderName()
     await processOf(old).stop()
     await until('the change', () => watching.writer.changes.length > 0)
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: true, transition: 'shutdown' }])
-  }, 60_000)
+  })
 
   it('a leader that hangs is voted out: unplanned', async () => {
     const old = leaderName()
@@ -93,7 +93,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
     await watching.settled()
     expect(watching.writer.changes).toHaveLength(1)
-  }, 60_000)
+  })
 
   it('a change that happened while nobody looked is recorded once at the next start', async () => {
     const now = watching.view()
@@ -111,5 +111,5 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     await watching.settled()
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
     expect(watching.writer.changes[0]?.leaderlessMs).toBeLessThan(30_000)
-  }, 60_000)
+  })
 })

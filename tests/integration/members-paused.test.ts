@@ -36,7 +36,7 @@ beforeAll(async () => {
   cluster = await startEtcd({ version: '3.5', members: 3 })
   folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-paused-'))
   bundle = await bundleCollector()
-}, 60_000)
+})
 
 afterAll(async () => {
   collector?.kill('SIGKILL')
@@ -87,4 +87,4 @@ it('draws a hole with its reason: no member down, no leader change, no alert', a
     const { firings } = await backtest({ ...options, rule: atOnce, elapsedMs: () => performance.now() })
     expect(firings, name).toEqual([])
   }
-}, 90_000)
+})

@@ -13,14 +13,14 @@ let watching: Watching
 
 beforeAll(async () => {
   cluster = await startEtcd({ version: '3.4', members: 3 })
-}, 60_000)
+})
 afterAll(async () => {
   await cluster?.stop()
 })
 beforeEach(async () => {
   watching = watchMembers(cluster)
   await watching.settled()
-}, 30_000)
+})
 afterEach(async () => {
   await watching?.watch.stop()
 })
@@ -101,7 +101,7 @@ describe('members of a real cluster', () => {
     const back = Date.now()
     await until('healthy again', () => watching.member(name).healthy)
     expect(Date.now() - back).toBeLessThan(2_000)
-  }, 30_000)
+  })
 
   it('a restarted member starts a new life of its counters: nothing negative, nothing huge, seen at once', async () => {
     const name = watching.view().members.find((m) => !m.isLeader)?.name ?? ''
@@ -125,7 +125,7 @@ describe('members of a real cluster', () => {
     for (const sample of index) expect(sample.value).toBeLessThan(30)
     const puts = increases.filter((s) => s.metric === 'etcd_mvcc_put_total')
     expect(puts.reduce((n, s) => n + s.value, 0)).toBe(0)
-  }, 40_000)
+  })
 
   it('an alarm is seen without asking raft for it', async () => {
     const small = await startEtcd({ version: '3.4', members: 1, args: ['--quota-backend-bytes', '65536'] })
@@ -142,7 +142,7 @@ describe('members of a real cluster', () => {
       await own.watch.stop()
       await small.stop()
     }
-  }, 40_000)
+  })
 })
 
 describe('endpoints that are wrong', () => {
@@ -213,5 +213,5 @@ describe('a user who may only read, on an etcd that shows Status to root alone',
       await own.watch.stop()
       await closed.stop()
     }
-  }, 60_000)
+  })
 })

@@ -119,7 +119,7 @@ describe('the exported rules on a real Prometheus', () => {
     await bothFire(['MemberDown m2', 'MemberDown m3', 'Missing ', 'NoLeader m1', 'OthersDown m3', 'SecondDown m2'])
     await Promise.all([1, 2].map((at) => cluster.members[at]?.start()))
     await bothFire(['Missing '])
-  }, 120_000)
+  })
 })
 
 it('the queries of the dashboard are PromQL', async () => {
@@ -238,5 +238,5 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
     } finally {
       await running.stop()
     }
-  }, 60_000)
+  })
 })

@@ -7,13 +7,14 @@ import { describeEachEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { byRun } from '../support/longRun'
 import { recordedCluster, recordedEvents, recordedState } from '../support/recordReading'
 import { writeSeededLoad } from '../support/seededLoad'
 
 /** Everything that etcd's own client witnesses is in the record: exactly once, in order, whole revisions. */
 
 describeEachEtcd('the history of etcd %s', (version) => {
-  describe.each([1, 3] as const)('with %i member(s)', (members) => {
+  describe.each(byRun<(1 | 3)[]>([version === '3.4' ? 1 : 3], [1, 3]))('with %i member(s)', (members) => {
     const seed = 20_261_122 + members
     let etcd: EtcdCluster
     let harness: CollectorHarness

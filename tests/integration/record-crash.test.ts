@@ -11,6 +11,7 @@ import { testClusterName } from '../support/collectorHarness'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { byRun } from '../support/longRun'
 import { recordedCluster, recordedEvents } from '../support/recordReading'
 import { writeSeededLoad } from '../support/seededLoad'
 import { seededRandom } from '../support/seededRandom'
@@ -19,7 +20,7 @@ import { until } from '../support/until'
 /** A collector killed with SIGKILL at random moments, again and again, loses nothing and stores nothing twice. */
 
 const seed = 1_122
-const kills = 20
+const kills = byRun(8, 20)
 
 describe('a collector that is killed', () => {
   let etcd: EtcdCluster
@@ -51,6 +52,7 @@ describe('a collector that is killed', () => {
     const load = (async () => {
       for (let round = 0; writing; round++) {
         await writeSeededLoad(etcd.endpoints, { seed: seed + round, operations: 200, leases: false })
+        await new Promise((resolve) => setTimeout(resolve, 100))
       }
     })()
     for (let kill = 0; kill < kills; kill++) {
@@ -79,5 +81,5 @@ describe('a collector that is killed', () => {
     expect(cluster.gaps).toEqual([])
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     await reader.close()
-  }, 180_000)
+  })
 })

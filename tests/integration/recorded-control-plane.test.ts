@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runHere } from '../support/commandLine'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
+import { byRun } from '../support/longRun'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../support/workloadRecord'
 
 /**
@@ -30,7 +31,7 @@ describe('the recorded cluster', () => {
     await record?.close()
   })
 
-  it.each(['1500', '4500', '12000'])('takes the file of revision %s', async (at) => {
+  it.each(byRun(['4500'], ['1500', '4500', '12000']))('takes the file of revision %s', async (at) => {
     const { out: file } = await runHere(['export', '/registry/', '--at', at], {
       env: { DATABASE_URL: record.databaseUrl },
     })

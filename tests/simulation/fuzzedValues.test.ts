@@ -58,7 +58,7 @@ it(`${inputs} mutated values neither throw, hang nor fill the memory (seed ${see
   expect(slowestMs).toBeLessThan(2_000)
   // What is thrown away is taken again: a value that made one allocate for what it claims to hold would show here.
   expect(peakBytes).toBeLessThan(512 * 1024 * 1024)
-}, 240_000)
+})
 
 it('deep nesting is refused, not followed', () => {
   // A CustomResourceDefinition whose schema nests `not` 5,000 times.

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { byRun } from '../support/longRun'
 import { judgeSeed } from './support/judgeSeed'
 import { openShelf, type Shelf } from './support/runWorld'
 
@@ -9,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => shelf.close())
 
 /** `SIMULATION_SEED=17` plays that one alone, `17-40` a row of them. */
-const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', '199']
+const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('79', '999')]
 const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i)
 
 it.each(seeds)('seed %i: the record is what happened', async (seed) => {

@@ -14,13 +14,14 @@ import { until } from './until'
 
 export interface ControlPlane {
   readonly etcd: EtcdCluster
+  readonly address: string
   readonly kubeconfig: string
   /** Answers what kubectl printed; rejects with its errors. `input` goes to its standard input. */
   kubectl(args: readonly string[], input?: string): Promise<string>
   /** The same, whatever its exit code: `create` on a list goes on after an object that it could not make. */
   tryKubectl(args: readonly string[], input?: string): Promise<KubectlAnswer>
   /** Stops the apiserver and starts it with these flags beside its own. */
-  restartApiserver(flags?: readonly string[]): Promise<void>
+  restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
   stop(): Promise<void>
 }
 
@@ -32,8 +33,13 @@ export interface KubectlAnswer {
 
 const token = 'token-of-the-test-administrator'
 
-/** `snapshot`: of an etcd whose cluster goes on here, without its controllers: they would tidy it up. */
-export async function startControlPlane(options: { readonly snapshot?: string } = {}): Promise<ControlPlane> {
+/**
+ * `snapshot`: of an etcd whose cluster goes on here, without its controllers: they would tidy it up.
+ * `users` are administrators with the tokens `token-of-NAME`.
+ */
+export async function startControlPlane(
+  options: { readonly snapshot?: string; readonly users?: readonly string[] } = {},
+): Promise<ControlPlane> {
   const binaries = {
     apiserver: program('kube-apiserver'),
     controllerManager: program('kube-controller-manager'),
@@ -47,7 +53,12 @@ export async function startControlPlane(options: { readonly snapshot?: string } 
   const [port = 0, managerPort = 0] = await freePorts(2)
   const address = `https://127.0.0.1:${port}`
   const kubeconfig = file('kubeconfig')
-  await writeFile(file('tokens.csv'), `${token},administrator,1,system:masters\n`)
+  await writeFile(
+    file('tokens.csv'),
+    [`${token},administrator,1`, ...(options.users ?? []).map((name) => `token-of-${name},${name},${name}`)]
+      .map((line) => `${line},system:masters\n`)
+      .join(''),
+  )
   await writeFile(kubeconfig, kubeconfigOf(address, certificates.caFile))
 
   const running = new Set<ChildProcess>()
@@ -60,10 +71,10 @@ export async function startControlPlane(options: { readonly snapshot?: string } 
     child.once('error', () => running.delete(child))
     return child
   }
-  const end = async (child: ChildProcess | null) => {
+  const end = async (child: ChildProcess | null, signal: NodeJS.Signals = 'SIGKILL') => {
     if (child === null || !running.has(child)) return
     const gone = new Promise((resolve) => child.once('exit', resolve))
-    child.kill('SIGKILL')
+    child.kill(signal)
     await gone
   }
   const killAll = () => {
@@ -116,6 +127,7 @@ export async function startControlPlane(options: { readonly snapshot?: string } 
     })
   const plane: ControlPlane = {
     etcd,
+    address,
     kubeconfig,
     tryKubectl,
     async kubectl(args, input) {
@@ -123,12 +135,12 @@ export async function startControlPlane(options: { readonly snapshot?: string } 
       if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${err}`)
       return out
     },
-    async restartApiserver(further = []) {
-      await end(apiserver)
+    async restartApiserver(further = [], signal = 'SIGKILL') {
+      await end(apiserver, signal)
       await startApiserver(further)
     },
     async stop() {
-      await Promise.all([...running].map(end))
+      await Promise.all([...running].map((child) => end(child)))
       process.off('exit', killAll)
       await etcd.stop()
     },

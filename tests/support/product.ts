@@ -28,7 +28,7 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const output: string[] = []
   let child: ChildProcess | null = null
-  let port = '0'
+  let [scheme, port] = ['http:', '0']
 
   const start = async () => {
     const started = spawn(process.execPath, [path.join(projectDir, 'dist/etcdscope.js'), 'serve'], {
@@ -49,7 +49,7 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
     for (const stream of [started.stdout, started.stderr]) {
       createInterface({ input: stream }).on('line', (line) => {
         output.push(line)
-        address ??= /address\s+(http:[^\s"]+)/.exec(line)?.[1] ?? null
+        address ??= /address\s+(https?:[^\s"]+)/.exec(line)?.[1] ?? null
       })
     }
     const found = await until(
@@ -60,8 +60,9 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
       },
       60_000,
     )
-    port = new URL(found).port
-    await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok ?? false, 30_000)
+    ;({ protocol: scheme, port } = new URL(found))
+    // A test that configures HTTPS brings its own client.
+    if (scheme === 'http:') await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok)
   }
   const stop = async () => {
     const was = child
@@ -73,7 +74,7 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
   }
   const product: Product = {
     get address() {
-      return `http://127.0.0.1:${port}`
+      return `${scheme}//127.0.0.1:${port}`
     },
     databaseUrl,
     output,

@@ -53,6 +53,7 @@ const finders = {
   'kube-controller-manager': () => findAll('kube-controller-manager')[0],
   // Older versions of Kustomize do not support components.
   kubectl: () => withVersion(findAll('kubectl'), /Kustomize Version: v[5-9]/, ['version', '--client']),
+  helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
 }
 

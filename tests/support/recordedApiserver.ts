@@ -42,6 +42,6 @@ export async function everythingTold(server: FakeApiserver, { writer, cluster }:
       const cursors = [...(await writer.resourceCursors(cluster, 1)).values()]
       return cursors.length === server.model.kinds.size && cursors.every((at) => at >= revision)
     },
-    60_000,
+    240_000,
   )
 }

@@ -30,6 +30,7 @@ const requirements = (): Requirement[] => [
     conda('kubernetes', 'kubernetes-server kubernetes-client'),
   ],
   ['kubectl', 'kubectl 1.27 or later', isInstalled('kubectl'), conda('kubectl', 'kubernetes-client')],
+  ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
   [
     'alertmanager',
@@ -62,7 +63,10 @@ const requirements = (): Requirement[] => [
 
 /** scripts/testResults.mjs lists the `missing` messages at the end of a run. */
 export function requirementTags() {
-  return requirements().map(([name, needs, isMet, enable]) => ({
+  // Vitest loads its configuration once per project, and looking for the programs takes about a second.
+  process.env.ETCDSCOPE_TEST_REQUIREMENTS ??= JSON.stringify(requirements())
+  const found: Requirement[] = JSON.parse(process.env.ETCDSCOPE_TEST_REQUIREMENTS)
+  return found.map(([name, needs, isMet, enable]) => ({
     name,
     description: `Needs ${needs}.`,
     ...(isMet ? {} : { skip: true, meta: { [`missing ${name}`]: `Needs ${needs}. To enable: ${enable}` } }),

@@ -2,15 +2,18 @@
 export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,
-  deadlineMs = 60_000,
+  deadlineMs = 120_000,
 ): Promise<Exclude<T, false | null | undefined>> {
-  const endMs = performance.now() + deadlineMs
+  const startMs = performance.now()
+  const endMs = startMs + deadlineMs
   for (;;) {
     const answer = await condition()
     if (answer !== false && answer !== null && answer !== undefined) {
       return answer as Exclude<T, false | null | undefined>
     }
     if (performance.now() > endMs) throw new Error(`Timed out after ${deadlineMs} ms waiting for ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    // A long wait polls less often, so that it does not take CPU from what it waits for.
+    const pauseMs = Math.min(250, Math.max(20, (performance.now() - startMs) / 5))
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }

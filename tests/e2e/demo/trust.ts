@@ -135,7 +135,7 @@ describe('a page that still loads', () => {
     await until('the next question', async () => release.length > 0)
     const strip = page.getByRole('region', { name: 'Leader changes' })
     await strip.waitFor()
-    expect(await strip.locator('.strip-row').first().innerText()).not.toContain('none')
+    expect(await strip.locator('.strip-row', { hasText: 'demo' }).innerText()).not.toContain('none')
     for (const go of release) go()
     await page.unroute(/.*/)
   })

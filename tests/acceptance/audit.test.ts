@@ -1,0 +1,90 @@
+// @module-tag etcd
+// @module-tag kubernetes
+// @module-tag helm
+
+import { chmodSync, readdirSync, statSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { byRun, isLongRun } from '../support/longRun'
+import { until } from '../support/until'
+import { clusters, startAuditedCluster } from './audit/auditedCluster'
+import { Driver } from './audit/driver'
+import { missingFrom, parseExport, score } from './audit/score'
+
+const { ACCEPTANCE_SEED = '1', ACCEPTANCE_AUDIT_LEVEL = 'Metadata' } = process.env
+const [writes, rounds] = [byRun(200, 2_000), byRun(1, 2)]
+
+it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`, { timeout: 1_200_000 }, async () => {
+  const cluster = await startAuditedCluster(ACCEPTANCE_AUDIT_LEVEL)
+  const { api, product, file, plane } = cluster
+  const read = async (route: string) => JSON.parse(await api(route))
+  const caughtUp = async () => {
+    const { metadata } = JSON.parse(await plane.kubectl(['create', 'namespace', `mark-${Date.now()}`, '-o', 'json']))
+    await until('both histories to be current', async () => {
+      const states = await Promise.all(clusters.map((name) => read(`clusters/${name}`)))
+      return states.every(
+        ({ state, storedRevision }) => state === 'live' && Number(storedRevision) >= Number(metadata.resourceVersion),
+      )
+    })
+    return metadata.resourceVersion
+  }
+  const fromRevision = await caughtUp()
+  chmodSync(file('audit.log'), 0o640)
+
+  const driver = new Driver(cluster, Number(ACCEPTANCE_SEED))
+  await driver.start()
+  const disturbances = [
+    () => driver.addDefinition(),
+    () => driver.runHelm(),
+    async () => {
+      const pid = await until('the collector', () => product.collectorPid())
+      process.kill(pid, 'SIGSTOP')
+      await Promise.all([driver.write(20), sleep(3_000)]).finally(() => process.kill(pid, 'SIGCONT'))
+    },
+    async () => {
+      await product.stop()
+      await driver.write(20)
+      await product.start()
+    },
+    // The short version has only the restart that enables auditing.
+    ...(isLongRun ? [cluster.restartApiserver] : []),
+  ]
+  const steps = Array.from({ length: rounds }, () => disturbances).flat()
+  for (const [index, disturb] of steps.entries()) {
+    await driver.write((writes - driver.truth.size) / (steps.length - index + 1))
+    await disturb()
+  }
+  await driver.write(writes - driver.truth.size)
+  const toRevision = await caughtUp()
+
+  const query = new URLSearchParams({ format: 'ndjson', fromRevision, toRevision })
+  const histories = () =>
+    Promise.all(clusters.map(async (name) => parseExport(await api(`clusters/${name}/changes/export?${query}`))))
+  // The API server retries the batches that it could not deliver during the restart for about 90 s.
+  let [etcd, apiserver] = await histories()
+  for (const endMs = Date.now() + 100_000; Date.now() < endMs; [etcd, apiserver] = await histories()) {
+    if ([etcd, apiserver].every((history) => score(history, driver.truth).counts.unknown === 0)) break
+    await sleep(4_000)
+  }
+
+  for (const [name, history] of Object.entries({ etcd, apiserver })) {
+    const { counts, wrong, uncontended, unattributed } = score(history, driver.truth)
+    const report = { ...counts, wrong, uncontended, unattributed, gaps: history.gaps }
+    process.stdout.write(`${name}: ${JSON.stringify(report, null, 1)}\n`)
+    expect.soft(wrong.exact, name).toEqual([])
+    expect.soft(wrong.likely.length + wrong.oneOf.length, name).toBeLessThan(counts.likely / 100)
+    expect.soft(uncontended, name).toBeGreaterThan(writes / 2)
+    // A short run has too few writes to measure one percent on a busy machine.
+    expect.soft(1 - unattributed.length / uncontended, name).toBeGreaterThanOrEqual(byRun(0.95, 0.99))
+  }
+  expect([missingFrom(etcd, apiserver), missingFrom(apiserver, etcd), etcd.gaps]).toEqual([[], [], []])
+  expect((await read('clusters/etcd/clients')).webhook.rejected).toEqual([])
+  expect(await api('clusters/etcd/changes/export?preset=rbac&from=-7d')).toContain(
+    'grants ClusterRole view to User eve',
+  )
+  expect(await api('clusters/etcd/changes/export?preset=secrets')).not.toMatch(/c4n4ry|YzRuNHJ5/)
+  if (!isLongRun) return
+  // The manual promises that read access outlives a rotation.
+  expect(readdirSync(plane.etcd.folder).some((name) => name.endsWith('.log.gz'))).toBe(true)
+  expect(statSync(file('audit.log')).mode & 0o777).toBe(0o640)
+})
