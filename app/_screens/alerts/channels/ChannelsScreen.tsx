@@ -1,7 +1,6 @@
 'use client'
 
 import { useMemo } from 'react'
-import { plural } from '@/app/_client/format'
 import { useChannels } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
