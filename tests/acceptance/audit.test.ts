@@ -63,12 +63,12 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
   // The API server retries the batches that it could not deliver during the restart for about 90 s.
   let [etcd, apiserver] = await histories()
   for (const endMs = Date.now() + 100_000; Date.now() < endMs; [etcd, apiserver] = await histories()) {
-    if ([etcd, apiserver].every((history) => score(history, driver.truth).counts.unknown === 0)) break
+    if ([etcd, apiserver].every((history) => score(history, driver).counts.unknown === 0)) break
     await sleep(4_000)
   }
 
   for (const [name, history] of Object.entries({ etcd, apiserver })) {
-    const { counts, wrong, uncontended, unattributed } = score(history, driver.truth)
+    const { counts, wrong, uncontended, unattributed } = score(history, driver)
     const report = { ...counts, wrong, uncontended, unattributed, gaps: history.gaps }
     process.stdout.write(`${name}: ${JSON.stringify(report, null, 1)}\n`)
     expect.soft(wrong.exact, name).toEqual([])

@@ -64,12 +64,8 @@ export function writerOf(
   // A second write within one second, or through the scale subresource, which records no time: who owns what changed?
   const recent = entries.filter((e) => e.time === last || e.time === '')
   const set = changed.filter((d) => d.after !== undefined)
-  return set.length === 0
-    ? null
-    : owner(
-        recent.filter((e) => set.every((d) => holds(e.fields, d.path))),
-        set,
-      )
+  const paths = set.map(({ path }) => path)
+  return set.length === 0 ? null : owner(ownersOf(recent, paths), set)
 }
 
 /**
@@ -79,8 +75,7 @@ export function writerOf(
 export function latestManager(object: JsonObject, setPaths: readonly (readonly string[])[]): string | null {
   const latest = writerOf(null, object, [])
   const tied = managersOf(object).filter(({ time }) => time === latest?.time)
-  const owners = tied.filter(({ fields }) => setPaths.every((path) => holds(fields, path)))
-  const [manager = null, ...others] = new Set(owners.map((entry) => entry.manager))
+  const [manager = null, ...others] = new Set(ownersOf(tied, setPaths).map((entry) => entry.manager))
   return others.length === 0 ? manager : null
 }
 
@@ -92,21 +87,31 @@ function owner(entries: readonly ManagerEntry[], changed: readonly Difference[])
   if (entries.length <= 1 || changed.length === 0) return entries.at(-1) ?? null
   const inStatus = changed.every((d) => d.path[0] === 'status')
   const points = (entry: ManagerEntry) => {
-    const held = changed.filter((d) => holds(entry.fields, d.path)).length / changed.length
+    const held = changed.filter((d) => ownedDepth(entry.fields, d.path) !== null).length / changed.length
     return held + ((entry.subresource === 'status') === inStatus ? 0.5 : 0)
   }
   return entries.reduce((best, e) => (points(e) >= points(best) ? e : best))
 }
 
 /**
- * A cheap look: all field names of the path occur in the set, down to one that is owned whole. List elements are keyed
- * there, not named.
+ * The entries that own all of the paths. `"f:labels":{}` can stand for a whole value, or for only the map that a manager
+ * created. An entry that names more of the path therefore takes precedence.
  */
-function holds(fields: string, path: readonly string[]): boolean {
-  for (const name of path) {
+function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly string[])[]): ManagerEntry[] {
+  const depths = entries.map(({ fields }) =>
+    paths.reduce((sum, path) => sum + (ownedDepth(fields, path) ?? Number.NEGATIVE_INFINITY), 0),
+  )
+  const deepest = Math.max(0, ...depths)
+  return entries.filter((_, index) => depths[index] === deepest)
+}
+
+/** How much of the path the field set names, or null if it does not own it. Searching the text avoids parsing it. */
+function ownedDepth(fields: string, path: readonly string[]): number | null {
+  for (const [index, name] of path.entries()) {
+    // List elements have keys instead of names.
     if (name.startsWith('[')) continue
-    if (!fields.includes(`"f:${name}"`)) return false
-    if (fields.includes(`"f:${name}":{}`)) return true
+    if (!fields.includes(`"f:${name}"`)) return null
+    if (fields.includes(`"f:${name}":{}`)) return index + 1
   }
-  return true
+  return path.length
 }

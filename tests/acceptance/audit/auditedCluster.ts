@@ -86,6 +86,6 @@ export async function startAuditedCluster(level: string) {
     '--shutdown-watch-termination-grace-period=1s',
   ]
   const restartApiserver = () => plane.restartApiserver(flags, 'SIGTERM')
-  await restartApiserver()
+  await plane.restartApiserver(flags, 'SIGKILL')
   return { plane, product, file, send, api, restartApiserver }
 }

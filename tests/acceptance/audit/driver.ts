@@ -9,14 +9,22 @@ import type { AuditedCluster, User } from './auditedCluster'
 
 export interface Truth {
   readonly user: User
-  /** Another user wrote the same object, or created one without a name, at about the same time. */
-  readonly isContended: boolean
+  readonly url: string
+  readonly atMs: number
 }
+
+const contentionMs = 500
 
 const core = '/api/v1/namespaces/audit'
 const bindings = '/apis/rbac.authorization.k8s.io/v1/namespaces/audit/rolebindings'
 /** Two users share a client, so that the field manager alone cannot tell them apart. */
 const agents = { alice: 'kubectl/v1.34.3', bob: 'kubectl/v1.34.3', robot: 'robot/v1', deployer: 'Helm/4' }
+
+/** A named creation is posted to the collection. */
+function targetOf(url: string, body?: { metadata?: { name?: string } }): string {
+  const name = body?.metadata?.name
+  return name === undefined || url.endsWith(`/${name}`) ? url : `${url}/${name}`
+}
 
 /** Makes seeded writes, and keeps the ground truth from the API server's responses. */
 export class Driver {
@@ -24,6 +32,8 @@ export class Driver {
   readonly truth = new Map<string, Truth>()
   readonly #cluster: AuditedCluster
   readonly #random: () => number
+  /** Every write request, including no-ops. */
+  readonly #sent: Truth[] = []
   readonly #objects: string[] = []
   #counter = 0
 
@@ -34,7 +44,12 @@ export class Driver {
 
   async start(): Promise<void> {
     await this.#write('alice', 'POST', '/api/v1/namespaces', { metadata: { name: 'audit' } })
-    for (let i = 0; i < 12; i++) await this.#create()
+    for (let i = 0; i < 30; i++) await this.#create()
+  }
+
+  /** Whether another user wrote to the same object, or also used `generateName`, at about the same time. */
+  isContended({ user, url, atMs }: Truth): boolean {
+    return this.#sent.some((one) => one.user !== user && one.url === url && Math.abs(one.atMs - atMs) <= contentionMs)
   }
 
   /** Makes at least this many more writes. */
@@ -46,11 +61,9 @@ export class Driver {
       () => this.#delete(),
       () => this.#afterNoOp(),
       () => this.#afterNoOp(),
-      () => this.#together((user, url) => this.#patch(user, url, true)),
+      () => this.#together((user, url) => this.#patch(user, url)),
       () =>
-        this.#together((user) =>
-          this.#write(user, 'POST', `${core}/configmaps`, { metadata: { generateName: 'g-' } }, true),
-        ),
+        this.#together((user) => this.#write(user, 'POST', `${core}/configmaps`, { metadata: { generateName: 'g-' } })),
     ]
     for (const end = this.truth.size + count; this.truth.size < end; ) {
       await this.#pick(operations)()
@@ -94,8 +107,9 @@ export class Driver {
     const metadata = { name: `o${++this.#counter}` }
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' }
     const [url, content] = this.#pick([
+      // The API server never tracks field managers for an object that was created empty.
       [`${core}/configmaps`, {}],
-      [`${core}/configmaps`, {}],
+      [`${core}/configmaps`, { data: { mode: 'on' } }],
       [`${core}/secrets`, { stringData: { password: 'c4n4ry' } }],
       [bindings, { roleRef, subjects: [{ kind: 'User', name: 'eve' }] }],
     ] as const)
@@ -103,8 +117,8 @@ export class Driver {
     this.#objects.push(`${url}/${metadata.name}`)
   }
 
-  #patch(user: User, url: string, isContended = false) {
-    return this.#write(user, 'PATCH', url, { metadata: { labels: { n: `${++this.#counter}` } } }, isContended)
+  #patch(user: User, url: string) {
+    return this.#write(user, 'PATCH', url, { metadata: { labels: { n: `${++this.#counter}` } } })
   }
 
   async #replace(): Promise<void> {
@@ -119,7 +133,7 @@ export class Driver {
     const [url = ''] = this.#objects.splice(Math.floor(this.#random() * this.#objects.length), 1)
     const user = this.#user()
     await this.#call(user, 'DELETE', url)
-    this.truth.set(`delete ${url.split('/').at(-1)}`, { user, isContended: false })
+    this.truth.set(`delete ${url.split('/').at(-1)}`, { user, url, atMs: Date.now() })
   }
 
   /** One user writes an object back unchanged, and another changes it 20 to 400 ms later. */
@@ -132,7 +146,7 @@ export class Driver {
       : this.#call(idle, 'PATCH', url, {}))
     if (metadata.resourceVersion !== object.metadata.resourceVersion) throw new Error(`The no-op changed ${url}.`)
     await sleep(20 + this.#random() * 380)
-    await this.#patch('alice', url, true)
+    await this.#patch('alice', url)
   }
 
   async #together(write: (user: User, url: string) => Promise<void>): Promise<void> {
@@ -140,9 +154,9 @@ export class Driver {
     await Promise.all([write('alice', url), write(this.#pick(['bob', 'robot']), url)])
   }
 
-  async #write(user: User, method: string, url: string, body: object, isContended = false): Promise<void> {
+  async #write(user: User, method: string, url: string, body: object): Promise<void> {
     const { metadata } = await this.#call(user, method, url, body)
-    this.truth.set(metadata.resourceVersion, { user, isContended })
+    this.truth.set(metadata.resourceVersion, { user, url: targetOf(url, body), atMs: Date.now() })
   }
 
   async #call(user: User, method: string, url: string, body?: object) {
@@ -153,6 +167,7 @@ export class Driver {
     }
     const response = await this.#cluster.send(method, `${this.#cluster.plane.address}${url}`, headers, body)
     if (response.status >= 300) throw new Error(`${method} ${url}: ${response.body}`)
+    if (method !== 'GET') this.#sent.push({ user, url: targetOf(url, body), atMs: Date.now() })
     return JSON.parse(response.body)
   }
 

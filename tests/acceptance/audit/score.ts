@@ -1,5 +1,5 @@
 import type { Change } from '@/lib/contract'
-import type { Truth } from './driver'
+import type { Driver } from './driver'
 
 export interface History {
   readonly gaps: readonly { fromRevision: string; toRevision: string; keyPrefixes: string[] | null }[]
@@ -16,20 +16,20 @@ export function parseExport(ndjson: string): History {
   return { gaps: header.gaps, changes: lines }
 }
 
-export function score({ changes }: History, truth: ReadonlyMap<string, Truth>) {
+export function score({ changes }: History, driver: Driver) {
   const counts = { exact: 0, likely: 0, oneOf: 0, unknown: 0 }
   const wrong: Record<string, string[]> = { exact: [], likely: [], oneOf: [] }
   const unattributed: string[] = []
   let uncontended = 0
-  for (const { op, name, revision, by, origin } of changes) {
-    const helm = name?.includes('helm') ? { user: 'deployer', isContended: false } : undefined
-    const known = helm ?? truth.get(op === 'delete' ? `delete ${name}` : revision)
+  for (const { op, resource, name, revision, by, origin, manager } of changes) {
+    const helm = name?.includes('helm') ? ({ user: 'deployer', url: '', atMs: 0 } as const) : undefined
+    const known = helm ?? driver.truth.get(op === 'delete' ? `delete ${name}` : revision)
     if (known === undefined) continue
     const candidates = by === undefined ? [] : [by, ...(by.alternatives ?? [])].map(({ user }) => user)
-    const text = `${revision} ${op} ${name} (${origin}) by ${known.user}: ${candidates.join(', ') || 'no author'}`
+    const text = `${revision} ${op} ${resource}/${name} (${origin}, ${manager}) by ${known.user}: ${candidates.join(', ') || 'no author'}`
     counts[by?.certainty ?? 'unknown']++
     if (by !== undefined && !candidates.includes(known.user)) wrong[by.certainty]?.push(text)
-    if (known.isContended) continue
+    if (driver.isContended(known)) continue
     uncontended++
     if (candidates.join() !== known.user) unattributed.push(text)
   }

@@ -63,7 +63,8 @@ it.each([
     const entry = (manager: string, fieldsV1: object) => ({ manager, time: '2026-01-05T09:00:00Z', fieldsV1 })
     const managedFields = [
       entry('labeller', { 'f:metadata': { 'f:labels': { '.': {}, 'f:a': {} } } }),
-      entry('rotator', { 'f:data': { '.': {}, 'f:key': {} } }),
+      // It created the labels map, and has lost its last label to the other manager.
+      entry('rotator', { 'f:data': { '.': {}, 'f:key': {} }, 'f:metadata': { 'f:labels': {} } }),
     ]
     const secret = (labels: object, key: string) =>
       JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { labels, managedFields }, data: { key } })
