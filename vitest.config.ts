@@ -1,4 +1,5 @@
 import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { prepareEnvironment } from './tests/support/environment.ts'
 import { requirementTags } from './tests/support/requirements.ts'
 
@@ -14,9 +15,18 @@ const inProcess = { maxWorkers: '100%', isolate: false, sequence: { groupOrder: 
 /** These suites spend most of their time waiting for other processes, so they use one worker more than two cores. */
 const withProcesses = { maxWorkers: 3, sequence: { groupOrder: 2 } }
 
+/** Vitest orders projects by name, which would leave the long PostgreSQL files running alone at the end. */
+class PostgresqlFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]) {
+    const rank = ({ project }: TestSpecification) => Number(project.name !== 'postgresql')
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+  }
+}
+
 export default defineConfig({
   test: {
     tags: requirementTags(),
+    sequence: { sequencer: PostgresqlFirst },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: ['--import', 'tsx'],

@@ -39,7 +39,9 @@ const allSuites = ['unit', 'simulation', ...productSuites]
 const scalableTests = () =>
   readdirSync(at('tests'), { recursive: true, encoding: 'utf8' })
     .map((file) => at('tests', file))
-    .filter((file) => file.endsWith('.test.ts') && readFileSync(file, 'utf8').includes('support/longRun'))
+    .filter(
+      (file) => file.endsWith('.test.ts') && /support\/longRun|describeNewestEtcd/.test(readFileSync(file, 'utf8')),
+    )
 
 await main(async () => {
   const run = scripts[script]

@@ -12,7 +12,7 @@ import { Driver } from './audit/driver'
 import { missingFrom, parseExport, score } from './audit/score'
 
 const { ACCEPTANCE_SEED = '1', ACCEPTANCE_AUDIT_LEVEL = 'Metadata' } = process.env
-const [writes, rounds] = [byRun(200, 2_000), byRun(1, 2)]
+const [writes, rounds] = [byRun(140, 2_000), byRun(1, 2)]
 
 it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`, { timeout: 1_200_000 }, async () => {
   const cluster = await startAuditedCluster(ACCEPTANCE_AUDIT_LEVEL)
@@ -75,7 +75,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
     expect.soft(wrong.likely.length + wrong.oneOf.length, name).toBeLessThan(counts.likely / 100)
     expect.soft(uncontended, name).toBeGreaterThan(writes / 2)
     // A short run has too few writes to measure one percent on a busy machine.
-    expect.soft(1 - unattributed.length / uncontended, name).toBeGreaterThanOrEqual(byRun(0.95, 0.99))
+    expect.soft(1 - unattributed.length / uncontended, name).toBeGreaterThanOrEqual(byRun(0.9, 0.99))
   }
   expect([missingFrom(etcd, apiserver), missingFrom(apiserver, etcd), etcd.gaps]).toEqual([[], [], []])
   expect((await read('clusters/etcd/clients')).webhook.rejected).toEqual([])

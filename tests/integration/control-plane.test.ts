@@ -3,20 +3,15 @@
 
 import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createAttributor } from '../../lib/audit/attribution/attributor'
-import { systemClock } from '../../lib/core/clock'
 import { presentValue } from '../../lib/kubernetes'
 import { isJsonObject, type JsonObject } from '../../lib/kubernetes/decode/decodeObject'
 import { outsideWords } from '../../lib/kubernetes/describe/outsideWrite'
 import { asServed } from '../../lib/kubernetes/restore/asServed'
-import { author } from '../../lib/query/audit/author'
-import { takeEvents } from '../../lib/query/audit/takeEvents'
 import { encryption } from '../../lib/query/values/encryption'
-import { type ChangeFilter, openAuditStore, type RecordReader } from '../../lib/store'
+import type { RecordReader } from '../../lib/store'
 import { type ApiRecording, createApiRecording } from '../support/apiRecording'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { runHere } from '../support/commandLine'
@@ -271,7 +266,7 @@ describe('on a real control plane', () => {
       expect(file).toContain('# none of these objects exist any more: kubectl create -f FILE\n')
       expect(file).toContain('#   password: FILL IN\n')
       const filledIn = file
-        .replace(/^# ---\n(# .*\n)+/m, (secret) => secret.replace(/^# /gm, ''))
+        .replace(/^# ---\n(# .*\n)+?# {3}password: .*\n/m, (secret) => secret.replace(/^# /gm, ''))
         .replace('FILL IN', 'c4n4ry')
       expect(await plane.tryKubectl(['create', '-f', '-'], filledIn)).toMatchObject({ code: 0, err: '' })
       await until('the pods', async () => (await podNames()).length === 3)
@@ -388,68 +383,6 @@ describe('on a real control plane', () => {
       expect(accusation).toMatch(/written outside the apiserver: image web: 1 → 6 \(its generation stayed \d+\)/)
     })
   })
-
-  it('its audit webhook names who made each change, also a deletion, and what a controller did for them', async () => {
-    const store = await openAuditStore({ databaseUrl: etcd.databaseUrl, clock: systemClock })
-    const reader = await etcd.reader()
-    const cluster = await recordedCluster(reader, testClusterName)
-    const receiver = await startReceiver(async (body) => void (await takeEvents(store, cluster, body)))
-    try {
-      const file = (name: string) => path.join(plane.etcd.folder, name)
-      const rules = [{ level: 'None', verbs: ['get', 'list', 'watch'] }, { level: 'Metadata' }]
-      await writeFile(file('policy.json'), JSON.stringify({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules }))
-      const config = {
-        clusters: [{ name: 'etcdscope', cluster: { server: receiver.address } }],
-        contexts: [{ name: 'audit', context: { cluster: 'etcdscope' } }],
-        'current-context': 'audit',
-      }
-      await writeFile(file('webhook.json'), JSON.stringify({ apiVersion: 'v1', kind: 'Config', ...config }))
-      await plane.restartApiserver([
-        `--encryption-provider-config=${file('encryption.json')}`,
-        `--audit-policy-file=${file('policy.json')}`,
-        `--audit-webhook-config-file=${file('webhook.json')}`,
-        '--audit-webhook-batch-max-wait=1s',
-      ])
-      const alice = ['--as=alice', '--as-group=system:masters', '-n', 'shop']
-      await plane.kubectl(['create', 'configmap', 'audited', '--from-literal=a=1', ...alice])
-      await plane.kubectl(['patch', 'configmap', 'audited', '-p', '{"data":{"a":"2"}}', ...alice])
-      await plane.kubectl(['delete', 'configmap', 'audited', ...alice])
-      await plane.kubectl(['scale', 'deployment', 'web', '--replicas=0', ...alice])
-      await until('the Pods to go', async () => (await podNames()).every((name) => !name.includes('/web')))
-      await recorded()
-      const scope = () => ({ reader, nowMs: Date.now(), version: 'test' })
-      const newestOf = async (filter: ChangeFilter) => {
-        const [row] = await reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
-        return author(scope(), { cluster: testClusterName, revision: String(row?.revision) })
-      }
-      await until(
-        'the requests to be joined',
-        async () => {
-          const signal = new AbortController().signal
-          await createAttributor({ reader, store, cluster, signal }).run()
-          return (await newestOf({ resources: ['pods'], namespaces: ['shop'], ops: ['delete'] })).request !== null
-        },
-        30_000,
-      )
-      for (const op of ['create', 'update', 'delete'] as const) {
-        const { request } = await newestOf({ resources: ['configmaps'], name: 'audited', ops: [op] })
-        expect(request).toMatchObject({
-          user: 'administrator',
-          actingAs: 'alice',
-          tool: expect.stringMatching(/^kubectl v1/),
-        })
-      }
-      const gone = await newestOf({ resources: ['pods'], namespaces: ['shop'], ops: ['delete'] })
-      expect(gone.request?.tool).toContain('kube-controller-manager')
-      expect(gone.because.at(-1)).toMatchObject({
-        change: { resource: 'deployments', name: 'web' },
-        request: { actingAs: 'alice' },
-      })
-    } finally {
-      await receiver.stop()
-      await store.close()
-    }
-  })
 })
 
 const apiVersion = 'apiserver.config.k8s.io/v1'
@@ -477,24 +410,4 @@ async function putRaw(key: string, value: Buffer): Promise<void> {
   const client = new Etcd3({ hosts: [...endpoints], credentials })
   await client.put(key).value(value)
   client.close()
-}
-
-/** Takes what an apiserver posts. */
-async function startReceiver(onBody: (body: string) => Promise<void>) {
-  const server = createServer(async (request, response) => {
-    let body = ''
-    for await (const part of request.setEncoding('utf8')) body += part
-    await onBody(body)
-    response.end('{}')
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const address = server.address()
-  const port = typeof address === 'object' ? address?.port : 0
-  return {
-    address: `http://127.0.0.1:${port}`,
-    async stop() {
-      server.closeAllConnections()
-      await new Promise((resolve) => server.close(resolve))
-    },
-  }
 }

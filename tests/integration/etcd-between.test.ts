@@ -5,7 +5,7 @@ import { etcdTransport } from '@/lib/collector/members/etcdTransport'
 import { systemClock } from '@/lib/core/clock'
 import { connectMember, scrapeMetrics } from '@/lib/etcd'
 import { createEtcdNow } from '@/lib/runtime/etcdNow'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { type EtcdVersion, etcdBinary } from '../support/etcdBinaries'
 import { EtcdMember } from '../support/etcdMember'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
@@ -48,7 +48,7 @@ async function expectComplete(session: Watching, cluster: EtcdCluster, version: 
 const lost = (session: Watching) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
-describeEachEtcd('through etcd grpc-proxy %s', (version) => {
+describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
   it('a sign of life is a member’s own, and none once etcd is gone', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)

@@ -14,7 +14,7 @@ import {
   readKeyspace,
   scrapeMetrics,
 } from '../../lib/etcd'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { headRevision } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
@@ -46,7 +46,7 @@ async function failureOf(call: Promise<unknown>): Promise<{ code: string; messag
 
 const portOf = (cluster: EtcdCluster) => new URL(cluster.endpoints[0] ?? '').port
 
-describeEachEtcd('reading from etcd %s', (version) => {
+describeNewestEtcd('reading from etcd %s', (version) => {
   let cluster: EtcdCluster
   let connection: MemberConnection
 
@@ -282,7 +282,7 @@ describe('TLS', () => {
   })
 })
 
-describeEachEtcd('login at etcd %s', (version) => {
+describeNewestEtcd('login at etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {
@@ -365,7 +365,7 @@ describeEachEtcd('login at etcd %s', (version) => {
   })
 })
 
-describeEachEtcd('rights and users at etcd %s', (version) => {
+describeNewestEtcd('rights and users at etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {

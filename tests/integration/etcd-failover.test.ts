@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { connectMember, linearizableRead } from '../../lib/etcd'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -28,7 +28,7 @@ const isOpen = (w: Watching) => w.items.some((item) => item.kind === 'connection
 const putOne = (c: EtcdCluster, n: number) => c.etcdctl('put', 'failover/key', String(n))
 
 describe('a lost member', () => {
-  describeEachEtcd('etcd %s', (version) => {
+  describeNewestEtcd('etcd %s', (version) => {
     it('the watch goes on elsewhere when the member it reads from is killed, leader or not', async () => {
       cluster = await startEtcd({ version, members: 3 })
       const { members } = cluster
@@ -72,7 +72,7 @@ describe('a lost member', () => {
 })
 
 describe('a cluster that is not the one it was', () => {
-  describeEachEtcd('etcd %s', (version) => {
+  describeNewestEtcd('etcd %s', (version) => {
     it('restored from an older snapshot, the watch says so instead of mixing both pasts', async () => {
       cluster = await startEtcd({ version })
       await putOne(cluster, 1)

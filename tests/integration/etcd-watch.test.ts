@@ -3,7 +3,7 @@
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { connectMember } from '../../lib/etcd'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, type WitnessEvent, witnessEvents } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -24,7 +24,7 @@ const small = {
   maxWatchers: 6,
 }
 
-describeEachEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
+describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   let cluster: EtcdCluster
   let witnessed: WitnessEvent[]
   let head: bigint

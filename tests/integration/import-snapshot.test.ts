@@ -9,7 +9,7 @@ import { importSnapshot } from '../../lib/archive/importSnapshot'
 import { systemClock } from '../../lib/core/clock'
 import { openReader, openWriter, type RecordReader, type RecordWriter } from '../../lib/store'
 import { clusterSettings } from '../support/collectorHarness'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { etcdBinary } from '../support/etcdBinaries'
 import { headRevision, witnessState } from '../support/etcdOracle'
@@ -67,7 +67,7 @@ async function take(file: string, version: EtcdVersion, cluster = name) {
   })
 }
 
-describeEachEtcd('with the tools of etcd %s', (version) => {
+describeNewestEtcd('with the tools of etcd %s', (version) => {
   it('several snapshots of one cluster join into one history, with the gap between them declared', async () => {
     const etcd = await start(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 200, leases: false })
@@ -125,7 +125,7 @@ const days: [name: string, writtenDaysAgo: number, status?: { startTime: number 
   ['day-1', 1],
 ]
 
-describeEachEtcd('what lies around of an etcd %s', (version) => {
+describeNewestEtcd('what lies around of an etcd %s', (version) => {
   it('is read packed and as a data folder, each change at its own time, and left alone while its etcd runs', async () => {
     const etcd = await start(version)
     const nowMs = Date.now()

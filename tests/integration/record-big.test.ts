@@ -4,7 +4,7 @@ import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { clusterSnapshot } from '@/lib/contract'
 import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { startEtcd } from '../support/etcdServer'
@@ -27,7 +27,7 @@ async function filled(version: EtcdVersion, thousands: number, valueBytes: numbe
   return { etcd, head: await headRevision(etcd), settings: clusterSettings(etcd.endpoints) }
 }
 
-describeEachEtcd('a big etcd %s', (version) => {
+describeNewestEtcd('a big etcd %s', (version) => {
   it('tells one deletion of 100,000 keys on the watch that is open', async () => {
     const { etcd, head, settings } = await filled(version, 100, 0)
     // From behind, so that it begins with fragments.

@@ -9,13 +9,16 @@ const projectDir = path.resolve(import.meta.dirname, '../..')
 export async function startRecordedProduct(): Promise<Product> {
   const product = await startProduct({ ETCDSCOPE_DEMO: '1' })
   try {
-    await importInto(product, 'import-snapshot', 'kubernetes/snapshot.db.gz', 'recorded')
+    await addRecordedCluster(product)
     return product
   } catch (error) {
     await product.dispose()
     throw error
   }
 }
+
+export const addRecordedCluster = (product: Product) =>
+  importInto(product, 'import-snapshot', 'kubernetes/snapshot.db.gz', 'recorded')
 
 /** Another real one, `audited`, which has the audit log of the same time. */
 export async function addAuditedCluster(product: Product): Promise<void> {

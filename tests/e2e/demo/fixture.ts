@@ -1,8 +1,10 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll } from 'vitest'
 import { launchBrowser } from '../../support/browser'
-import type { Product } from '../../support/product'
-import { addAuditedCluster, startRecordedProduct } from '../../support/recordedProduct'
+import { etcdBinary } from '../../support/etcdBinaries'
+import { type Product, startProduct } from '../../support/product'
+import { addAuditedCluster, addRecordedCluster } from '../../support/recordedProduct'
+import { until } from '../../support/until'
 
 export let product: Product
 export let browser: Browser
@@ -10,7 +12,11 @@ export let browser: Browser
 /** Starts one product with the demo and the imported clusters `recorded` and `audited`. */
 export function useDemo(): void {
   beforeAll(async () => {
-    product = await startRecordedProduct()
+    // etcd 3.5 announces a shutdown, so a crash can be recognized even if the collector polls late.
+    product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
+    // An import holds the write lock, and a leader change during that time is recorded as not observed.
+    await leaderLoss()
+    await addRecordedCluster(product)
     await addAuditedCluster(product)
     browser = await launchBrowser()
   })
@@ -18,4 +24,17 @@ export function useDemo(): void {
     await browser?.close()
     await product?.dispose()
   })
+}
+
+/** The demo kills its leader 25 s after every start. If a busy machine left that unclassified, this starts it again. */
+async function leaderLoss(): Promise<void> {
+  for (let from = Date.now(); ; from = Date.now()) {
+    const { classification } = await until('the demo to lose its leader', async () => {
+      const response = await fetch(`${product.address}/api/v1/clusters/demo/leader-changes?from=${from}`)
+      return (await response.json()).items?.find(({ fromMemberId }) => fromMemberId !== null)
+    })
+    if (classification === 'unplanned') return
+    await product.stop()
+    await product.start()
+  }
 }

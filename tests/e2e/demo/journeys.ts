@@ -15,17 +15,15 @@ const askDemo = (path: string) =>
 
 beforeAll(async () => {
   await until(
-    'the demo to lose its leader and to run workloads',
+    'an edited ConfigMap and a workload that is not current',
     async () => {
-      const [lost, workloads, edited] = await Promise.all([
-        askDemo('leader-changes?from=-1h'),
+      const [workloads, edited] = await Promise.all([
         askDemo('workloads'),
         askDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
       ])
       changed.demo = edited.items?.[0]?.name ?? ''
-      const unplanned = lost.items?.some((change: { classification: string }) => change.classification === 'unplanned')
       const isBad = workloads.counts?.Current < workloads.counts?.total
-      return unplanned === true && isBad && changed.demo !== ''
+      return isBad && changed.demo !== ''
     },
     150_000,
   )

@@ -7,12 +7,13 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter, type RecordReader } from '@/lib/store'
+import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
 import { until } from '../../support/until'
 import { changesOfRevision } from './crashModel'
 import { bytes, temporaryFolder, text } from './recordFixture'
 
-const kills = 6
+const kills = byRun(3, 6)
 
 interface Child {
   readonly process: ChildProcessByStdio<null, Readable, null>

@@ -2,6 +2,7 @@ import { inflateRawSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { maxBigInt } from '@/lib/core/int64'
 import type { ChangeInput, Cutoffs } from '@/lib/store'
+import { byRun } from '../../support/longRun'
 import { openTables, type RecordTables } from '../../support/recordTables'
 import { seededRandom } from '../../support/seededRandom'
 import { chainedRecord } from './chainedRecord'
@@ -50,7 +51,7 @@ const classOf = ({ significance }: ChangeInput) =>
       : 'configuration'
 
 describe('retention', () => {
-  it.each([11, 12, 13, 14, 15, 16])(
+  it.each(byRun([11, 12], [11, 12, 13, 14, 15, 16]))(
     'keeps exactly what the rule keeps, and every state behind the horizon (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 400)
@@ -130,7 +131,7 @@ describe('retention', () => {
     expect((await verified(record)).firstBad).toBeNull()
   })
 
-  it.each([21, 22, 23])(
+  it.each(byRun([21], [21, 22, 23]))(
     'never answers with a state that was not: it is right, or says that it does not know (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 300)
