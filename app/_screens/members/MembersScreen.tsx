@@ -42,7 +42,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const hasMembers = ordered.length > 0
   return (
     <div className="stack members">
-      <MembersHeadline name={name} members={ordered} changes={changes.data ?? noChanges} />
+      <MembersHeadline name={name} members={ordered} changes={changes.data} />
       {hasMembers ? (
         <WithSide
           wide

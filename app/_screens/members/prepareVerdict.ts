@@ -24,7 +24,8 @@ export interface VerdictInput {
   readonly cluster: Cluster
   readonly members: readonly Member[]
   /** Of the page's range. */
-  readonly changes: readonly LeaderChange[]
+  /** Undefined until they have been read. */
+  readonly changes: readonly LeaderChange[] | undefined
   /** Length of that range in words: "6 h". */
   readonly rangeWords: string
   readonly nowMs: number
@@ -79,7 +80,7 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
   if (cluster.leader === null) return null
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
-  const since = leaderSince(cluster, changes)
+  const since = leaderSince(cluster, changes ?? [])
   if (since === null) return { name: name || memberId, words: `since before the collector started${term}` }
   const sinceMs = Date.parse(since)
   const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatMoment(sinceMs, nowMs)
@@ -87,7 +88,7 @@ function leaderWords({ cluster, changes, nowMs }: VerdictInput): MembersVerdict[
 }
 
 function notesOf({ members, changes, rangeWords, nowMs }: VerdictInput): readonly string[] {
-  const notes = [changeWords(changes, rangeWords)]
+  const notes = changes === undefined ? [] : [changeWords(changes, rangeWords)]
   for (const member of members.filter((one) => !one.healthy)) notes.push(troubleOf(member, nowMs))
   const learners = members.filter((member) => member.isLearner)
   if (learners.length > 0)

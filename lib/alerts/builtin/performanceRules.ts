@@ -21,14 +21,15 @@ const quantile99 = (metric: string): AlertMeasure => {
   return { kind: 'metric', metric, where: [], agg: 'p99', windowMs: 5 * minute, across: 'each' }
 }
 const calls = aggregated('sum', rate(handled, 5 * minute), { without })
-const failedCalls = aggregated(
-  'sum',
-  rate(handled, 5 * minute, [{ name: 'grpc_code', op: '=~', value: failedCodes }]),
-  { without },
-)
+const failedCalls = (windowMs: number) =>
+  aggregated('sum', rate(handled, windowMs, [{ name: 'grpc_code', op: '=~', value: failedCodes }]), { without })
+/** One burst, as during an election, stays in the five-minute rate for as long as the pending period. */
+const stillFailing = compared(failedCalls(2 * minute), '>', number(0))
 /** The share of failed requests, for methods that are called more often than this. */
 const failedShareAbove = (callsPerSecond: number) =>
-  expression(both(divided(failedCalls, calls), compared(calls, '>', number(callsPerSecond))))
+  expression(
+    both(both(divided(failedCalls(5 * minute), calls), stillFailing), compared(calls, '>', number(callsPerSecond))),
+  )
 
 const failedRequestsRunbook = {
   impact: 'Clients see errors and retry, which adds load.',
@@ -55,7 +56,7 @@ export const performanceRules: readonly BuiltInRule[] = [
       summary: '{{ cluster }}: {{ value }} of {{ labels.grpc_method }} requests are failing on {{ labels.member }}',
       description: 'Requests to {{ labels.grpc_service }} are ending with server errors.',
       meaning:
-        'Many requests for one gRPC method end with a server error. Methods with 3 or fewer requests in 5 minutes are ignored.',
+        'Many requests for one gRPC method end with a server error. Methods with 3 or fewer requests in 5 minutes, or without a failure in 2 minutes, are ignored.',
       ...failedRequestsRunbook,
     },
   ),

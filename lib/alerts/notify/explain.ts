@@ -1,4 +1,5 @@
 import type { AlertRuleInput, Cluster } from '../../contract'
+import { classificationOf } from '../../contract/leaderTransition'
 import { causesOf } from '../../query/leaderCauses/causesOf'
 import { mainPrefix } from '../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, RecordReader } from '../../store'
@@ -51,11 +52,13 @@ async function leaderChurnCause(subject: Subject): Promise<string | null> {
   const causes = (await Promise.all(candidates.map((change) => firstCause(subject, change)))).filter(
     (one) => one !== null,
   )
+  const unknown = changes.filter((change) => classificationOf(change) === 'unknown').length
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
   const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
   return [
     `Likely cause: ${cause?.evidence ?? 'unknown'}.`,
     ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
+    ...(unknown > 0 ? [`Changes that could not be classified: ${unknown}.`] : []),
     `Latest change: ${changeSentence(latest)}`,
   ].join(' ')
 }

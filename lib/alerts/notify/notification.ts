@@ -83,8 +83,10 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
 }
 
 /** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
-export function detailLines({ health, surroundings, annotations }: NotifiedAlert): string[] {
-  return [health, surroundings, annotations.description].flatMap((line) => (line ? [line] : []))
+export function detailLines({ health, surroundings, annotations, firing, rule }: NotifiedAlert): string[] {
+  // A built-in description states the problem in the present tense.
+  const description = firing || runbookOf(rule) === null ? annotations.description : undefined
+  return [health, surroundings, description].flatMap((line) => (line ? [line] : []))
 }
 
 /**

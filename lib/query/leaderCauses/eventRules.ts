@@ -77,6 +77,16 @@ export const eventRules: readonly EventRule[] = [
     },
   },
   {
+    kind: 'member-removed',
+    planned: false,
+    find: (signals) => {
+      if (!leaderOf(signals)?.wasRemoved || signals.change.transition === 'unobserved') return null
+      // A crashed leader can be removed right after the election, so the crash ranks first.
+      const score = hasCrashed(signals) ? 0.9 : 0.98
+      return { score, evidence: `${nameOf(signals)} was removed from the cluster at the time of the change` }
+    },
+  },
+  {
     kind: 'crash',
     planned: false,
     find: (signals) => {

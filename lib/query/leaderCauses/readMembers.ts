@@ -19,10 +19,16 @@ export async function readMembers(
 ): Promise<MemberSignals[]> {
   const { atMs } = change
   const range = { fromMs: atMs - reachMs, toMs: atMs + reachMs }
-  const [states, starts] = await Promise.all([
+  const [states, starts, listed] = await Promise.all([
     reader.memberStates(cluster, range.fromMs, range.toMs),
     reader.series(cluster, { metric: processStart, agg: 'max', stepMs: scrapeMs, ...range }),
+    reader.series(cluster, { metric: 'etcdscope_member_voting', agg: 'max', stepMs: scrapeMs, ...range }),
   ])
+  const lastListedMs = new Map(listed.map(({ labels, points }) => [labels.member_id, points.at(-1)?.[0] ?? 0]))
+  const wasRemoved = (memberId: string) => {
+    const lastMs = lastListedMs.get(memberId) ?? Number.POSITIVE_INFINITY
+    return lastMs <= atMs + scrapeMs && [...lastListedMs.values()].some((otherMs) => otherMs > lastMs + scrapeMs)
+  }
   const ids = [...new Set(states.map((one) => one.memberId))]
   return ids.flatMap((memberId) => {
     const own = states.filter((one) => one.memberId === memberId).sort((a, b) => a.fromMs - b.fromMs)
@@ -42,6 +48,7 @@ export async function readMembers(
       down: spans('down'),
       leaderless: spans('no-leader'),
       respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
+      wasRemoved: wasRemoved(memberId),
       lives: livesOf(starts.filter(({ labels }) => labels.member_id === memberId).flatMap(({ points }) => points)),
     }
   })

@@ -67,6 +67,8 @@ export interface MemberSignals {
   readonly leaderless: readonly Span[]
   /** When it was first seen responding at or after the change; null if it was not. */
   readonly respondedMs: number | null
+  /** The member list stopped including it by the time of the change. */
+  readonly wasRemoved: boolean
   /** Its processes around the change, by their start times, ascending. */
   readonly lives: readonly ProcessLife[]
 }

@@ -569,6 +569,14 @@ describe('the rules that every installation has', () => {
     expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', refused, true)).toEqual(firings)
   })
 
+  test('one burst of failed requests on a quiet cluster does not page', async () => {
+    const fill = (r: AlertRecord) => {
+      r.counter('grpc_server_handled_total', grpc('OK'), always(0.07))
+      r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m >= bad && m <= bad + 0.5 ? 0.2 : 0))
+    }
+    expect(await firingsOf('etcdHighNumberOfFailedGRPCRequests', fill)).toEqual([])
+  })
+
   test.each([
     { role: 'voter', fires: true },
     { role: 'learner', fires: false },

@@ -29,6 +29,7 @@ function member(name: string, own: Partial<MemberSignals> = {}): MemberSignals {
     down: [],
     leaderless: [],
     respondedMs: own.down?.[0]?.toMs ?? atMs,
+    wasRemoved: false,
     lives: [oldLife],
     ...own,
   }
@@ -300,4 +301,14 @@ describe('ranked causes of a leader change', () => {
     expect(scores.at(0)).toBe(0)
     expect(scores.at(-1)).toBe(0.9)
   })
+})
+
+it.each<[LeaderTransition, string]>([
+  ['inconclusive', 'member-removed'],
+  ['crash', 'crash'],
+  ['shutdown', 'graceful-stop'],
+])('a leader that left the member list after a transition of type %s has the cause %s', (transition, kind) => {
+  expect(
+    rankCauses(signalsOf({ transition, m1: { wasRemoved: true, lives: [life(-86_400, -900, -5)] } }))[0].kind,
+  ).toBe(kind)
 })
