@@ -44,7 +44,7 @@ export function requestOf(event: Json): AuditRequest | null {
     name: cut(textIn(object, 'name') || textIn(objectIn(answer, 'metadata'), 'name')),
     code: typeof code === 'number' ? code : 0,
     reason: cut(textIn(objectIn(event, 'annotations'), 'authorization.k8s.io/reason')),
-    detail: cut(detailOf(uri, plural)),
+    detail: hasDryRunOption(event) ? dryRun : cut(detailOf(uri, plural)),
     claim: isWrite ? claimOf(event, object, answer) : '',
     manager: isWrite && uri !== '' ? cut(managerOf(uri, textIn(event, 'userAgent'))) : '',
   }
@@ -57,6 +57,14 @@ export const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'pat
 function managerOf(uri: string, userAgent: string): string {
   const [client = ''] = userAgent.split('/')
   return new URLSearchParams(uri.split('?')[1]).get('fieldManager') || client.slice(0, 128)
+}
+
+/** A deletion or an eviction can have its options in the body instead of the URL, as kubectl sends them. */
+function hasDryRunOption(event: Json): boolean {
+  const body = objectIn(event, 'requestObject')
+  const options = textIn(event, 'verb').startsWith('delete') ? body : objectIn(body, 'deleteOptions')
+  const isEviction = textIn(objectIn(event, 'objectRef'), 'subresource') === 'eviction'
+  return (options === body || isEviction) && textsIn(options, 'dryRun').length > 0
 }
 
 function detailOf(uri: string, resource: string): string {
@@ -72,7 +80,9 @@ function detailOf(uri: string, resource: string): string {
 function claimOf(event: Json, object: Json, answer: Json): string {
   const [verb, kind] = [textIn(event, 'verb'), textIn(answer, 'kind')]
   // A deletion that has to wait for finalizers or a grace period returns the object instead of a Status with its UID.
-  if (verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== '') return removedClaim
+  const isRemoved = verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== ''
+  // Without the request body, a dry run looks the same.
+  if (isRemoved && textIn(event, 'level').startsWith('Request')) return removedClaim
   if (verb === 'deletecollection' && kind.endsWith('List'))
     return goneClaim(listIn(answer, 'items').filter(isJson).map(versionOf))
   const made = kind === 'Status' ? '' : madeClaim(textIn(objectIn(answer, 'metadata'), 'resourceVersion'))

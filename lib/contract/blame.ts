@@ -14,6 +14,7 @@ const origin = {
   at: time.nullable(),
   manager: z.string().nullable(),
   user: z.string().optional().describe('The user who made the request, if known from the audit log.'),
+  actingAs: z.string().nullable().optional().describe('The impersonated user.'),
   afterGap: z
     .boolean()
     .describe('True if the previous version was not recorded. The change may have been made in a missing version.'),

@@ -25,6 +25,7 @@ export interface SupervisedChild {
 
 /** A child that ran this long was well: the next failure waits little again. */
 const wellAfterMs = 60_000
+const groupStopMs = 2_000
 
 /** Keeps a child process running until it is stopped: one that dies is started again, later and later. */
 export function superviseChild(options: ChildOptions): SupervisedChild {
@@ -39,6 +40,8 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
       child = startChild(options)
       const ending = await endOf(child)
       child = null
+      // A signal to the whole process group can end the child before this process has begun to stop it.
+      if (ending === 'exit code 0') await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
       if (clock.nowMs() - startedMs > wellAfterMs) backoff.reset()
       const delayMs = backoff.next()

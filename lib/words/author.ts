@@ -21,6 +21,12 @@ export function authorOf(by: NonNullable<Change['by']>): string {
     : `one of ${others.length + 1}: ${[personOf(by), ...others].join(', ')}`
 }
 
+/** For a terminal. The confidence also tells a user from a field manager. */
+export function authorOrManager({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
+  if (by === undefined) return manager ?? ''
+  return by.certainty === 'oneOf' ? authorOf(by) : `${authorOf(by)} (${by.certainty})`
+}
+
 /** The user and client if the audit log has them, otherwise the field manager. */
 export function writerOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string | null {
   if (by === undefined) return manager

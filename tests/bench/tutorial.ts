@@ -83,6 +83,7 @@ async function followTutorial(page: Page): Promise<void> {
   await page.waitForTimeout(settleMs)
   await main
     .getByRole('row', { name: label('ConfigMap') })
+    .filter({ hasText: /ben@shop|argocd\// })
     .first()
     .click()
   await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()

@@ -15,7 +15,7 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
     return (
       <>
         <dt>Request</dt>
-        <dd className="dim">No audit event identifies the author</dd>
+        <dd className="dim">No audit event received so far identifies the author</dd>
       </>
     )
   }

@@ -88,5 +88,5 @@ export function FilterBar({
 
 function noiseWords(hides: boolean, significances: readonly string[]): string {
   if (hides || significances.length > 0) return ''
-  return 'Noise is shown while something is looked for'
+  return 'A search includes noise'
 }

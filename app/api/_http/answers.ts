@@ -34,9 +34,9 @@ function headersOf({ status }: Problem, error: unknown): Record<string, string> 
   return seconds === null ? {} : { 'retry-after': String(seconds) }
 }
 
-/** The client went away and nobody reads the answer: a threshold that is dragged leaves many questions behind. */
+/** The client cancelled the request, as a rule preview does on every edit. Next.js has its own name for that error. */
 function isLeave(error: unknown): boolean {
-  return error instanceof Error && error.name === 'AbortError'
+  return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
 /** Messages of parsers quote their input, so only our own messages are logged; the frames say where. */

@@ -93,7 +93,9 @@ async function decide(
   return steps.map(({ version }, index) => {
     const { revision, origin } = version.change
     const window = recorded[index] ?? version.recorded
-    const candidates = onePerUser(remaining[index] ?? [], version.change.atMs + offsetMs)
+    const own = remaining[index] ?? []
+    const others = origin === 'resync' && own.length > 0 ? missedWrites(steps[index], writes, remaining) : []
+    const candidates = onePerUser([...own, ...others], version.change.atMs + offsetMs)
     const only = onlyOf(remaining[index])
     const isTimeConfirmed =
       only !== undefined && (evidence[index]?.stamp !== undefined || overlaps(only.during, window))
@@ -105,6 +107,17 @@ async function decide(
       candidates: candidates.length > maxCandidates ? [] : candidates.map(({ stored }) => stored),
     }
   })
+}
+
+/** A re-listed value also contains the writes whose own versions were lost in the gap. */
+function missedWrites(step: Step | undefined, writes: readonly Write[], explained: Candidates['remaining']): Write[] {
+  if (step === undefined || step.version.change.op === 'delete') return []
+  const { possible } = step.version
+  const sincePrevious = { ...possible, fromMs: Math.max(possible.fromMs, step.previous?.recorded.fromMs ?? 0) }
+  const used = new Set(explained.flat())
+  return writes.filter(
+    (write) => write.effect === 'update' && !used.has(write) && overlaps(write.during, sincePrevious),
+  )
 }
 
 function isClear({ version }: Step, fitting: readonly Write[] = [], remaining: readonly Write[] = []): boolean {

@@ -1,5 +1,5 @@
 import type { AnswerOf } from '../../contract'
-import { shortUser } from '../../words/author'
+import { personOf } from '../../words/author'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
@@ -43,7 +43,7 @@ const columns: readonly Column<Line>[] = [
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
   {
     head: 'BY',
-    text: ({ user, manager }) => (user === undefined ? (manager ?? '') : shortUser(user)),
+    text: ({ user, actingAs = null, manager }) => (user === undefined ? (manager ?? '') : personOf({ user, actingAs })),
     tone: () => 'name',
     least: 9,
   },

@@ -1,6 +1,6 @@
 import type { Change } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { authorOf } from '../../words/author'
+import { authorOrManager } from '../../words/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges } from '../followChanges'
@@ -115,7 +115,7 @@ const columns: readonly Column<Change>[] = [
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   {
     head: 'BY',
-    text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
+    text: authorOrManager,
     wideOnly: true,
     least: 9,
   },

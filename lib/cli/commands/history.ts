@@ -1,5 +1,5 @@
 import type { Change } from '../../contract'
-import { authorOf } from '../../words/author'
+import { authorOrManager } from '../../words/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, keyMeant, namespaceOption } from '../objectKey'
@@ -54,6 +54,6 @@ async function versionsOf(source: Source, asked: KeyName & { cluster: string }, 
 const columns: readonly Column<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
-  { head: 'BY', text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)), least: 12 },
+  { head: 'BY', text: authorOrManager, least: 12 },
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, least: 20 },
 ]

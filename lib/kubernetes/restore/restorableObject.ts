@@ -57,6 +57,7 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
       ...served.remarks,
       ...bound.remarks,
       ...(service?.remarks ?? []),
+      ...(live === null && isDefaultAccount(object) ? [defaultAccountRemark] : []),
       ...volumeRemarks(recorded, live),
       ...lockedRemarks(served.object, live),
       ...(owners === undefined ? ownerRemarks(metadata) : []),
@@ -107,6 +108,12 @@ function whyLeftOut(recorded: JsonObject): string | null {
     return 'the control plane re-creates it'
   return hasFinished(recorded) ? 'it had finished and would run again if restored' : null
 }
+
+const defaultAccountRemark =
+  'Kubernetes creates an empty one first: if create reports AlreadyExists, run kubectl replace -f FILE afterwards'
+
+const isDefaultAccount = ({ kind, metadata }: JsonObject) =>
+  kind === 'ServiceAccount' && isJsonObject(metadata) && metadata.name === 'default'
 
 /** Each namespace gets one; only what somebody added to it is worth bringing back. */
 function isBareAccount({ kind, metadata, ...rest }: JsonObject): boolean {

@@ -7,6 +7,8 @@ import { thinnedSince } from '../common/thinned'
 
 /** A live collector confirms its position every few seconds. */
 const currentWithinMs = 10_000
+/** The API server retries a webhook batch for about 90 seconds. */
+const auditDelayMs = 120_000
 
 /** Everything that can make an export of the history incomplete. */
 export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: ChangeFilter) {
@@ -28,6 +30,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
   const snapshot = snapshotOf(cluster, scope.nowMs)
   const firstMs = cluster.epochs[0]?.firstMs ?? null
   const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
+  const hasAudit = (await scope.reader.auditSpan(cluster)) !== null
   const warnings = [
     firstMs === null ? 'Nothing has been recorded.' : null,
     firstMs !== null && firstMs > fromMs ? `The history starts at ${timeOf(firstMs)}.` : null,
@@ -42,7 +45,10 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     ...(await thinnedSince(scope, cluster, filter)).map(
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),
-    (await scope.reader.auditSpan(cluster)) === null ? 'No audit events are stored, so no change has an author.' : null,
+    hasAudit ? null : 'No audit events are stored, so no change has an author.',
+    hasAudit && toMs > scope.nowMs - auditDelayMs
+      ? 'Authors of changes in the last two minutes can still change, because audit events arrive late.'
+      : null,
   ]
   return { gaps, warnings: warnings.filter((warning) => warning !== null) }
 }

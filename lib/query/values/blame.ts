@@ -118,11 +118,11 @@ function lost(revision: bigint): ScopeError {
 function originFields(
   origin: Origin | null,
   byOf: (row: ValueRow) => Change['by'] = () => undefined,
-): Pick<Answer['lines'][number], 'revision' | 'at' | 'manager' | 'user' | 'afterGap'> {
+): Pick<Answer['lines'][number], 'revision' | 'at' | 'manager' | 'user' | 'actingAs' | 'afterGap'> {
   if (origin === null) return { revision: null, at: null, manager: null, afterGap: false }
   const { row, afterGap } = origin
   const by = byOf(row)
-  const user = by === undefined || by.certainty === 'oneOf' ? {} : { user: by.user }
+  const user = by === undefined || by.certainty === 'oneOf' ? {} : { user: by.user, actingAs: by.actingAs }
   return { revision: String(row.revision), at: timeOf(row.atMs), manager: row.manager, ...user, afterGap }
 }
 

@@ -132,6 +132,7 @@ export class Driver {
     if (this.#objects.length < 10) return
     const [url = ''] = this.#objects.splice(Math.floor(this.#random() * this.#objects.length), 1)
     const user = this.#user()
+    if (this.#random() < 0.3) await this.#call('bob', 'DELETE', url, { dryRun: ['All'] })
     await this.#call(user, 'DELETE', url)
     this.truth.set(`delete ${url.split('/').at(-1)}`, { user, url, atMs: Date.now() })
   }
@@ -163,6 +164,7 @@ export class Driver {
     const headers = {
       authorization: `Bearer token-of-${user}`,
       'user-agent': agents[user],
+      'content-length': String(body ? Buffer.byteLength(JSON.stringify(body)) : 0),
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     }
     const response = await this.#cluster.send(method, `${this.#cluster.plane.address}${url}`, headers, body)

@@ -110,6 +110,6 @@ it('is available from the CLI, which also shows users in its tables', async () =
   const run = async (...args: string[]) => (await runHere(args, { env: { DATABASE_URL: databaseUrl } })).out
   const [, ...rest] = (await run('export-changes', '--all', '--format', 'ndjson')).trimEnd().split('\n')
   expect(rest.map((line) => JSON.parse(line))).toEqual((await lines({})).slice(1))
-  expect(await run('history', key)).toMatch(/ mira\b/)
+  expect(await run('history', key)).toMatch(/ mira \(exact\)/)
   expect(await run('changes', '--user', 'otto')).toMatch(/one of 2: (mira, otto|otto, mira)/)
 })

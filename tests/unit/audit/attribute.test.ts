@@ -4,16 +4,16 @@ import { type RecordedChange, versionsOf } from '@/lib/audit/attribution/version
 import { configMapRequest, type EventOptions } from '../../support/auditEvents'
 
 const startMs = Date.parse('2026-01-05T09:00:00Z')
-type Change = [op: RecordedChange['op'], recordedMs: number, manager: string | null, name?: string]
+type Change = [op: RecordedChange['op'], recordedMs: number, manager: string | null, name?: string, origin?: 'resync']
 type Request = [user: string, verb: string, atMs: number, more?: Partial<EventOptions>]
 
 /** The first change has revision 40. */
 async function authors(changes: Change[], requests: Request[]): Promise<string[]> {
   const versions = versionsOf(
-    changes.map(([op, atMs, manager, name = 'menu'], index) => ({
+    changes.map(([op, atMs, manager, name = 'menu', origin = 'watch' as const], index) => ({
       ...{ revision: BigInt(40 + index), op, manager, name, atMs: startMs + atMs, fingerprint: null, summary: null },
       ...({ resource: 'configmaps', namespace: 'shop', significance: 'spec' } as const),
-      ...({ atSource: 'observed', origin: 'watch' } as const),
+      ...({ atSource: 'observed', origin } as const),
     })),
   )
   const stored = requests.map(([user, verb, atMs, more], place) => ({
@@ -108,6 +108,33 @@ it.each<[string, Change[], Request[], string[]]>([
       ['mira', 'create', 2, { name: '', ...kubectl }],
     ],
     ['oneOf mira otto', 'oneOf mira otto'],
+  ],
+  [
+    'a deletion without its body may have been a dry run',
+    [created, ['delete', 160, null]],
+    [
+      ['otto', 'delete', 0],
+      ['mira', 'deletecollection', 140, { name: '' }],
+    ],
+    ['none', 'oneOf mira otto'],
+  ],
+  [
+    'a dry run in the body of a deletion is not a candidate',
+    [created, ['delete', 160, null]],
+    [
+      ['otto', 'delete', 0, { deleteOptions: { dryRun: ['All'] } }],
+      ['mira', 'delete', 140, { deleteOptions: {} }],
+    ],
+    ['none', 'exact mira'],
+  ],
+  [
+    'a re-listed value lists every user who wrote during the gap',
+    [created, ['update', 9_000, 'mira-cli', 'menu', 'resync']],
+    [
+      ['otto', 'patch', 0],
+      ['mira', 'patch', 3_000],
+    ],
+    ['none', 'oneOf mira otto'],
   ],
   ['a named creation is proven', [['create', 20, 'mira-cli']], [['mira', 'create', 0]], ['exact mira']],
 ])('%s', async (_name, changes, requests, expected) => {
