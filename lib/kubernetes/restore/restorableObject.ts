@@ -57,7 +57,7 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
       ...served.remarks,
       ...bound.remarks,
       ...(service?.remarks ?? []),
-      ...(live === null && isDefaultAccount(object) ? [defaultAccountRemark] : []),
+      ...(live === null && isDefaultAccount(recorded) ? [defaultAccountRemark] : []),
       ...volumeRemarks(recorded, live),
       ...lockedRemarks(served.object, live),
       ...(owners === undefined ? ownerRemarks(metadata) : []),

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
+import { restorableObject } from '@/lib/kubernetes/restore/restorableObject'
 import { provideServing } from '@/lib/query/service/serving'
 import type { ChangeInput, RecordReader } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
@@ -465,4 +466,10 @@ describe('compare', () => {
       expect(await response.json()).toMatchObject({ code: 'NOT_COVERED', parameter, nearest: { toRevision: '25' } })
     }
   })
+})
+
+it('says how to restore the default ServiceAccount of a re-created namespace', () => {
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' }, imagePullSecrets: [] }
+  expect(restorableObject(account, null).remarks).toEqual([expect.stringContaining('kubectl replace')])
+  expect(restorableObject(account, account).remarks).toEqual([])
 })
