@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { setPriority } from 'node:os'
+import { getPriority, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { startCollector } from '../collector'
 import { demoCluster } from '../config/demoCluster'
@@ -24,7 +24,8 @@ const niceness = 10
  */
 runChild(async ({ signal, report, greeting }) => {
   openLog('collector', logFormat(process.env))
-  setPriority(niceness)
+  // Only root may raise its priority, so a collector that was started at a lower one keeps that.
+  setPriority(Math.max(niceness, getPriority()))
   const settings = await discoverEndpoints(readSettings(process.env).settings)
   const endTracing = await startTracing('collector', process.env)
   const aborted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }))

@@ -13,7 +13,6 @@ import { temporaryFolder } from '../unit/store/recordFixture'
 
 /** The exported rules as Prometheus' own tool reads and evaluates them, on series as etcd tells them. */
 
-const promtool = program('promtool')
 const metric = (name: string, given: object = {}) => ({ kind: 'metric', metric: name, agg: 'last', ...given })
 const members = [
   { id: 'aaa1', name: 'm1', clientUrls: ['http://10.0.0.1:2379'] },
@@ -44,7 +43,7 @@ it('are a file that promtool takes, whatever people write into them', () => {
   })
   const file = path.join(temporaryFolder(), 'written.yml')
   writeFileSync(file, ruleFileOf([...written, unknown], members))
-  expect(execFileSync(promtool, ['check', 'rules', file], { encoding: 'utf8' })).toContain('300 rules found')
+  expect(execFileSync(program('promtool'), ['check', 'rules', file], { encoding: 'utf8' })).toContain('300 rules found')
 })
 
 interface Told {
@@ -145,5 +144,5 @@ it.each<[string, Told]>([
   }
   const file = path.join(folder, 'test.yml')
   writeFileSync(file, JSON.stringify({ rule_files: ['rules.yml'], evaluation_interval: '1m', tests: [test] }))
-  expect(execFileSync(promtool, ['test', 'rules', file], { encoding: 'utf8' })).toContain('SUCCESS')
+  expect(execFileSync(program('promtool'), ['test', 'rules', file], { encoding: 'utf8' })).toContain('SUCCESS')
 })
