@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { watchErrors } from '../../support/browser'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
@@ -32,6 +32,8 @@ beforeAll(async () => {
 /** A person who starts at the overview: every press of the mouse counts, typing does not. */
 async function visit() {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
+  // A page that a failed test left open would count as a subscriber in later tests.
+  onTestFinished(() => page.close())
   const errors = watchErrors(page)
   await page.goto(product.address)
   // The frame answers from then on.
@@ -51,7 +53,6 @@ async function visit() {
   const done = async () => {
     expect(clicks).toBeLessThanOrEqual(3)
     expect(errors).toEqual([])
-    await page.close()
   }
   return { page, click, search, done }
 }
@@ -141,11 +142,11 @@ describe('somebody who asks', () => {
     const { page, click, search, done } = await visit()
     await search(changed[cluster])
     await click(page.getByRole('option', { name: new RegExp(`^${changed[cluster]} ConfigMap`) }))
-    const saved = page.waitForEvent('download')
     await click(page.getByRole('button', { name: 'Roll back…' }))
     const dialog = page.getByRole('dialog', { name: 'Roll back' })
-    await dialog.locator('[data-side=added]').first().waitFor()
+    await dialog.locator('.diff-row').first().waitFor()
     await dialog.getByText(`kubectl replace -f ${changed[cluster]}`).waitFor()
+    const saved = page.waitForEvent('download')
     // Confirming is not a step of the search.
     await dialog.getByRole('button', { name: 'Download' }).click()
     expect((await saved).suggestedFilename()).toMatch(new RegExp(`${changed[cluster]}.*\\.yaml$`))
