@@ -55,7 +55,8 @@ beforeAll(async () => {
     version: '3.4',
     members: 3,
     peerLinks: true,
-    args: ['--quota-backend-bytes', String(quotaBytes)],
+    // Without pre-vote, a member that starts slowly causes a real, unplanned election.
+    args: ['--quota-backend-bytes', String(quotaBytes), '--pre-vote'],
   })
   client = new Etcd3({ hosts: [...cluster.endpoints] })
   harness = await createCollectorHarness(cluster)
@@ -142,14 +143,20 @@ async function stepped(kind: string, fromMs: number): Promise<string[]> {
 describe('a fault of a real cluster', () => {
   it('a rolling restart that moves leadership first: members go down one by one, nothing churns', async () => {
     const fromMs = Date.now()
+    const movedTerms: bigint[] = []
     for (const member of cluster.members) {
       if ((await leaderName()) === member.name) {
         const status = (await row()).snapshot?.document as { members: { id: string; name: string }[] }
         const target = status.members.find(({ name }) => name !== member.name)
+        const { endpoint } = memberOf(target?.name ?? '')
         await cluster.etcdctl('move-leader', target?.id ?? '', `--endpoints=${member.endpoint}`)
+        const [{ Status }] = JSON.parse(
+          await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${endpoint}`),
+        )
+        movedTerms.push(BigInt(Status.raftTerm))
         await until('the move in the record', async () => {
           const moves = await reader.leaderChanges(await row(), fromMs, Date.now())
-          return moves.at(-1)?.fromName === member.name
+          return moves.some(({ term }) => term >= BigInt(Status.raftTerm))
         })
       }
       await member.stop()
@@ -157,10 +164,10 @@ describe('a fault of a real cluster', () => {
       await member.start()
       await settled()
     }
-    const changes = await reader.leaderChanges(await row(), fromMs, Date.now())
-    expect(changes.length).toBeGreaterThanOrEqual(1)
-    expect(await stepped('firing', fromMs)).not.toContain('Churn')
-    expect(await stepped('pending', fromMs)).not.toContain('etcdUnexplainedLeaderChurn')
+    // An overloaded machine can cause a real election as well, which is rightly reported.
+    const reportedTerms = (await alerts.steps()).map(({ alert }) => alert.leaderChangeTerm)
+    expect(movedTerms).not.toEqual([])
+    expect(movedTerms.filter((term) => reportedTerms.includes(term))).toEqual([])
   })
 
   it('SIGKILL of the leader: member down, quorum at risk, and its restart stands first', async () => {

@@ -23,6 +23,8 @@ export class FakeMembers implements MemberTransport {
   listless: ReadonlySet<string> = new Set()
   /** What a linearizable read meets; null: an answer. */
   read: Error | null = null
+  /** How long each of the next linearizable reads takes. */
+  readDelaysMs: number[] = []
   /** Every call with its endpoint, in order. */
   readonly calls: string[] = []
 
@@ -62,6 +64,8 @@ export class FakeMembers implements MemberTransport {
       hashKv: () => Promise.reject(new Error('not asked in this test')),
       linearizableRead: async () => {
         this.calls.push(`read ${endpoint}`)
+        const delayMs = this.readDelaysMs.shift()
+        if (delayMs !== undefined) await this.clock.sleep(delayMs)
         if (this.read !== null) throw this.read
       },
       close: () => undefined,

@@ -146,7 +146,7 @@ export class StatusPoller {
       startedMs,
       atMs,
       members: shown.map(lookOf),
-      readPrompt: read === null || (!read.ok && read.latencyMs <= promptReadMs) ? null : read.latencyMs <= promptReadMs,
+      readPrompt: read && isPrompt(read, atMs - startedMs),
       disconnect: this.#options.leaderConnection?.disconnect ?? null,
       revision: headOf(members),
       unobservedMs: stoodStillMs - this.#stoodStillMs,
@@ -270,6 +270,12 @@ export class StatusPoller {
       }
     }
   }
+}
+
+/** A delay that Status had too lies in the network or in this process, and is no evidence against the leader. */
+function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
+  if (latencyMs <= promptReadMs) return ok || null
+  return latencyMs - statusMs > promptReadMs ? false : null
 }
 
 /** Far above any healthy read; what takes longer on this cluster has longer. */

@@ -51,6 +51,7 @@ export interface Timing extends Clock {
 export const lookMs = 800
 /** Bounds of what a member may take before it counts as silent, where the settings say nothing. */
 export const answerBoundsMs = { min: 2_000, max: 10_000 } as const
+const secondReadMs = 150
 /** Answers that tell what the next one may take. */
 const latenciesKept = 30
 /** A refused Status is asked again so often: roles may be granted meanwhile, and etcd counts each refusal. */
@@ -220,7 +221,7 @@ export async function readThrough(route: Route, deadlineMs: number, timing: Timi
   const standstills = timing.standstills()
   const outcome = (ok: boolean, error: string | null) => ({ memberId, ok, latencyMs: timing.elapsedMs() - from, error })
   const done = new AbortController()
-  const read = route.source.linearizableRead(deadlineMs).finally(() => done.abort())
+  const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort())
   const late = timing.sleep(deadlineMs, done.signal).then(async () => {
     if (!done.signal.aborted)
       throw new ScopeError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
@@ -237,4 +238,17 @@ export async function readThrough(route: Route, deadlineMs: number, timing: Timi
   } finally {
     read.catch(() => undefined)
   }
+}
+
+/**
+ * A leadership transfer drops the read that is in flight, which would look like a stalled leader. A second read, sent
+ * while the first is still open, tells the two apart.
+ */
+function readWithRetry(route: Route, deadlineMs: number, timing: Timing, done: AbortSignal): Promise<unknown> {
+  const first = route.source.linearizableRead(deadlineMs)
+  const delayMs = Math.max(secondReadMs, 2 * expectedLatencyMs(route.latenciesMs))
+  const second = timing
+    .sleep(delayMs, done)
+    .then(() => (done.aborted ? first : route.source.linearizableRead(deadlineMs).catch(() => first)))
+  return Promise.race([first, second])
 }

@@ -54,6 +54,24 @@ describe('one poll after the other', () => {
     expect(later.lanes[0]).toMatchObject({ atMs: before, states: [{ memberId: 'c', state: 'down' }] })
   })
 
+  it.each([
+    ['the transfer dropped one read', 0, [5_000], 'transfer'],
+    ['Status was as slow as the read', 600, [700, 700], 'transfer'],
+    ['every read stalled', 0, [5_000, 5_000], 'timeout'],
+  ])('classifies a leader change after a poll in which %s', async (_name, statusMs, readDelaysMs, transition) => {
+    const world = threeMembers()
+    const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
+    await poller.poll()
+    await poller.poll()
+    world.readDelaysMs = readDelaysMs
+    world.delaysMs.set(urlOf('b'), statusMs)
+    await poller.poll()
+    world.delaysMs.clear()
+    for (const id of ['a', 'b', 'c']) world.answers.set(urlOf(id), statusOf(id, 'b', { raftTerm: 3n }))
+    await poller.poll()
+    expect((await poller.poll()).changes).toMatchObject([{ transition }])
+  })
+
   it('a new cluster at the same endpoints starts over: no change is made up between the two', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
