@@ -4,7 +4,7 @@ import type { Evidence } from './evidence'
 import type { Step } from './fit'
 import { type Interval, intersect, overlaps } from './interval'
 import { type Sequence, sequencesOf } from './sequences'
-import type { RecordedChange, Version } from './versions'
+import { backlogMs, type RecordedChange, type Version } from './versions'
 import { succeeded, userOf, type Write, writesOf } from './writes'
 
 /** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
@@ -81,12 +81,17 @@ async function decide(
     steps = steps.map((step, index) => ({ ...step, wasTerminating: evidence[index]?.wasTerminating }))
     const stamped = (window: Interval, index: number) => intersect(window, evidence[index]?.stamp ?? window)
     recorded = recorded.map(stamped)
-    possible = candidatesOf(
-      steps,
-      writes,
-      steps.map(({ version }, index) => stamped(version.possible, index)),
-    )
+    const widest = steps.map(({ version }, index) => stamped(version.possible, index))
+    possible = candidatesOf(steps, writes, widest)
     prompt = candidatesOf(steps, writes, recorded)
+    if (prompt.score !== possible.score) {
+      const isLate = lateSteps(steps, prompt, possible)
+      const windows = recorded.map((window, index) =>
+        isLate[index] ? { ...window, fromMs: (widest[index] ?? window).fromMs } : window,
+      )
+      const allowingDelay = candidatesOf(steps, writes, windows)
+      if (allowingDelay.score === possible.score) prompt = allowingDelay
+    }
   }
   // Recorded times only break ties, and only if no change of this object contradicts them.
   const remaining = prompt.score === possible.score ? prompt.remaining : withDoubts(possible, prompt)
@@ -107,6 +112,14 @@ async function decide(
       candidates: candidates.length > maxCandidates ? [] : candidates.map(({ stored }) => stored),
     }
   })
+}
+
+/** A change that no request fits promptly was recorded late, and so were the changes in the same backlog. */
+function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
+  const lateMs = steps.flatMap(({ version }, index) =>
+    prompt.remaining[index]?.length === 0 && possible.remaining[index]?.length ? version.change.atMs : [],
+  )
+  return steps.map(({ version }) => lateMs.some((atMs) => Math.abs(atMs - version.change.atMs) <= backlogMs))
 }
 
 /** A re-listed value also contains the writes whose own versions were lost in the gap. */

@@ -1,4 +1,5 @@
-import type { AuditStore, ChangeRow, ClusterRef, OpenPage, RecordReader } from '../../store'
+import type { AuditStore, ChangeRow, ClusterRef, GapRow, OpenPage, RecordReader } from '../../store'
+import { markRelisted } from '../markRelisted'
 import { recordedThrough } from '../recordedThrough'
 import { attribute } from './attribute'
 import { createEvidenceReader } from './evidence'
@@ -55,12 +56,11 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
     return changes
   }
 
-  async function evaluate(epoch: number, span: Interval): Promise<void> {
+  async function evaluate(epoch: number, span: Interval, gaps: readonly GapRow[]): Promise<void> {
     // The neighbours of a change help to attribute it. They are not saved, because their own neighbours are missing.
     const context = widen(span, toleranceMs)
-    const versions = versionsOf(await changesAround(epoch, context)).filter(({ possible }) =>
-      overlaps(possible, context),
-    )
+    const changes = (await changesAround(epoch, context)).map((change) => markRelisted(gaps, change))
+    const versions = versionsOf(changes).filter(({ possible }) => overlaps(possible, context))
     const affected = new Set(
       versions.flatMap(({ possible, change }) => (overlaps(possible, span) ? change.revision : [])),
     )
@@ -90,7 +90,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
         for (const span of await writeSpans(due)) {
           for (const { epoch, firstMs, lastMs } of row.epochs) {
             const history = { fromMs: firstMs ?? Number.NaN, toMs: lastMs ?? Number.NaN }
-            if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span)
+            if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
         // Until then, more changes can be recorded that these requests made.

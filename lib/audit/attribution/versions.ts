@@ -32,7 +32,7 @@ export interface Version<Change extends RecordedChange = RecordedChange> {
 /** The limit for clock skew between etcdscope and the API server, and for a constant recording lag. */
 export const toleranceMs = 40_000
 /** A backlog that built up during a pause is read within this time. */
-const backlogMs = 5_000
+export const backlogMs = 5_000
 export const maxPauseMs = 3_600_000
 const promptMs = { before: 500, after: 100 }
 /** Inferred times come from timestamps in whole seconds. */

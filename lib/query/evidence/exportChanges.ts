@@ -1,3 +1,4 @@
+import { markRelisted } from '../../audit/markRelisted'
 import { type InputOf, presets } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
@@ -74,7 +75,7 @@ async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFi
       scope.signal?.throwIfAborted()
       const page = { order: 'asc', limit: rowsPerRead, after } as const
       const rows: ChangeRow[] = await scope.reader.changes(cluster, { ...filter, epoch, toRevision }, page)
-      yield rows
+      yield rows.map((row) => markRelisted(cluster.gaps, row))
       if (rows.length < rowsPerRead) break
       after = rows.at(-1) ?? null
     }

@@ -36,12 +36,12 @@ export function score({ changes }: History, driver: Driver) {
   return { counts, wrong, uncontended, unattributed }
 }
 
-/** The changes in the first history that are neither in the second nor in one of its gaps. */
+/** The changes in the first history that are neither in the second nor in a declared gap. */
 export function missingFrom(first: History, second: History): string[] {
   const textOf = ({ revision, key, op }: Change) => `${revision} ${op === 'delete' ? op : 'put'} ${key}`
   const present = new Set(second.changes.map(textOf))
   const isInGap = ({ revision, key = '' }: Change) =>
-    second.gaps.some(
+    [...first.gaps, ...second.gaps].some(
       ({ fromRevision, toRevision, keyPrefixes }) =>
         Number(fromRevision) <= Number(revision) &&
         Number(revision) <= Number(toRevision) &&

@@ -53,6 +53,16 @@ it.each<[string, Change[], Request[], string[]]>([
     ['none', 'oneOf mira otto'],
   ],
   [
+    'one late change does not make the later changes of its object ambiguous',
+    [created, ['update', 3_000, null], ['update', 21_020, null]],
+    [
+      ['mira', 'patch', 0],
+      ['otto', 'patch', 20_000],
+      ['mira', 'patch', 21_000],
+    ],
+    ['none', 'likely mira', 'likely mira'],
+  ],
+  [
     'logged responses tell a no-op from the write',
     [created, ['update', 80, 'kubectl']],
     [
