@@ -37,7 +37,7 @@ const mayInKubernetes = {
   redact: ['decode'],
   kinds: ['decode'],
   describe: ['decode', 'redact'],
-  restore: ['decode', 'describe'],
+  restore: ['decode', 'describe', 'redact'],
 }
 const kubernetesRooms = Object.entries(mayInKubernetes).map(([room, allowed]) => ({
   name: `kubernetes-${room}-imports-only-downward`,

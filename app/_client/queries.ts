@@ -94,6 +94,14 @@ export const useRecordCosts = () =>
     refetchInterval: 3 * COUNTING_MS,
   })
 
+export const useProbableCredentials = (cluster: string, enabled: boolean) =>
+  useQuery({
+    queryKey: ['probableCredentials', cluster],
+    queryFn: ({ signal }) => ask('probableCredentials', { cluster }, signal),
+    staleTime: 'static',
+    enabled,
+  })
+
 export const useRedaction = (cluster: string) =>
   useQuery(
     keepAnswer({

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { alertRuleInput, channelInput, grant, quietHours } from '../contract'
+import { redactionDefaultNames, redactionDefaults } from '../core/redactionRule'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from './clusterDefaults'
 import { addressRules } from './settings'
 
@@ -53,7 +54,14 @@ const redactedPath = z.strictObject({
   path: text.describe('Field path in kubectl, jq or JSON Pointer syntax.'),
 })
 
+const defaults = z.strictObject(
+  Object.fromEntries(
+    redactionDefaultNames.map((name) => [name, may(z.boolean(), `Redacts ${redactionDefaults[name]}.`, 'true')]),
+  ),
+)
+
 const redact = z.strictObject({
+  defaults: may(defaults, 'Built-in rules. Set one to `false` to turn it off.'),
   keyPrefixes: may(list, 'Redacts all values under these key prefixes.'),
   resources: may(list, 'Redacts all objects of these kinds.'),
   credentialConfigMaps: may(
@@ -252,6 +260,7 @@ export const knownKeys: Readonly<Record<string, readonly string[]>> = {
   intervals: Object.keys(intervals.shape),
   timeouts: Object.keys(timeouts.shape),
   redact: Object.keys(redact.shape),
+  defaults: Object.keys(defaults.shape),
   kubernetes: Object.keys(kubernetes.shape),
   paths: Object.keys(redactedPath.shape),
   alerts: Object.keys(alerts.shape),

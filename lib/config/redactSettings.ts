@@ -1,9 +1,10 @@
 import { parseJsonPath } from '../core/jsonPath'
-import type { RedactionRule } from '../core/redactionRule'
+import { type RedactionDefault, type RedactionRule, redactionDefaultNames } from '../core/redactionRule'
 import { parseKeyPrefix, parseResource } from '../core/typedNames'
 import { badSetting } from './badSetting'
+import { clusterDefaults } from './clusterDefaults'
 import type { ConfigCluster } from './configSchema'
-import type { RedactSettings } from './settings'
+import type { ClusterSettings, RedactSettings } from './settings'
 
 type Where = (...path: (string | number)[]) => string
 
@@ -21,6 +22,9 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
   const at = (...path: (string | number)[]) => where('redact', ...path)
   return {
     credentialConfigMaps,
+    ...(redact.defaults && {
+      disabledDefaults: redactionDefaultNames.filter((name) => redact.defaults?.[name] === false),
+    }),
     rules: [
       ...keyPrefixes.map((typed, i) => ({ typed, ...prefixOf(typed, at('keyPrefixes', i)), path: null })),
       ...resources.map((typed, i) => ({ typed, ...resourceOf(typed, at('resources', i)), path: null })),
@@ -38,6 +42,24 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
       }),
     ],
   }
+}
+
+export type ClusterRedaction = Pick<ClusterSettings, 'redact' | 'kubernetesPrefixes'>
+
+/** The origin of an imported or retired cluster is not known, so it gets the rules of all configured clusters. */
+export function redactionOfCluster(clusters: readonly ClusterSettings[], name: string | null): ClusterRedaction {
+  const isDisabled = (rule: RedactionDefault) =>
+    clusters.length > 0 && clusters.every(({ redact }) => redact?.disabledDefaults?.includes(rule))
+  return (
+    clusters.find((cluster) => cluster.name === name) ?? {
+      redact: {
+        rules: clusters.flatMap(({ redact }) => redact?.rules ?? []),
+        credentialConfigMaps: clusters.some(({ redact }) => redact?.credentialConfigMaps),
+        disabledDefaults: redactionDefaultNames.filter(isDisabled),
+      },
+      kubernetesPrefixes: [...clusterDefaults.kubernetesPrefixes, ...clusters.flatMap((one) => one.kubernetesPrefixes)],
+    }
+  )
 }
 
 type Keys = Pick<RedactionRule, 'resource' | 'keyPrefix'>

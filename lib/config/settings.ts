@@ -1,5 +1,5 @@
 import type { AlertRuleInput, ChannelInput, Grant } from '../contract'
-import type { RedactionRule } from '../core/redactionRule'
+import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
 
 /** The settings as the rest of the program sees them: checked, complete, every limit with its unit. */
 
@@ -100,6 +100,7 @@ export interface RedactSettings {
   readonly rules: readonly RedactionRule[]
   /** ConfigMaps with an entry whose name or value looks like a credential. */
   readonly credentialConfigMaps: boolean
+  readonly disabledDefaults?: readonly RedactionDefault[]
 }
 
 export interface AlertSettings {

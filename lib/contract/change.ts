@@ -245,6 +245,10 @@ export const verifyAnswer = z.object({
       .nullable()
       .describe('Whether the chain contains the requested head hash. Null if none was requested.'),
   }),
+  purged: z
+    .object({ changes: z.number().int(), lastAt: time })
+    .optional()
+    .describe('Present if a purge has replaced the values or summaries of changes.'),
   audit: z
     .object({
       pages: z.number().int().describe('Number of verified pages of audit requests.'),

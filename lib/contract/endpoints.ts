@@ -72,7 +72,7 @@ import { leaseHoldersAnswer } from './leaseHolder'
 import { leaderChange, member, memberState } from './member'
 import { operatorLogAnswer, operatorLogQuery } from './operatorLog'
 import { podConfigAnswer, podConfigQuery } from './podConfig'
-import { redactionAnswer } from './redaction'
+import { probableCredentialsAnswer, redactionAnswer } from './redaction'
 import { aboutAnswer, retentionAnswer, retentionPolicy, retentionPreview } from './retention'
 import { type Route, routes } from './routes'
 import { searchAnswer, searchQuery } from './search'
@@ -501,6 +501,12 @@ export const endpoints = {
     body: retentionPolicy,
   },
   redaction: atCluster(routes.redaction, 'List redaction rules and what they currently match', none, redactionAnswer),
+  probableCredentials: atCluster(
+    routes.probableCredentials,
+    'Find probable credentials that no rule redacts',
+    none,
+    probableCredentialsAnswer,
+  ),
   operatorLog: at(
     routes.operatorLog,
     'List changes that users made in etcdscope, newest first',

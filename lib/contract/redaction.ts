@@ -20,7 +20,23 @@ export const redactionRule = z.object({
 export type RedactionRuleItem = z.infer<typeof redactionRule>
 
 export const redactionAnswer = z.object({
+  disabledDefaults: z.array(z.string()).describe('Built-in rules that the configuration turns off.'),
   credentialConfigMaps: z.boolean().describe('Whether ConfigMaps that appear to contain credentials are redacted.'),
   rules: z.array(redactionRule).describe('Additional rules. Secrets are always redacted.'),
 })
 export type RedactionAnswer = z.infer<typeof redactionAnswer>
+
+export const probableCredentialsAnswer = z.object({
+  items: z.array(
+    z.object({
+      resource: z.string().nullable().describe('The resource for the suggested rule. Null for a keyPrefix rule.'),
+      keyPrefix: z.string().nullable(),
+      path: z.string().nullable().describe('The field to redact. Null for the whole value.'),
+      keys: z.number().int().describe('Number of keys in which it was found.'),
+      examples: z.array(z.string()).describe('Up to three of those keys.'),
+    }),
+  ),
+  checked: z.number().int().describe('Number of values that were checked.'),
+  truncated: z.boolean().describe('True if the scan stopped at its limit.'),
+})
+export type ProbableCredential = z.infer<typeof probableCredentialsAnswer>['items'][number]

@@ -1,17 +1,19 @@
 /**
  * Where in a value something stands, as people type it: JSONPath as kubectl takes it (`{.spec.password}`,
  * `$.data['db.url']`, `data.tls\.crt`), a JSON pointer (`/spec/password`, with `~1` for a slash), jq's form
- * (`.spec.users[].password`) and kustomize's (`spec/password`). No filters, no recursive descent.
+ * (`.spec.users[].password`) and kustomize's (`spec/password`). The only filter selects a list element by its name:
+ * `env[name=X]` or `env[?(@.name=="X")]`. There is no recursive descent.
  */
 
-/** A step into a value: a field's name, an index, or everything at this level. */
-export type PathStep = string | number | { readonly every: true }
+/** A step into a value: a field's name, an index, everything at this level, or the element with a name. */
+export type PathStep = string | number | { readonly every: true } | { readonly name: string }
 
 const quoted = String.raw`'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"`
 const step = new RegExp(
   String.raw`[./]?(?:\[(?:(\d{1,9})|${quoted}|\*?)\]\??|(\*)|${quoted}|((?:[^./[\]{}()'"*\s\\]|\\.)+))`,
   'y',
 )
+const byName = /\.?\[(?:name=['"]?([^\]'"]+)['"]?|\?\(@\.name ?== ?['"]([^'"]+)['"]\))\]/y
 const maxSteps = 32
 
 /** Null when the text is no path of these forms. */
@@ -23,8 +25,15 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
   const steps: PathStep[] = []
   step.lastIndex = 0
   while (step.lastIndex < end) {
+    byName.lastIndex = step.lastIndex
+    const element = byName.exec(path)
+    if (element !== null) {
+      steps.push({ name: element[1] ?? element[2] ?? '' })
+      step.lastIndex = byName.lastIndex
+      continue
+    }
     const match = step.exec(path)
-    if (match === null || steps.length === maxSteps) return null
+    if (match === null || steps.length >= maxSteps) return null
     const [, index, single, double, , single2, double2, bare] = match
     const name = single ?? double ?? single2 ?? double2
     if (index !== undefined) steps.push(Number(index))
@@ -41,7 +50,7 @@ const plain = (name: string): string => name.replace(/\\(.)/g, '$1')
 /** `spec.users[*].password`, `data['db.url']`. */
 export function pathText(steps: readonly PathStep[]): string {
   const text = steps.map((each) => {
-    if (typeof each === 'object') return '[*]'
+    if (typeof each === 'object') return 'name' in each ? `[name=${each.name}]` : '[*]'
     if (typeof each === 'number') return `[${each}]`
     return /^[\w-]+$/.test(each) ? `.${each}` : `['${each.replace(/['\\]/g, String.raw`\$&`)}']`
   })

@@ -11,3 +11,18 @@ export interface RedactionRule {
   /** The part of the values that is redacted; null: all of them. */
   readonly path: readonly PathStep[] | null
 }
+
+/** The built-in rules. Each one is on unless `redact.defaults` turns it off. */
+export const redactionDefaults = {
+  privateKeys: 'PEM private keys in any value, also in base64',
+  urlPasswords: 'passwords in URLs in any value',
+  openshift: 'Route keys, OAuth and webhook secrets, Template parameters and MachineConfig files of OpenShift',
+  apisix: 'TLS keys and plugin credentials of APISIX',
+  k3s: 'the bootstrap data of k3s and RKE2',
+  vault: 'all values under `/vault/` except the lock',
+  milvus: 'the password hashes of Milvus users',
+  ticdc: 'sink credentials in TiCDC changefeeds',
+  patroni: "passwords in Patroni's dynamic configuration",
+} as const
+export type RedactionDefault = keyof typeof redactionDefaults
+export const redactionDefaultNames = Object.keys(redactionDefaults) as RedactionDefault[]

@@ -6,8 +6,10 @@ import { demoClusterName } from '../config/demoCluster'
 import { logFormat } from '../config/logFormat'
 import { logLine as log, openLog } from '../core/log'
 import { steadyClock } from '../core/steadyClock'
+import { maskedReader } from '../query/redaction/maskedReader'
 import { openAlertStore, openReader } from '../store'
 import { runChild } from './childEntry'
+import { loadFingerprintKey } from './dataFolder'
 import { prepareNotifier } from './prepareNotifier'
 import { readSettings } from './readSettings'
 import { startTracing } from './startTracing'
@@ -21,7 +23,7 @@ runChild(async ({ signal, report }) => {
   const { settings } = readSettings(process.env)
   const { databaseUrl } = settings
   const endTracing = await startTracing('alerts', process.env)
-  const reader = await openReader({ databaseUrl })
+  const reader = maskedReader(await openReader({ databaseUrl }), settings.clusters, loadFingerprintKey(settings))
   const store = await openAlertStore({ databaseUrl, clock: steadyClock })
   const notifier = await prepareNotifier({ settings, reader, clock: steadyClock, log })
   report({ type: 'ready' })

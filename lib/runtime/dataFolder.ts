@@ -30,6 +30,22 @@ export function loadFingerprintKey({ dataDir, fingerprintKey }: Pick<Settings, '
   return fingerprintKey === null ? loadKey(dataDir, 'fingerprint.key') : Buffer.from(fingerprintKey)
 }
 
+/** For commands, which must not create a key. Without one, values are still masked, but fingerprints are not comparable. */
+export function existingFingerprintKey(
+  { dataDir, fingerprintKey }: Pick<Settings, 'dataDir' | 'fingerprintKey'>,
+  { isRequired }: { readonly isRequired: boolean },
+): Buffer {
+  if (fingerprintKey !== null) return Buffer.from(fingerprintKey)
+  const path = join(dataDir, 'fingerprint.key')
+  try {
+    return checked(readFileSync(path), path)
+  } catch (error) {
+    if (!isRequired) return randomBytes(keyBytes)
+    const advice = "Set ETCDSCOPE_DATA_DIR or ETCDSCOPE_FINGERPRINT_KEY to the collector's value."
+    throw new ScopeError('BAD_SETTING', `The fingerprint key ${path} cannot be read. ${advice}`, { cause: error })
+  }
+}
+
 /**
  * The keys of stored secrets: those of the settings, the first of which encrypts, and the data folder's own. That one is
  * made only when the settings name none.

@@ -4,6 +4,7 @@ import { importMetrics } from '../archive/importMetrics'
 import { importSnapshot } from '../archive/importSnapshot'
 import type { Reading } from '../archive/metrics/importedSeries'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusterDefaults'
+import { redactionOfCluster } from '../config/redactSettings'
 import type { Settings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
@@ -149,15 +150,7 @@ function archiveSettings(name: string, settings: Settings) {
     statusIntervalMs: clusterDefaults.statusIntervalMs,
     metricsIntervalMs: clusterDefaults.metricsIntervalMs,
     hashIntervalMs: clusterDefaults.hashIntervalMs,
-    // Which of them the snapshot is of is not known: what any of them redacts is redacted.
-    redact: {
-      rules: settings.clusters.flatMap(({ redact }) => redact?.rules ?? []),
-      credentialConfigMaps: settings.clusters.some(({ redact }) => redact?.credentialConfigMaps),
-    },
-    kubernetesPrefixes: [
-      ...clusterDefaults.kubernetesPrefixes,
-      ...settings.clusters.flatMap(({ kubernetesPrefixes }) => kubernetesPrefixes),
-    ],
+    ...redactionOfCluster(settings.clusters, null),
     demo: false,
   }
 }

@@ -12,6 +12,7 @@ import { isLoopback } from '../core/loopback'
 import { createOwnNames } from '../http/ownNames'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
+import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServing } from '../query/service/serving'
 import { openAccessStore, openAuditStore, openOperatorWriter, openReader, openWriter } from '../store'
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
@@ -152,7 +153,11 @@ function startCollection(options: ServeOptions, watched: Watched): (() => Promis
 
 async function startWeb(options: ServeOptions, watched: Watched): Promise<(() => Promise<void>)[]> {
   const { settings, clock, log } = options
-  const reader = await openReader({ databaseUrl: settings.databaseUrl })
+  const reader = maskedReader(
+    await openReader({ databaseUrl: settings.databaseUrl }),
+    settings.clusters,
+    loadFingerprintKey(settings),
+  )
   const operator = await openOperatorWriter({ databaseUrl: settings.databaseUrl, clock })
   const audit = keepAddressesBy(settings.clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock }))
   const accessStore = await openAccessStore({ databaseUrl: settings.databaseUrl, clock })

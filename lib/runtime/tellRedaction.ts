@@ -6,7 +6,7 @@ import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
 import { snapshotOf } from '../query/common/recordedSnapshot'
-import { redactionOf } from '../query/record/redaction'
+import { redactionOf } from '../query/redaction/redaction'
 import { type ClusterRow, openReader, type RecordReader } from '../store'
 
 const lookEveryMs = 1_000
@@ -54,7 +54,7 @@ async function tellOne(
     if (remark !== null) log(`${rule} ${remark}`)
     if (inClear > 0)
       log(
-        `${rule} Versions stored in clear text before the rule was added: ${inClear}. See the Settings page for next steps.`,
+        `${rule} Versions stored in clear text before the rule was added: ${inClear}. They are hidden, and etcdscope purge removes them.`,
       )
   }
 }

@@ -56,6 +56,8 @@ export interface Acknowledged {
 
 export interface AcknowledgeableAlert extends AlertRow {
   readonly acknowledged: Acknowledged | null
+  /** The last change that the alert counted. The alert's texts can quote its summary. */
+  readonly newestChange: { readonly key: string; readonly revision: bigint; readonly summary: string } | null
 }
 
 export interface AlertStepInput {

@@ -25,7 +25,8 @@ export const dimensionCodes = [
 /**
  * Links of the hash chain. append, resync and adopted (stored before there was a chain) cover changes in order; late
  * those that a re-sync stored below the cursor; epoch, named and gap are our own actions, and so are horizon (what will
- * not be kept) and retention (what was removed). thinned stands where links stood that retention has been over.
+ * not be kept) and retention (what was removed). thinned stands where links stood that retention has been over. purge
+ * states the digests of earlier links whose changes were redacted afterwards.
  */
 export const linkCodes = [
   'epoch',
@@ -38,6 +39,7 @@ export const linkCodes = [
   'horizon',
   'retention',
   'thinned',
+  'purge',
 ] as const
 export type LinkKind = (typeof linkCodes)[number]
 

@@ -1,6 +1,15 @@
 /** The log of what people changed. Appended to by every verb of an operator, in the verb's own transaction. */
 
-export const operatorKinds = ['alert rule', 'alert', 'silence', 'channel', 'retention', 'user', 'token'] as const
+export const operatorKinds = [
+  'alert rule',
+  'alert',
+  'silence',
+  'channel',
+  'retention',
+  'user',
+  'token',
+  'purge',
+] as const
 /** What was changed. */
 export type OperatorKind = (typeof operatorKinds)[number]
 

@@ -126,6 +126,8 @@ export interface KeyPage {
 export interface ValueRow extends ChangeRow {
   /** Reconstructed and checked against its hash; null when redacted. */
   readonly value: Uint8Array | null
+  /** The database still has the value in clear text, and a newer rule hides it. */
+  readonly isMasked?: true
 }
 
 /** The state after a revision of an epoch. */

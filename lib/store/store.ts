@@ -44,7 +44,8 @@ export type { SampleInput } from './samples'
  * Invariants that every engine keeps:
  * - exactly once: primary key (cluster, epoch, revision, ordinal), and a key changes at most once per revision;
  * - changes and cursor move in one transaction, whole revisions only;
- * - append-only: nothing here updates or deletes a change, but for retention (retention.ts), which declares it;
+ * - append-only: nothing here updates or deletes a change, except retention (retention.ts) and purge (purge.ts),
+ *   which both record it in the hash chain;
  * - within an epoch, `atMs` never decreases as the revision grows, so a time is found by bisection over revisions.
  */
 
@@ -340,6 +341,8 @@ export interface RecordReader
       key: Uint8Array | null
       reason: string
     } | null
+    /** Null if nothing was purged. */
+    purged: { changes: number; lastMs: number } | null
     /** `head` is the newest link's hash in hex. `holdsKnownHead` is null when none was given. */
     chain: { links: number; head: string; holdsKnownHead: boolean | null }
   }>

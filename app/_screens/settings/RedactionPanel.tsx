@@ -6,18 +6,24 @@ import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RedactionRuleItem } from '@/lib/contract'
-import { clearSentence, meaningOf } from './prepareRedaction'
+import { clearSentence, defaultsSentence, meaningOf } from './prepareRedaction'
 
 /** What is kept out of the record, rule by rule, with what each covers now: a rule that covers nothing must show. */
 export function RedactionPanel({ cluster }: { cluster: string }) {
   const { data, isError, error, refetch } = useRedaction(cluster)
-  const sentence = data === undefined ? null : clearSentence(data)
+  const hasRules = data !== undefined && data.rules.length > 0
   return (
     <Panel
       title="Redaction"
       note="set in the configuration file"
-      flush={data !== undefined && data.rules.length > 0}
-      foot={sentence === null ? undefined : <p>{sentence}</p>}
+      flush={hasRules}
+      foot={
+        hasRules ? (
+          <p>
+            {clearSentence(data)} {defaultsSentence(data)}
+          </p>
+        ) : undefined
+      }
     >
       {data === undefined ? (
         isError ? (
@@ -26,11 +32,7 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
           <LoadingState />
         )
       ) : data.rules.length === 0 ? (
-        <p>
-          Values of Secrets are never stored
-          {data.credentialConfigMaps && ', nor those of ConfigMaps that seem to hold a credential'}. Nothing else is
-          redacted.
-        </p>
+        <p>{defaultsSentence(data)}</p>
       ) : (
         <table className="plain-table settings-table">
           <thead>
@@ -38,20 +40,14 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
               <th scope="col">Rule</th>
               <th scope="col">Redacted</th>
               <th scope="col" className="num">
-                Keys now
+                Current keys
               </th>
               <th scope="col" className="num">
-                Stored in clear before
+                Not purged
               </th>
             </tr>
           </thead>
           <tbody>
-            <tr>
-              <th scope="row">Secrets{data.credentialConfigMaps && ', ConfigMaps with credentials'}</th>
-              <td data-label="Redacted">whole values, always</td>
-              <td className="num" data-label="Keys now" />
-              <td className="num" data-label="Stored in clear before" />
-            </tr>
             {data.rules.map((rule, i) => (
               // The same rule may stand twice.
               <RuleRow key={i} rule={rule} />
@@ -79,13 +75,13 @@ function RuleRow({ rule }: { rule: RedactionRuleItem }) {
       <td data-label="Redacted" className="redaction-meaning">
         {meaningOf(rule)}
       </td>
-      <td className="num" data-label="Keys now">
+      <td className="num" data-label="Current keys">
         <span>
           {keys > 0 && atLeast}
           <Count value={keys} />
         </span>
       </td>
-      <td className="num" data-label="Stored in clear before">
+      <td className="num" data-label="Not purged">
         {inClear === 0 ? (
           <span className="dim">{more ? 'none found' : 'none'}</span>
         ) : (

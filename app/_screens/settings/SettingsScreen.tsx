@@ -6,6 +6,7 @@ import { Verdict } from '@/app/_ui/Verdict'
 import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
+import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionSentence } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
@@ -37,6 +38,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       <RetentionPanel key={JSON.stringify(answer.policy)} cluster={name} answer={answer} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
+      <ProbableCredentialsPanel cluster={name} />
       <div className="grid-12">
         <LastRunPanel answer={answer} />
         <AboutPanel />

@@ -1,5 +1,5 @@
 import { formatCount } from '@/app/_client/format'
-import type { RedactionAnswer, RedactionRuleItem } from '@/lib/contract'
+import type { ProbableCredential, RedactionAnswer, RedactionRuleItem } from '@/lib/contract'
 
 /** What the redaction panel says. Pure. */
 
@@ -19,6 +19,21 @@ export function meaningOf({ resources, keyPrefix, path }: RedactionRuleItem): st
 export function clearSentence({ rules }: RedactionAnswer): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
   if (versions === 0) return null
-  const them = versions === 1 ? 'One version was stored' : `${formatCount(versions)} versions were stored`
-  return `${them} before its rule was written, and ${versions === 1 ? 'stays' : 'stay'} in the record in clear until retention removes ${versions === 1 ? 'it' : 'them'}: give configuration an age above. The newest version of a key goes only once the key is written again. Change those credentials.`
+  const stored = versions === 1 ? 'One version was' : `${formatCount(versions)} versions were`
+  return `${stored} stored before the rule was added. Such values are hidden, but they stay in the database until you run etcdscope purge. Rotate those credentials.`
+}
+
+/** The line to add under `redact`. JSON strings are valid YAML, whatever they contain. */
+export function ruleOf({ resource, keyPrefix, path }: ProbableCredential): string {
+  const target = JSON.stringify(resource ?? keyPrefix)
+  if (path === null) return `keyPrefixes: [${target}]`
+  return `paths: [{ ${resource === null ? 'keyPrefix' : 'resource'}: ${target}, path: ${JSON.stringify(path)} }]`
+}
+
+export function defaultsSentence({ credentialConfigMaps, disabledDefaults }: RedactionAnswer): string {
+  return [
+    `Values of Secrets${credentialConfigMaps ? ' and of ConfigMaps with probable credentials' : ''} are never stored.`,
+    'Built-in rules redact private keys, passwords in URLs and the credentials of known applications.',
+    ...(disabledDefaults.length === 0 ? [] : [`These built-in rules are turned off: ${disabledDefaults.join(', ')}.`]),
+  ].join(' ')
 }

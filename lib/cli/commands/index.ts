@@ -16,6 +16,7 @@ import { history } from './history'
 import { importAudit, importMetrics, importSnapshot } from './imports'
 import { keys } from './keys'
 import { migrateStore } from './migrateStore'
+import { purge } from './purge'
 import { restore } from './restore'
 import { serve } from './serve'
 import { status } from './status'
@@ -40,6 +41,7 @@ export const commands: readonly Command[] = [
   exportKeys,
   exportChanges,
   verify,
+  purge,
   backup,
   restore,
   migrateStore,

@@ -91,12 +91,13 @@ function auditLine({ audit }: Verified['record']): string[] {
 }
 
 function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefined): string[] {
-  const { checkedChanges, checkedValues, chain, firstBad } = record
+  const { checkedChanges, checkedValues, chain, firstBad, purged } = record
   const { name, epoch, storedRevision, gaps } = cluster
   return [
     `${name}: ${checkedChanges} changes and ${checkedValues} values checked, stored up to revision ` +
       `${storedRevision ?? 0} of epoch ${epoch}, ${gaps.length} gaps`,
     ...auditLine(record),
+    ...(purged ? [`  purged: ${purged.changes} changes, most recently at ${purged.lastAt}`] : []),
     ...gaps.map(
       (gap) => `  gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
     ),

@@ -15,12 +15,14 @@ import { exportChanges } from '../../query/evidence/exportChanges'
 import { members } from '../../query/members/members'
 import { operatorLog } from '../../query/record/operatorLog'
 import { verify } from '../../query/record/verify'
+import { maskedReader } from '../../query/redaction/maskedReader'
 import { listClusters } from '../../query/service/clusters'
 import { blame } from '../../query/values/blame'
 import { diff } from '../../query/values/diff'
 import { keys } from '../../query/values/keys'
 import { value } from '../../query/values/value'
 import { workloads } from '../../query/workloads/list'
+import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
 import { openReader, upgradeRecord } from '../../store'
 import { checkedInput } from './parameters'
@@ -55,7 +57,7 @@ const lookEveryMs = 100
 
 /** The record itself, read only: while an etcdscope writes it as well as when none runs. */
 export async function openRecordSource(options: {
-  readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
+  readonly settings: Pick<Settings, 'databaseUrl' | 'clusters' | 'dataDir' | 'fingerprintKey'>
   readonly version: string
   readonly signal: AbortSignal
 }): Promise<Source> {
@@ -65,7 +67,8 @@ export async function openRecordSource(options: {
   await upgradeRecord({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl, waitMs: 0 })
   const hub = new LiveHub(reader, { pollMs: lookEveryMs })
-  const scope = (): Scope => ({ reader, version, signal, nowMs: systemClock.nowMs() })
+  const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))
+  const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
   return {
     async ask(name, parameters) {
       // Somebody who has gone asks no further pages.

@@ -1,7 +1,7 @@
 /**
  * Where the apiserver keeps built-in kinds: the path behind the prefix, which carries no group, to the resource as
  * the API calls it. Only what cannot be told from the key itself stands here: renamed paths, groups, and which
- * resources have no namespace. From the storage registrations of Kubernetes 1.36.
+ * resources have no namespace. From the storage registrations of Kubernetes 1.37.
  */
 export interface BuiltInResource {
   readonly resource: string
@@ -41,11 +41,12 @@ const namespacedByGroup: Readonly<Record<string, readonly string[]>> = {
   'certificates.k8s.io': ['podcertificaterequests'],
   'coordination.k8s.io': ['leases', 'leasecandidates'],
   'discovery.k8s.io': ['endpointslices'],
+  'lifecycle.k8s.io': ['evictionrequests', 'evictions'],
   'networking.k8s.io': ['ingress', 'networkpolicies'],
   policy: ['poddisruptionbudgets'],
   'rbac.authorization.k8s.io': ['rolebindings', 'roles'],
   'resource.k8s.io': ['resourceclaims', 'resourceclaimtemplates'],
-  'scheduling.k8s.io': ['podgroups', 'workloads'],
+  'scheduling.k8s.io': ['compositepodgroups', 'podgroups', 'workloads'],
   'storage.k8s.io': ['csistoragecapacities'],
 }
 

@@ -1,17 +1,18 @@
 /**
  * A stored value of a built-in kind to the JSON that the apiserver returns for it, resourceVersion excepted. Never
- * throws: bytes that are not what they claim come back as a sentence. Fields and kinds newer than the tables are left
- * out and counted in `partial`.
+ * throws: bytes that are not what they claim come back as a sentence. Fields that are not in the tables are named by
+ * number (undecoded.ts).
  */
 import { readerOf } from './messages'
 import { messageOfKind } from './tables'
+import { readUndecoded } from './undecoded'
 import { Cursor, WireError } from './wire'
 
 export type JsonObject = Record<string, unknown>
 
 export type Decoded =
-  | { readonly object: JsonObject; readonly partial: boolean; readonly failure?: never }
-  | { readonly object?: never; readonly failure: string }
+  | { readonly object: JsonObject; readonly undecoded: string; readonly failure?: never }
+  | { readonly object?: never; readonly undecoded?: never; readonly failure: string }
 
 /** "k8s\0", then a runtime.Unknown. */
 export function isKubernetesProtobuf(value: Uint8Array): boolean {
@@ -44,23 +45,24 @@ function readEnvelope(cursor: Cursor): Envelope {
   while (cursor.at < end) {
     const tag = cursor.varint32()
     if ((tag & 7) !== 2) {
-      cursor.skip(tag & 7, end)
+      cursor.skip(tag, end)
       continue
     }
     const stop = cursor.lengthEnd(end)
     if (tag === 10) {
       while (cursor.at < stop) {
         const inner = cursor.varint32()
-        if ((inner & 7) !== 2) cursor.skip(inner & 7, stop)
+        if ((inner & 7) !== 2) cursor.skip(inner, stop)
         else if (inner >>> 3 === typeMeta.apiVersion) envelope.apiVersion = cursor.text(cursor.lengthEnd(stop))
         else if (inner >>> 3 === typeMeta.kind) envelope.kind = cursor.text(cursor.lengthEnd(stop))
-        else cursor.skip(2, stop)
+        else cursor.skip(inner, stop)
       }
     } else if (tag === 18) {
       envelope.rawStart = cursor.at
       envelope.rawEnd = stop
     } else if (tag === 26) envelope.contentEncoding = cursor.text(stop)
     else if (tag === 34) envelope.contentType = cursor.text(stop)
+    else cursor.undecoded += ` ${tag} ${cursor.text(stop)}`
     cursor.at = stop
   }
   return envelope
@@ -100,19 +102,24 @@ function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelo
   const message = messageOfKind(apiVersion, kind)
   const read = message === undefined ? undefined : readerOf(message)
   if (read === undefined) {
-    return { object: { apiVersion, kind, ...metadataOnly(cursor, rawEnd) }, partial: true }
+    return { object: { apiVersion, kind, ...unknownKind(cursor, rawEnd) }, undecoded: cursor.undecoded }
   }
   const body = read(cursor, rawEnd)
   if (!isJsonObject(body)) return { failure: `${kind} is not a kind of object` }
   if (kind === 'StatefulSet') addClaimTypes(body)
-  return { object: { apiVersion, kind, ...body }, partial: cursor.partial }
+  return { object: { apiVersion, kind, ...body }, undecoded: cursor.undecoded }
 }
 
 /** Every kind has its ObjectMeta as field 1, so a kind that the tables do not know still shows who it is. */
-function metadataOnly(cursor: Cursor, end: number): JsonObject {
+function unknownKind(cursor: Cursor, end: number): JsonObject {
   const readMeta = readerOf('k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta')
-  if (readMeta === undefined || cursor.at >= end || cursor.varint32() !== 10) return {}
-  return { metadata: readMeta(cursor, cursor.lengthEnd(end)) }
+  const object: JsonObject = {}
+  while (cursor.at < end) {
+    const tag = cursor.varint32()
+    if (tag === 10 && !('metadata' in object)) object.metadata = readMeta?.(cursor, cursor.lengthEnd(end))
+    else readUndecoded(cursor, tag, end, object)
+  }
+  return object
 }
 
 /** The apiserver fills kind and apiVersion into the claims, which storage does not hold. */

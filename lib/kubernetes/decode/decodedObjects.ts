@@ -15,6 +15,8 @@ export interface DecodedValue {
   readonly object: JsonObject | null
   /** Why it could not be decoded although it claims to be one. */
   readonly failure: string | null
+  /** The protobuf bytes that are not in the tables. */
+  readonly undecoded?: string | undefined
 }
 
 export class DecodedObjects {
@@ -44,7 +46,7 @@ export class DecodedObjects {
 export function decodeValue(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })
-    return { object: decoded.object ?? null, failure: decoded.failure ?? null }
+    return { object: decoded.object ?? null, failure: decoded.failure ?? null, undecoded: decoded.undecoded }
   }
   if (value[0] !== 0x7b) return { object: null, failure: null }
   const parsed = parseContainer(bufferOf(value).toString('utf8'))

@@ -4,6 +4,7 @@
  * Kubernetes prints them, with the zeros that the apiserver shows although the wire has nothing.
  */
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'
+import { readUndecoded } from './undecoded'
 import { type Read, unwrapOf, wellKnown } from './wellKnown'
 import { Cursor, maxDepth, WireError } from './wire'
 
@@ -109,7 +110,7 @@ function mapEntryReader(readValue: Read, zero: unknown): Read {
       if (tag === 10) key = cursor.text(cursor.lengthEnd(end))
       else if (tag === 18) value = readValue(cursor, cursor.lengthEnd(end))
       else if (tag === 16) value = readValue(cursor, end)
-      else cursor.skip(tag & 7, end)
+      else cursor.skip(tag, end)
     }
     return [key, value ?? null]
   }
@@ -135,13 +136,14 @@ function readFields(plan: MessagePlan, cursor: Cursor, end: number): JsonObject 
   if (++cursor.depth > maxDepth) throw new WireError('nested too deeply')
   const { byId, slots } = plan
   const values: unknown[] = new Array(slots.length)
+  let undecoded: JsonObject | undefined
   while (cursor.at < end) {
     const tag = cursor.varint32()
     const wireType = tag & 7
     const field = byId[tag >>> 3]
     if (field === undefined || wireType !== field.wireType) {
-      cursor.partial = true
-      cursor.skip(wireType, end)
+      undecoded ??= {}
+      readUndecoded(cursor, tag, end, undecoded)
       continue
     }
     const stop = wireType === 2 ? cursor.lengthEnd(end) : end
@@ -152,7 +154,8 @@ function readFields(plan: MessagePlan, cursor: Cursor, end: number): JsonObject 
   }
   if (cursor.at !== end) throw new WireError('a field is longer than what holds it')
   cursor.depth--
-  return toObject(slots, values)
+  const object = toObject(slots, values)
+  return undecoded === undefined ? object : Object.assign(object, undecoded)
 }
 
 function addElement(values: unknown[], field: FieldPlan, value: unknown): void {

@@ -4,8 +4,9 @@
  * custom resources, told apart by the dot in a first segment that is a group.
  */
 
-import { builtInResources } from './builtInResources'
+import { type BuiltInResource, builtInResources } from './builtInResources'
 import { bufferOf } from './decodeObject'
+import { openShiftPrefix, openShiftResources } from './openShiftResources'
 
 export interface ParsedKey {
   /** As the API calls it; `plural.group` for custom resources. */
@@ -17,7 +18,7 @@ export interface ParsedKey {
 }
 
 /** Always recognised, whatever is configured: Kubernetes' own default and OpenShift's. */
-const defaultPrefixes = ['/registry', 'kubernetes.io'] as const
+const defaultPrefixes = ['/registry', 'kubernetes.io', openShiftPrefix] as const
 
 /** Longer keys are none of Kubernetes' (name and namespace have at most 253 characters each). */
 const maxKeyBytes = 1024
@@ -60,17 +61,19 @@ export function textOfKey(key: Uint8Array): string {
 
 export function parseKeyText(text: string, prefixes: readonly string[]): ParsedKey | null {
   for (const prefix of prefixes) {
-    if (text.startsWith(prefix)) return parsePath(text.slice(prefix.length).split('/'))
+    if (!text.startsWith(prefix)) continue
+    const known = prefix.endsWith(`${openShiftPrefix}/`) ? openShiftResources : builtInResources
+    return parsePath(text.slice(prefix.length).split('/'), known)
   }
   return null
 }
 
-function parsePath(segments: readonly string[]): ParsedKey | null {
+function parsePath(segments: readonly string[], known: ReadonlyMap<string, BuiltInResource>): ParsedKey | null {
   if (segments.length < 2 || segments.length > 4 || segments.includes('')) return null
   const [first = '', second = ''] = segments
-  const pair = builtInResources.get(`${first}/${second}`)
+  const pair = known.get(`${first}/${second}`)
   if (pair !== undefined) return placed(pair.resource, pair.group, pair.namespaced, segments.slice(2))
-  const single = builtInResources.get(first)
+  const single = known.get(first)
   if (single !== undefined) return placed(single.resource, single.group, single.namespaced, segments.slice(1))
   if (first.includes('.')) return placed(`${second}.${first}`, first, null, segments.slice(2))
   return placed(first, '', null, segments.slice(1))

@@ -5,6 +5,7 @@
 import { parseExactJson } from '../../core/exactJson'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { encryptionOf } from './encryptionAtRest'
+import { plainText } from './plainText'
 
 export type Recognised =
   | { readonly encoding: 'kubernetes'; readonly object: JsonObject; readonly note: string | null }
@@ -12,7 +13,7 @@ export type Recognised =
   | { readonly encoding: 'text'; readonly text: string; readonly note: null }
   | { readonly encoding: 'encrypted' | 'binary'; readonly note: string }
 
-const partialNote = 'Some fields are not in the Kubernetes 1.36 schema and are not shown.'
+const partialNote = 'Some fields are not in the schema that etcdscope has. They are shown by protobuf field number.'
 
 export function recogniseValue(value: Uint8Array): Recognised {
   const bytes = bufferOf(value)
@@ -37,7 +38,7 @@ export function recogniseValue(value: Uint8Array): Recognised {
 function recogniseProtobuf(bytes: Buffer): Recognised {
   const decoded = decodeObject(bytes)
   if (decoded.object !== undefined) {
-    return { encoding: 'kubernetes', object: decoded.object, note: decoded.partial ? partialNote : null }
+    return { encoding: 'kubernetes', object: decoded.object, note: decoded.undecoded === '' ? null : partialNote }
   }
   return { encoding: 'binary', note: `The value has a Kubernetes header but cannot be decoded: ${decoded.failure}.` }
 }
@@ -67,19 +68,4 @@ export function isKubernetesJson(value: unknown): value is JsonObject {
     typeof value.kind === 'string' &&
     isJsonObject(value.metadata)
   )
-}
-
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-
-/** The text of valid UTF-8 without control characters other than tab, line feed, form feed, return; else null. */
-export function plainText(bytes: Uint8Array): string | null {
-  for (let i = 0; i < bytes.length; i++) {
-    const byte = bytes[i] as number
-    if (byte < 0x20 && byte !== 0x09 && byte !== 0x0a && byte !== 0x0c && byte !== 0x0d) return null
-  }
-  try {
-    return strict.decode(bytes)
-  } catch {
-    return null // not UTF-8
-  }
 }

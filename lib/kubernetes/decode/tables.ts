@@ -1,7 +1,7 @@
 /**
- * The two tables that the decoder is compiled from: field names, numbers and types of every message of Kubernetes
- * 1.36, and how the apiserver's JSON treats each field. They stay as parsed JSON; a message is compiled when the
- * first object that needs it is read, so 1,230 messages cost memory only for the few that a cluster stores.
+ * The tables that the decoder is compiled from: the fields of every Kubernetes and OpenShift message, and how the API
+ * server's JSON treats each one. A message is compiled when it is first needed, so unused ones cost little memory.
+ * docs/development/decode-tables.md explains how to update them.
  */
 import descriptors from './tables/descriptors.json'
 import jsonRules from './tables/json-rules.json'
@@ -30,7 +30,7 @@ interface DescriptorNode {
   readonly fields?: FieldDescriptors
 }
 
-// The shape is fixed by the file in this folder; typing its 1,230 messages literally would only slow the compiler.
+// The shape is fixed by the file in this folder; typing its messages literally would only slow the compiler.
 const root = descriptors as unknown as DescriptorNode
 const rules = jsonRules as unknown as Readonly<Record<string, Readonly<Record<string, JsonRule>>>>
 
@@ -88,7 +88,8 @@ function findMessage(apiVersion: string, kind: string): string | undefined {
   const slash = apiVersion.indexOf('/')
   const group = slash < 0 ? '' : apiVersion.slice(0, slash)
   const version = apiVersion.slice(slash + 1)
-  const family = ownPackages[group] ?? `k8s.io.api.${group === '' ? 'core' : group.split('.')[0]}`
+  const project = group.endsWith('.openshift.io') ? 'github.com.openshift' : 'k8s.io'
+  const family = ownPackages[group] ?? `${project}.api.${group === '' ? 'core' : group.split('.')[0]}`
   for (const name of [`${family}.${version}.${kind}`, `${metaPackage}.${version}.${kind}`]) {
     if (fieldsOf(name) !== undefined) return name
   }

@@ -34,7 +34,7 @@ function readSmall(cursor: Cursor, end: number): Small {
       small.textEnd = cursor.lengthEnd(end)
       small.textAt = cursor.at
       cursor.at = small.textEnd
-    } else cursor.skip(tag & 7, end)
+    } else cursor.skip(tag, end)
   }
   if (cursor.at !== end) throw new WireError('a field is longer than what holds it')
   return small
@@ -51,7 +51,7 @@ const cachedTimes: string[] = new Array(timeSlots).fill('')
 /** Years outside 1 to 9999, which JSON cannot hold, become null. One object repeats few times, hence the cache. */
 function timeText(cursor: Cursor, seconds: number): string | null {
   if (seconds < -62_135_596_800 || seconds > 253_402_300_799) {
-    cursor.partial = true
+    cursor.undecoded += ` ${seconds}`
     return null
   }
   const slot = (seconds >>> 0) % timeSlots
@@ -94,7 +94,7 @@ const readRawJson: Read = (cursor, end) => {
     return parseExactJson(cursor.bytes.toString('utf8', textAt, textEnd))
   } catch {
     // Not JSON: what it is stays visible, and the object is marked as not shown whole.
-    cursor.partial = true
+    cursor.undecoded += cursor.bytes.toString('latin1', textAt, textEnd)
     return cursor.bytes.toString('base64', textAt, textEnd)
   }
 }
@@ -118,9 +118,12 @@ export const wellKnown: Readonly<Record<string, Read>> = {
   'k8s.io.apiextensions_apiserver.pkg.apis.apiextensions.v1beta1.JSON': readRawJson,
 }
 
+const wrappedList = /\.(ExtraValue|AttestationValue|Verbs|OptionalNames|OptionalScopes|DeploymentTriggerPolicies)$/
+
 /** Messages that are read field by field and then shown as one of their fields. */
 export function unwrapOf(message: string): ((object: Record<string, unknown>) => unknown) | undefined {
-  if (message.endsWith('.ExtraValue') || message === `${meta}.Verbs`) return (o) => o.items ?? []
+  if (wrappedList.test(message)) return (o) => o.items ?? []
+  if (message.endsWith('.OptionalNodeSelector')) return (o) => o.items ?? {}
   if (message.endsWith('.JSONSchemaPropsOrArray')) return (o) => o.jSONSchemas ?? o.schema ?? null
   if (message.endsWith('.JSONSchemaPropsOrBool')) return (o) => o.schema ?? o.allows ?? false
   if (message.endsWith('.JSONSchemaPropsOrStringArray')) return (o) => o.property ?? o.schema ?? null

@@ -15,8 +15,8 @@ export class Cursor {
   readonly bytes: Buffer
   at: number
   depth = 0
-  /** Some fields were not in the tables: a newer Kubernetes wrote them. */
-  partial = false
+  /** The bytes that could not be decoded, in Latin-1. Two values can differ in these alone. */
+  undecoded = ''
   /** managedFields' field sets are left as text: comparing them does not need them parsed. */
   readonly fieldSetsAsText: boolean
 
@@ -101,12 +101,15 @@ export class Cursor {
     return this.bytes.readDoubleLE(at)
   }
 
-  skip(wireType: number, end: number): void {
+  /** Passes over the field whose tag was just read. */
+  skip(tag: number, end: number): void {
+    const [wireType, start] = [tag & 7, this.at]
     if (wireType === 0) this.int64()
     else if (wireType === 1) this.at += 8
     else if (wireType === 2) this.at = this.lengthEnd(end)
     else if (wireType === 5) this.at += 4
     else throw new WireError(`wire type ${wireType} is not in use`)
     if (this.at > end) throw new WireError('a field is longer than what holds it')
+    this.undecoded += ` ${tag} ${this.bytes.toString('latin1', start, this.at)}`
   }
 }

@@ -5,27 +5,16 @@
  */
 import type { ChangeOp, Significance } from '../../contract/change'
 import { createBoundedCache } from '../../core/boundedCache'
-import type { PathStep } from '../../core/jsonPath'
 import { DecodedObjects, type DecodedValue } from '../decode/decodedObjects'
 import { bufferOf, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
 import { describeReencryption, encryptionOf, formOf, reencryption } from '../decode/encryptionAtRest'
-import { objectTypeOf } from '../decode/objectType'
-import {
-  isSecretText,
-  keyPrefixes,
-  type ParsedKey,
-  parseKeyText,
-  plainResourceOfText,
-  textOfKey,
-} from '../decode/parseKey'
+import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'
 import { fingerprintOf, readFingerprint } from '../redact/fingerprint'
-import { holdsSecret } from '../redact/holdsSecret'
-import { compileRules, noRules, type RedactionRules } from '../redact/redactionRules'
-import { redactParts } from '../redact/redactPaths'
+import { createRedactor, type KeySubject, type RedactorOptions } from '../redact/redactor'
 import type { ChangeToDescribe, Described } from './described'
 import { describeRedacted } from './describeRedacted'
 import { writerOf } from './managedFields'
-import { changeOfObject } from './objectChange'
+import { changeOfObject, withUndecoded } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
 import { longAfterMs, outsideWords, proofOfOutsideWrite, type Seen } from './outsideWrite'
 import { askedToGo, isGoing } from './phrases'
@@ -37,78 +26,49 @@ export interface Describer {
   describe(change: ChangeToDescribe): Described
 }
 
-export interface DescriberOptions {
-  /** Key prefixes with Kubernetes' layout; the defaults of Kubernetes and OpenShift always count as such. */
-  readonly prefixes: readonly string[]
-  /** Secret of this installation, at least 16 bytes; fingerprints can be compared only under the same one. */
-  readonly fingerprintKey: Uint8Array
-  /** What is redacted beside Secrets. */
-  readonly redact?: RedactionRules | undefined
-}
-
-export function createDescriber(options: DescriberOptions): Describer {
-  const prefixes = keyPrefixes(options.prefixes)
-  const rules = compileRules(options.redact ?? noRules, prefixes)
+export function createDescriber(options: RedactorOptions): Describer {
   const { fingerprintKey } = options
+  const redactor = createRedactor(options)
   const objects = new DecodedObjects()
-  const redacted = new Set<string>()
   const lately = new LatelySeen()
 
-  /** The version before may have been stored before a rule was written: what the rule names is not quoted from it. */
-  const redactPrevious = (text: string, paths: readonly Path[], previous: Uint8Array | null) => {
-    if (previous === null || redacted.has(text)) return previous
-    const kept = redactParts(paths, previous, fingerprintKey)
-    return kept === 'whole' ? null : (kept ?? previous)
-  }
   return {
     describe: (change) => {
-      const text = textOfKey(change.key)
-      const parsed = parseKeyText(text, prefixes)
-      // By the raw key too: a secret's key that is no plausible text is still a secret's key.
-      const rawText = text === '' ? bufferOf(change.key).toString('latin1', 0, 1024) : text
-      const resource = parsed?.resource ?? plainResourceOfText(text)
-      // A deletion has no value: what it removes was of the same type.
-      const type = objectTypeOf(change.op === 'delete' ? (change.previous ?? change.value) : change.value)
-      const subject = { text: rawText, resource, type }
-      if (rules.takesWhole(subject, change.value)) {
-        return describeRedacted(change, placeOf(parsed, resource), fingerprintKey)
+      // A deletion has no value. What it removes was of the same type.
+      const typed = change.op === 'delete' ? (change.previous ?? change.value) : change.value
+      const subject = redactor.subjectOf(change.key, typed)
+      const { printable, parsed } = subject
+      const isSecret = subject.isSecret || wasSecret(change)
+      const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, typed)
+      if (kept === 'secret' || kept === 'whole') {
+        const place = placeOf(parsed, isSecret ? 'secrets' : subject.resource)
+        return describeRedacted(change, place, fingerprintKey, kept === 'secret')
       }
-      if (isSecretText(rawText, prefixes) || type?.kind === 'Secret' || wasSecret(change)) {
-        // A redaction rule for Secrets can only be meant for their metadata.
-        return describeRedacted(
-          change,
-          placeOf(parsed, 'secrets'),
-          fingerprintKey,
-          rules.pathsFor(subject).length === 0,
-        )
+      const shown = {
+        ...change,
+        previous: redactedPrevious(subject, change, kept !== null),
+        value: kept ?? change.value,
       }
-      if (wasRedacted(change) || holdsSecret(change.value, type)) {
-        return describeRedacted(change, placeOf(parsed, resource), fingerprintKey)
-      }
-      const paths = rules.pathsFor(subject)
-      const kept = change.op === 'delete' ? null : redactParts(paths, change.value, fingerprintKey)
-      if (kept === 'whole') return describeRedacted(change, placeOf(parsed, resource), fingerprintKey)
-      const previous = paths.length === 0 ? change.previous : redactPrevious(rawText, paths, change.previous)
-      if (paths.length > 0) remember(redacted, rawText)
-      const shown = { ...change, previous, value: kept ?? change.value }
       const described =
         parsed === null && !isKubernetesProtobuf(change.value)
-          ? describePlain(shown, text)
-          : describeObject(shown, text, parsed, { objects, lately })
-      if (kept === null) return described
-      // Beside the parts that are kept, the fingerprint of the whole: it tells that etcd's value is another.
+          ? describePlain(shown, printable)
+          : describeObject(shown, printable, parsed, { objects, lately })
+      if (kept === null || change.op === 'delete') return described
+      // The fingerprint of the whole value marks the stored one as different from etcd's.
       return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
     },
   }
-}
 
-type Path = readonly PathStep[]
-
-const maxKeys = 16_384
-
-function remember(keys: Set<string>, key: string): void {
-  if (keys.size >= maxKeys) keys.clear()
-  keys.add(key)
+  /** The previous version can be older than a rule. It must be compared in the same form, and never quoted in clear text. */
+  function redactedPrevious(
+    subject: KeySubject,
+    { previous }: ChangeToDescribe,
+    isRedacted: boolean,
+  ): Uint8Array | null {
+    if (previous === null || !(isRedacted || redactor.covers(subject))) return previous
+    const kept = redactor.redact(subject, previous)
+    return typeof kept === 'string' ? null : (kept ?? previous)
+  }
 }
 
 /** Of a deletion: the version that it ends was stored without its value. */
@@ -172,7 +132,8 @@ function describeObject(
 ): Described {
   const op = opOf(change)
   const seen = lately.see(text, change.observedMs ?? null)
-  const before = op !== 'create' && change.previous !== null ? objects.decode(text, change.previous).object : null
+  const earlier = op !== 'create' && change.previous !== null ? objects.decode(text, change.previous) : null
+  const before = earlier?.object ?? null
   const now = op === 'delete' ? null : objects.decode(text, change.value)
   if (now === null) objects.drop(text)
   else objects.keep(text, change.value, now)
@@ -183,7 +144,7 @@ function describeObject(
     resource,
     namespace: parsed?.namespace ?? null,
     name: parsed?.name ?? null,
-    ...(op === 'update' ? updateParts(change, place, before, now, seen) : lifeParts(change, op, place, now, before)),
+    ...(op === 'update' ? updateParts(change, place, earlier, now, seen) : lifeParts(change, op, place, now, before)),
     value: op === 'delete' ? null : change.value,
     fingerprint: null,
     written: now?.object ? writeTimeOf(now.object, before, op === 'create') : null,
@@ -217,10 +178,11 @@ function lifeParts(
 function updateParts(
   change: ChangeToDescribe,
   { resource, name }: Place,
-  before: JsonObject | null,
+  earlier: DecodedValue | null,
   now: DecodedValue | null,
   seen: Seen,
 ): Parts {
+  const before = earlier?.object ?? null
   if (change.previous !== null && bufferOf(change.previous).equals(change.value)) {
     return { manager: null, significance: 'none', summary: rewritten }
   }
@@ -242,7 +204,7 @@ function updateParts(
     const significance = isBeat ? 'heartbeat' : writer?.subresource === 'status' ? 'status' : 'spec'
     return { manager, significance, summary: 'changed; the version before is not known' }
   }
-  const difference = changeOfObject(before, after)
+  const difference = withUndecoded(changeOfObject(before, after), earlier, now)
   const manager =
     writerOf(before, after, [...difference.desired, ...difference.metadata, ...difference.status])?.manager ?? null
   const significance = significanceOfUpdate(resource, name, difference, after, manager)

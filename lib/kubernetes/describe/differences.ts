@@ -15,6 +15,9 @@ export interface Difference {
   readonly after: unknown
 }
 
+/** The last step of the path when the elements of a list were reordered. */
+export const order = '(order)'
+
 /** What names an element, first match wins: containers, conditions, taints, owners, volume mounts. */
 const elementNames = ['name', 'type', 'key', 'uid', 'mountPath', 'containerPort', 'ip'] as const
 
@@ -82,6 +85,11 @@ class Search {
   }
 
   #walkNamed(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): void {
+    // The order of init containers, environment variables and rules matters.
+    const kept = (one: typeof before, other: typeof before) => [...one.keys()].filter((name) => other.has(name))
+    const [old, fresh] = after.size > 1 ? [kept(before, after), kept(after, before)] : [[], []]
+    if (old.some((name, index) => name !== fresh[index]))
+      this.found.push({ path: [...this.#path, order], before: old, after: fresh })
     for (const [name, element] of after) this.#step(`[${name}]`, before.get(name), element)
     for (const [name, element] of before) if (!after.has(name)) this.#step(`[${name}]`, element, undefined)
   }

@@ -1,4 +1,5 @@
 /** The differences between two versions of one Kubernetes object, by the part of the object that they are in. */
+import type { DecodedValue } from '../decode/decodedObjects'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Difference, differences } from './differences'
 
@@ -34,6 +35,18 @@ export function changeOfObject(before: JsonObject, after: JsonObject): ObjectCha
     metadata.push({ path: ['apiVersion'], before: before.apiVersion, after: after.apiVersion })
   }
   return { desired, metadata, status: differences(statusOf(before), statusOf(after), ['status'], limit) }
+}
+
+/** Some undecoded bytes have no place in the object, such as those in managedFields. Their change must not go unnoticed. */
+export function withUndecoded(
+  change: ObjectChange,
+  before: DecodedValue | null,
+  after: DecodedValue | null,
+): ObjectChange {
+  const { desired, metadata, status } = change
+  if (desired.length + metadata.length + status.length > 0) return change
+  const [old, fresh] = [before?.undecoded ?? '', after?.undecoded ?? '']
+  return old === fresh ? change : { ...change, desired: [{ path: ['#?'], before: old, after: fresh }] }
 }
 
 function contentOf(object: JsonObject): JsonObject {

@@ -1,6 +1,7 @@
 /** One line about a change of a Kubernetes object that a person understands without opening it. */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { withoutAssignedCredentials } from '../redact/credentials'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
 import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
@@ -130,7 +131,7 @@ function eventText(event: JsonObject): string {
   const message = event.message ?? event.note
   const series = isJsonObject(event.series) ? event.series.count : event.count
   const times = typeof series === 'number' && series > 1 ? ` (×${series})` : ''
-  const room = message === undefined ? '' : `: ${String(message).slice(0, 200)}`
+  const room = message === undefined ? '' : `: ${withoutAssignedCredentials(String(message)).slice(0, 200)}`
   return `${String(event.type ?? 'Normal')} ${String(event.reason ?? 'Event')}${subject}${room}${times}`
 }
 

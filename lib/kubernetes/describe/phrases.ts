@@ -1,7 +1,8 @@
 /** One difference in words: `image web: 1.4 → 1.5`, `replicas 3 → 5`, `label tier removed`. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { mayQuote } from '../redact/credentials'
-import type { Difference } from './differences'
+import { isUndecodedName } from '../decode/undecoded'
+import { mayQuote, mayQuoteArgument } from '../redact/credentials'
+import { type Difference, order } from './differences'
 
 const maxQuoted = 60
 
@@ -28,18 +29,42 @@ function bare(segment: string): string {
   return segment.startsWith('[') && segment.endsWith(']') ? segment.slice(1, -1) : segment
 }
 
-/** `a.b[c].d` */
+/** `a.b[c].d`. An element of a list of strings is named by its value, which is left out if it may be a credential. */
 export function dotted(path: readonly string[]): string {
-  return path.reduce((text, part) => (text === '' ? part : part.startsWith('[') ? text + part : `${text}.${part}`), '')
+  return path.reduce((text, part) => {
+    if (!part.startsWith('[')) return text === '' ? part : `${text}.${part}`
+    const isList = /^\[\d+\]$/.test(part)
+    const isSafe =
+      isList ||
+      (isArgument.test(text)
+        ? mayQuoteArgument(bare(part))
+        : mayQuote(text.slice(text.lastIndexOf('.') + 1), bare(part)))
+    return text + (isSafe ? part : '[…]')
+  }, '')
+}
+
+const isArgument = /(args|command|arguments|argv|cmd)(\[[^\]]*\])?$/i
+
+/** The phrase for a difference whose values are never quoted, or null. */
+function unquotedPhrase(difference: Difference): string | null {
+  const { path } = difference
+  if (path.at(-1) === order) return `${dotted(path.slice(0, -1))} reordered`
+  const last = path.findLastIndex(isUndecodedName)
+  return last < 0 ? null : `undecoded field ${dotted(path.slice(0, last + 1))} ${verb(difference)}`
+}
+
+/** `a → b` for the field with this label. Null if either value must not or cannot be quoted. */
+export function arrowAt(label: string, { path, before, after }: Difference): string | null {
+  if (typeof before === 'object' || typeof after === 'object') return null
+  const isHidden = (value: unknown) => value !== undefined && !mayQuoteArgument(String(value))
+  if (isArgument.test(dotted(path)) && (isHidden(before) || isHidden(after))) return null
+  return arrow(`${label} ${bare(path.at(-1) ?? '')}`, before, after)
 }
 
 /** `label x added`, `replicas 3 → 5`, `env A of web changed`. */
 function named(label: string, difference: Difference, separator = ' '): string {
-  const name = difference.path[difference.path.length - 1] ?? ''
   const one = difference.before === undefined || difference.after === undefined
-  if (one && name.startsWith('[')) return `${label} ${verb(difference)}`
-  const scalar = typeof difference.before !== 'object' && typeof difference.after !== 'object'
-  const shown = scalar ? arrow(`${label} ${bare(name)}`, difference.before, difference.after) : null
+  const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(label, difference)
   return shown === null ? `${label} ${verb(difference)}` : `${label}${separator}${shown}`
 }
 
@@ -48,6 +73,8 @@ const containerLists = new Set(['containers', 'initContainers', 'ephemeralContai
 /** Desired state: spec, data and everything that is neither metadata nor status. */
 export function desiredPhrase(difference: Difference): string {
   const { path } = difference
+  const unquoted = unquotedPhrase(difference)
+  if (unquoted !== null) return unquoted
   if (path[0] === 'data' || path[0] === 'binaryData') return entryPhrase(difference)
   const at = path.findIndex((part) => containerLists.has(part))
   if (at >= 0 && path.length > at + 1) return containerPhrase(difference, bare(path[at + 1] ?? ''), path.slice(at + 2))
@@ -88,7 +115,7 @@ function entryPhrase(difference: Difference): string {
   if (shown !== null) return `${name} ${shown}`
   const line = changedLine(String(before), String(after))
   if (line === null) return `key ${name} changed`
-  const quoted = arrow(`${name} ${line.before} ${line.after}`, line.before, line.after)
+  const quoted = arrow(`${name} ${line.before} ${line.after} line`, line.before, line.after)
   return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
 }
 
@@ -113,6 +140,8 @@ export function isGoing(object: JsonObject | null): boolean {
 /** Labels, annotations, finalizers, owners, a deletion that was asked for. */
 export function metadataPhrase(difference: Difference): string | null {
   const [, field, name] = difference.path
+  const unquoted = unquotedPhrase(difference)
+  if (unquoted !== null) return unquoted
   if (difference.path[0] === 'apiVersion')
     return `stored as ${String(difference.after)}, was ${String(difference.before)}`
   if (field === 'deletionTimestamp') return askedToGo
@@ -144,6 +173,8 @@ const companions =
 export function statusPhrase(difference: Difference): string | null {
   const [, list, element, ...rest] = difference.path
   const last = difference.path[difference.path.length - 1] ?? ''
+  if (last === order) return null
+  if (difference.path.some(isUndecodedName)) return unquotedPhrase(difference)
   if (list === 'conditions' && element !== undefined) return conditionPhrase(difference, bare(element), rest)
   if (companions.test(last)) return null
   if (/[cC]ontainerStatuses$/.test(list ?? '') && element !== undefined) {

@@ -1,9 +1,10 @@
 /** One line about a change of a value that is no Kubernetes object: its JSON paths, its short text, or its size. */
 import { bufferOf } from '../decode/decodeObject'
-import { parseContainer, plainText } from '../decode/recogniseValue'
+import { plainText } from '../decode/plainText'
+import { parseContainer } from '../decode/recogniseValue'
 import { differences } from './differences'
 import { cut, joinPhrases } from './objectSummary'
-import { arrow, dotted } from './phrases'
+import { arrow, arrowAt, dotted } from './phrases'
 
 /** Larger values are told by their size only: parsing both sides would cost more than the line is worth. */
 const maxJsonBytes = 64 * 1024
@@ -38,8 +39,8 @@ function jsonSummary(name: string, before: Uint8Array, after: Uint8Array): strin
   return joinPhrases(
     found.map((difference) => {
       const path = dotted(difference.path) || 'document'
-      const shown = arrow(`${name} ${path}`, difference.before, difference.after)
-      return shown === null || typeof difference.after === 'object' ? `${path} changed` : `${path} ${shown}`
+      const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
+      return shown === null ? `${path} changed` : `${path} ${shown}`
     }),
   )
 }

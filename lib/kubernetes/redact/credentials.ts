@@ -1,20 +1,57 @@
+import { hasPlaceholder } from './placeholder'
+
 /**
- * What a summary may quote. Summaries are read, searched and exported more widely than values, so anything that looks
- * like a credential by its name or by itself is named and not shown. This is caution, not redaction: Secrets are
- * redacted before, whatever their look.
+ * Heuristics for probable credentials. Summaries are read, searched and sent more widely than values, so they never
+ * quote one. The value itself is stored unless a rule redacts it.
  */
+
+/** Names that are worth reporting to the user. */
 const credentialName =
-  /pass(word|wd|phrase)?|secret|token|credential|api[-_.]?key|access[-_.]?key|private[-_.]?key|encryption[-_.]?key|auth|cookie|session|salt|signature|dsn|connection[-_.]?string|webhook/i
-/** A name that says "password" of something that is none: where the credential is, how long it lives. */
+  /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|(api|access|private|encryption|signing|license|master)[-_.]?key/i
+/** Names that are often harmless, but too risky to quote. */
+const doubtfulName =
+  /pass|auth|cookie|session|salt|signature|dsn|connection[-_.]?string|webhook|(^|[^a-z])keys?([^a-z]|$)/i
+/** Names that describe a credential without containing it, such as its location or lifetime. */
 const harmlessName =
   /(name|ref|path|file|ttl|seconds|timeout|enabled|rotation|policy|mode|type|class|count|size|url_?prefix)$/i
 
 const credentialValue =
-  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|(password|passwd|pwd|secret|token)["']?\s*[:=]/i
+  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|\b(Bearer|Basic) [\w+/=.-]{12,}/
+const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
+const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
+/** `password=x` or `password: x` in a file, unless `x` refers to a variable or is a switch. */
+const assigned = new RegExp(
+  String.raw`(?<!existing)${credentialWords}["']?[ \t]*[:=][ \t]*["']?(?![$<{[]|(?:true|false|null)\b|redacted, )[^\s"',]{3}`,
+  'i',
+)
 
 export function mayQuote(name: string, value: string): boolean {
-  if (credentialName.test(name) && !harmlessName.test(name)) return false
-  return !credentialValue.test(value) && !isRandom(value)
+  if ((credentialName.test(name) || doubtfulName.test(name)) && !harmlessName.test(name)) return false
+  return !credentialValue.test(value) && !mentioned.test(value) && !isRandom(value) && !hasPlaceholder(value)
+}
+
+/** An argument without a flag of its own can be the value of the flag before it, such as `--password`. */
+export function mayQuoteArgument(argument: string): boolean {
+  const [, flag, value] = /^(--[\w.-]+|-\w(?==|$))(?:=(.*))?$/s.exec(argument) ?? []
+  return flag !== undefined && (value === undefined || mayQuote(flag, value))
+}
+
+/** For free text that is worth quoting, such as the message of an Event. */
+export function withoutAssignedCredentials(text: string): string {
+  return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
+}
+
+/** Stricter than {@link mayQuote}, because the result is shown to the user. */
+export function isProbableCredential(name: string, value: string): boolean {
+  if (credentialValue.test(value.replace(/-----BEGIN |@sha256:/g, '')) || assigned.test(value)) return true
+  if (!isCredentialName(name) || hasPlaceholder(value)) return false
+  return !/^(|true|false|\d{1,3}|[/$].*|.*\n.*)$/is.test(value)
+}
+
+/** In Kubernetes, a field such as `tlsSecret` or `secretKey` usually names a Secret or one of its entries. */
+export function isCredentialName(name: string): boolean {
+  const isReference = /^(secrets?|(?!client|app|shared).*Secrets?|.*Namespace|.*Ur[il])$|\/|(^|_)(URL|ID)$/.test(name)
+  return credentialName.test(name) && !harmlessName.test(name) && !isReference
 }
 
 /** Long, one word, digits mixed with letters of both cases: a key, not a setting. Image digests keep their colon. */

@@ -11,8 +11,14 @@ import { parseContainer } from '../decode/recogniseValue'
 export function holdsSecret(value: Uint8Array, type: ObjectType | null): boolean {
   const bytes = bufferOf(value)
   if (!bytes.includes('Secret')) return false
-  // Of the kinds that are stored as protobuf only ConfigMaps hold whole files.
-  if (isKubernetesProtobuf(bytes)) return type?.kind === 'ConfigMap' && isOrHolds(decodeValue(bytes).object)
+  if (isKubernetesProtobuf(bytes)) {
+    if (bytes.includes('k8s\0', 4) && bytes.includes('\x12\x06Secret')) return true
+    // Decoding is expensive, and most kinds only mention Secrets in the names of their fields.
+    const mayHold = type?.kind === 'ConfigMap' || /kind\W{1,8}Secret/.test(bytes.toString('latin1'))
+    if (!mayHold) return false
+    const { object } = decodeValue(bytes)
+    return object === null || isOrHolds(object)
+  }
   const text = bytes.toString('utf8')
   return mayHaveData.test(text) && textHolds(text, 0)
 }

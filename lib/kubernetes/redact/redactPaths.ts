@@ -1,67 +1,43 @@
 /**
- * Redaction of parts of a value by path: what a rule names is replaced by its length and keyed fingerprint before
- * anything else sees the value; the rest stays readable. Names are taken as widely as people type them: in any case,
- * with the dots of a name left unquoted, with a list on the way, and with a string on the way that may hold what is
- * meant. Pure.
+ * Replaces the parts of a decoded value that paths lead to. Names match as widely as people type them: in any case, with
+ * the dots of a name unquoted, through lists, and into a string that can contain the rest of the path.
  */
 import { parseExactJson, stringifyExactJson } from '../../core/exactJson'
 import type { PathStep } from '../../core/jsonPath'
 import { isJsonObject } from '../decode/decodeObject'
 import { recogniseValue } from '../decode/recogniseValue'
-import { fingerprintOfEntry } from './fingerprint'
+import { isUndecodedName } from '../decode/undecoded'
+import { isPlaceholder } from './placeholder'
 
-/**
- * The value as it may be stored: `whole` when it cannot be read (then no part may be kept), null when none of the
- * paths leads to anything in it.
- */
-export function redactParts(
-  paths: readonly (readonly PathStep[])[],
-  value: Uint8Array,
-  fingerprintKey: Uint8Array,
-): Uint8Array | 'whole' | null {
-  if (paths.length === 0) return null
-  const recognised = recogniseValue(value)
-  if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 'whole'
-  const redact = (part: unknown) => (isRedactedText(part) ? null : redactedText(part, fingerprintKey))
-  const found = replaceAll(recognised.object, paths.map(wordsOf), redact)
-  return found === 0 ? null : Buffer.from(stringifyExactJson(recognised.object))
-}
+/** One word for each part between dots and slashes. `*` is any field, `**` any depth, and `=x` the element named x. */
+export type Words = readonly string[]
 
-/** How many parts of a stored value a path leads to, redacted and not. */
-export function partsAt(path: readonly PathStep[], value: Uint8Array): { redacted: number; inClear: number } {
-  const recognised = recogniseValue(value)
-  const parts = { redacted: 0, inClear: 0 }
-  if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return parts
-  replace(recognised.object, wordsOf(path), (part) => {
-    parts[isRedactedText(part) ? 'redacted' : 'inClear']++
-    return null
+export function wordsOf(path: readonly PathStep[]): Words {
+  return path.flatMap((step) => {
+    if (typeof step !== 'object') return wordsOfName(String(step))
+    return 'name' in step ? `=${step.name.toLowerCase()}` : '*'
   })
-  return parts
 }
 
-/** What stands in place of a part; null: it stays. Two rules may name the same. */
-type Redact = (part: unknown) => string | null
-
-/** A path as it is compared: one word for each part between dots and slashes, null for everything at a level. */
-type Words = readonly (string | null)[]
-
-function wordsOf(path: readonly PathStep[]): Words {
-  return path.flatMap<string | null>((step) => (typeof step === 'object' ? [null] : wordsOfName(String(step))))
-}
-
-function wordsOfName(name: string): readonly string[] {
+export function wordsOfName(name: string): Words {
   return name
     .toLowerCase()
     .split(/[./]+/)
     .filter((word) => word !== '')
 }
 
-/** Tools keep copies of what was applied in annotations: as JSON, or packed so that nobody can look into them. */
-function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): number {
+/** Returns the replacement for a part, or null to keep it. */
+type Redact = (part: unknown) => string | null
+
+/** A path can lead through a field that could not be decoded. */
+export class PathNotEvaluated extends Error {}
+
+/** Replaces in place and returns the number of parts. Tools keep copies in annotations, as JSON or compressed. */
+export function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): number {
   let found = 0
   for (const path of paths) found += replace(object, path, redact)
   const annotations = isJsonObject(object) && isJsonObject(object.metadata) ? object.metadata.annotations : null
-  if (!isJsonObject(annotations)) return found
+  if (paths.length === 0 || !isJsonObject(annotations)) return found
   for (const [name, text] of Object.entries(annotations)) {
     if (typeof text !== 'string') continue
     const copy = /^\s*\{\s*"/.test(text) ? parsed(text) : packed.test(text) ? null : undefined
@@ -71,6 +47,18 @@ function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): n
     found += inside
   }
   return found
+}
+
+/** How many parts of a stored value a path leads to. */
+export function partsAt(path: readonly PathStep[], value: Uint8Array): number {
+  const recognised = recogniseValue(value)
+  if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 0
+  try {
+    return replace(recognised.object, wordsOf(path), () => '')
+  } catch (error) {
+    if (error instanceof PathNotEvaluated) return 1
+    throw error
+  }
 }
 
 /** gzip in base64. */
@@ -84,46 +72,58 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Replaces what the path leads to, in place; how much that was. */
-function replace(within: unknown, path: Words, redact: Redact): number {
+const maxDepth = 200
+
+function replace(within: unknown, path: Words, redact: Redact, depth = 0): number {
   if (typeof within !== 'object' || within === null || path.length === 0) return 0
+  if (depth > maxDepth) throw new PathNotEvaluated()
+  if (path[0] === '**') return replaceAtAnyDepth(within, path, redact, depth)
   const container = within as Record<string, unknown>
-  let found = 0
+  let [found, isMatched] = [0, false]
   for (const [name, part] of Object.entries(container)) {
-    const taken = wordsTaken(name, path, Array.isArray(within))
+    const taken = wordsTaken(name, part, path, Array.isArray(within))
+    isMatched ||= taken !== null
     if (taken === null || part === null) continue
     const rest = path.slice(taken)
-    if (rest.length > 0 && typeof part === 'object') found += replace(part, rest, redact)
-    else if (rest.length === 0 || mayHold(part, rest, path[0] === null)) {
+    if (rest.length > 0 && typeof part === 'object') found += replace(part, rest, redact, depth + 1)
+    else if (rest.length === 0 || mayHold(part, rest, path[0] === '*' || rest[0] === '**')) {
       const redacted = redact(part)
       if (redacted === null) continue
       container[name] = redacted
       found++
     }
   }
+  if (!isMatched && Object.keys(container).some(isUndecodedName)) throw new PathNotEvaluated()
   return found
 }
 
-/** How many words of the path lead through this field or element; null: the path does not lead here. */
-function wordsTaken(name: string, path: Words, isElement: boolean): number | null {
-  if (path[0] === null) return 1
+function replaceAtAnyDepth(within: object, path: Words, redact: Redact, depth: number): number {
+  const rest = path.slice(1)
+  const names = Array.isArray(within) ? [] : Object.keys(within)
+  const startsHere = names.some((name) => wordsTaken(name, null, rest, false) !== null)
+  let found = startsHere ? replace(within, rest, redact, depth + 1) : 0
+  for (const part of Object.values(within)) found += replace(part, path, redact, depth + 1)
+  return found
+}
+
+/** How many words of the path lead through this field or element. Null if the path does not lead here. */
+function wordsTaken(name: string, part: unknown, path: Words, isElement: boolean): number | null {
+  const [first = ''] = path
+  if (first === '*') return 1
+  if (isElement && first.startsWith('=')) {
+    return isJsonObject(part) && String(part.name).toLowerCase() === first.slice(1) ? 1 : null
+  }
   // `users.password` of a list of users means the password of each.
-  if (isElement) return /^\d+$/.test(path[0] ?? '') ? (path[0] === name ? 1 : null) : 0
+  if (isElement) return /^\d+$/.test(first) ? (first === name ? 1 : null) : 0
   const words = wordsOfName(name)
   return words.length > 0 && words.every((word, i) => path[i] === word) ? words.length : null
 }
 
-/** The path goes on inside a text: JSON, YAML or whatever it is. Beside what a star names stands much that is not meant. */
-function mayHold(part: unknown, rest: Words, byStar: boolean): boolean {
-  if (!byStar || isRedactedText(part)) return true
-  return typeof part === 'string' && rest.every((word) => word === null || part.toLowerCase().includes(word))
-}
-
-function redactedText(part: unknown, key: Uint8Array): string {
-  const bytes = Buffer.from(typeof part === 'string' ? part : stringifyExactJson(part))
-  return `redacted, ${bytes.length} B, fingerprint ${fingerprintOfEntry(key, bytes).toString('hex')}`
-}
-
-function isRedactedText(part: unknown): boolean {
-  return typeof part === 'string' && /^redacted, \d+ B, fingerprint [0-9a-f]{16}$/.test(part)
+/** The path continues inside a string, such as YAML. A wildcard also reaches many strings that are not meant. */
+function mayHold(part: unknown, rest: Words, byWildcard: boolean): boolean {
+  if (!byWildcard || isPlaceholder(part)) return true
+  return (
+    typeof part === 'string' &&
+    rest.every((word) => word[0] === '*' || part.toLowerCase().includes(word.replace(/^=/, '')))
+  )
 }

@@ -2,63 +2,94 @@
  * Which changes the rules of the settings are meant for. Compiled once: what a rule says of a resource or a kind is
  * looked up from then on, so that a change costs a few comparisons. Where a rule can be read in two ways it covers both.
  */
-import type { PathStep } from '../../core/jsonPath'
-import type { RedactionRule } from '../../core/redactionRule'
+import type { RedactionDefault, RedactionRule } from '../../core/redactionRule'
 import { decodeValue } from '../decode/decodedObjects'
 import { isJsonObject } from '../decode/decodeObject'
-import type { ObjectType } from '../decode/objectType'
 import { keyPrefixes } from '../decode/parseKey'
 import { meansResource, meansType } from '../decode/typedResource'
+import { podTemplateCopies, statusCopies } from './copies'
 import { mayQuote } from './credentials'
+import { defaultRules } from './defaultRules'
+import { type Words, wordsOf, wordsOfName } from './redactPaths'
+import type { TextPattern } from './redactText'
+import type { Subject } from './subject'
 
 /** What is redacted beside Secrets, which always are. */
 export interface RedactionRules {
   readonly rules: readonly RedactionRule[]
   /** ConfigMaps with an entry whose name or value looks like a credential. */
   readonly credentialConfigMaps: boolean
+  readonly disabledDefaults?: readonly RedactionDefault[]
 }
 
 export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false }
 
-/** What rules go by. */
-export interface Subject {
-  /** The key, in latin1 when it is not UTF-8. */
-  readonly text: string
-  /** As changes carry it. */
-  readonly resource: string | null
-  /** What the value says that it is; null when it is no object of Kubernetes. */
-  readonly type: ObjectType | null
+/** The parts of a value to redact. */
+export interface Plan {
+  /** From the user's rules. */
+  readonly paths: readonly Words[]
+  /** From the defaults. They match only strings. */
+  readonly fields: readonly Words[]
+  readonly patterns: readonly TextPattern[]
 }
 
 export interface CompiledRules {
-  /** Whether nothing of the value may be kept. */
-  takesWhole(subject: Subject, value: Uint8Array): boolean
-  /** The parts of it that may not. */
-  pathsFor(subject: Subject): readonly (readonly PathStep[])[]
+  planFor(subject: Subject, value: Buffer): Plan | 'whole'
+  covers(subject: Subject): boolean
+  /** The patterns that apply to every value. */
+  readonly patterns: readonly TextPattern[]
 }
 
 type Covers = (subject: Subject) => boolean
 
 /** `prefixes`: of keys with Kubernetes' layout, as keyPrefixes returns them. */
-export function compileRules({ rules, credentialConfigMaps }: RedactionRules, prefixes: readonly string[]) {
+export function compileRules(settings: RedactionRules, prefixes: readonly string[]): CompiledRules {
+  const { rules, credentialConfigMaps, disabledDefaults = [] } = settings
   const whole = rules.filter(({ path }) => path === null).map((rule) => coverOf(rule, prefixes))
-  const parts = rules.flatMap((rule) =>
-    rule.path === null ? [] : [{ path: rule.path, covers: coverOf(rule, prefixes) }],
-  )
-  const compiled: CompiledRules = {
-    takesWhole(subject, value) {
-      if (whole.some((covers) => covers(subject))) return true
-      if (subject.resource !== 'configmaps' && subject.type?.kind !== 'ConfigMap') return false
-      return helmRelease.test(subject.text) || (credentialConfigMaps && holdsCredential(value))
+  const parts = rules.flatMap((rule) => pathRulesOf(rule, prefixes))
+  const defaults = defaultRules.filter(({ name }) => !disabledDefaults.includes(name))
+  const specific = defaults.filter(({ applies }) => applies !== undefined)
+  const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
+  const general: Plan = { paths: [], fields: [], patterns }
+  const isConfigMap = ({ resource, type }: Subject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
+  return {
+    patterns,
+    planFor(subject, value) {
+      if (whole.some((covers) => covers(subject))) return 'whole'
+      if (isConfigMap(subject) && (helmRelease.test(subject.text) || (credentialConfigMaps && holdsCredential(value))))
+        return 'whole'
+      const own = specific.filter(({ applies }) => applies?.(subject, value))
+      if (own.length + parts.length === 0) return general
+      if (own.some((rule) => rule.whole)) return 'whole'
+      return {
+        paths: parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
+        fields: own.flatMap(({ fields = [] }) => fields.map(wordsOfName)),
+        patterns: [...patterns, ...own.flatMap(({ text }) => text ?? [])],
+      }
     },
-    pathsFor: (subject) =>
-      parts.length === 0 ? [] : parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
+    covers: (subject) =>
+      whole.some((covers) => covers(subject)) ||
+      parts.some(({ covers }) => covers(subject)) ||
+      specific.some(({ applies }) => applies?.(subject, null)) ||
+      (credentialConfigMaps && isConfigMap(subject)),
   }
-  return compiled
+}
+
+function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: Words; covers: Covers }[] {
+  if (rule.path === null) return []
+  const [words, covers] = [wordsOf(rule.path), coverOf(rule, prefixes)]
+  return [
+    ...[words, ...statusCopies(words)].map((path) => ({ path, covers })),
+    ...podTemplateCopies(words).map(({ resource, path }) => ({
+      path,
+      covers: (subject: Subject) =>
+        (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
+    })),
+  ]
 }
 
 /** Whether a rule is meant for a key, or for the object that stands there. */
-export function coverOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly string[]): Covers {
+function coverOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly string[]): Covers {
   if (keyPrefix !== null) return ({ text }) => isBelow(text, keyPrefix, prefixes)
   if (resource === null) return () => false
   const byResource = remembered((word) => meansResource(resource, word))

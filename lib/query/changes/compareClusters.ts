@@ -164,7 +164,7 @@ function sideOf(row: ValueRow | null | undefined) {
   const object = recordedObject(row)
   return {
     value: row.value,
-    fingerprint: row.fingerprint,
+    fingerprint: row.value === null ? row.fingerprint : null,
     object: object && ownWords(object),
     isObject: object !== null,
     isLeased: row.leaseId !== 0n,

@@ -2,6 +2,7 @@ import { stringifyExactJson } from '../../core/exactJson'
 import { printYaml } from '../../core/printYaml'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
+import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
 import { keyFieldsOf } from '../common/keyBytes'
@@ -61,25 +62,18 @@ export function restorePart(
     return { kind: 'other', text: comment(`${keyText(row.key)}, ${at}: ${what}, use ndjson`) }
   }
   const { object, leftOut } = restorable
-  if (shown.note !== null && isBare(object)) {
-    const what = `${object.apiVersion} ${object.kind}: only its metadata can be decoded, nothing to apply`
-    return { kind: 'other', text: [`${keyText(row.key)}, ${at}, ${what}`, ...restorable.remarks].map(comment).join('') }
-  }
   if (leftOut !== null && !owned) {
     return { kind: 'leftOut', text: comment(`left out: ${keyText(row.key)}, ${at}: ${leftOut}`) }
   }
-  const remarks = [
-    ...restorable.remarks,
-    ...(leftOut === null ? [] : [leftOut]),
-    ...(shown.note === null ? [] : [`${shown.note}${live.isThere ? ' kubectl replace removes them.' : ''}`]),
-  ]
-  const comments = [`${keyText(row.key)}, ${at}`, ...remarks].map(comment)
-  return { kind: 'object', text: `---\n${comments.join('')}${printYaml(object)}` }
-}
-
-/** Of a kind that the decoder does not know only the metadata is read; applied, that would empty the object. */
-function isBare(object: JsonObject): boolean {
-  return Object.keys(object).every((name) => name === 'apiVersion' || name === 'kind' || name === 'metadata')
+  const comments = [`${keyText(row.key)}, ${at}`, ...restorable.remarks, ...(leftOut === null ? [] : [leftOut])]
+  const obstacles = obstaclesOf(object)
+  if (obstacles.length === 0) {
+    const note = shown.note === null ? [] : ['some bytes cannot be decoded and are not in this document']
+    return { kind: 'object', text: `---\n${[...comments, ...note].map(comment).join('')}${printYaml(object)}` }
+  }
+  // It is a comment, so that a placeholder or an incomplete object is never applied by accident.
+  const lines = [...comments, ...obstacles, '---', ...printYaml(object).trimEnd().split('\n')]
+  return { kind: 'withheld', text: lines.map(comment).join('') }
 }
 
 /** A key of which retention removed what it was at the moment: named, so that it is not taken for absent. */

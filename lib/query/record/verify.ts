@@ -10,7 +10,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<An
   const cluster = await clusterOf(scope, input.cluster)
   const startedMs = performance.now()
   const result = await scope.reader.verify(cluster, scope.signal, input.head)
-  const { checkedChanges, checkedValues, firstBad, chain } = result
+  const { checkedChanges, checkedValues, firstBad, chain, purged } = result
   const audit = await scope.reader.verifyAudit(cluster)
   return {
     ok: firstBad === null && chain.holdsKnownHead !== false && audit.firstBad === null,
@@ -30,6 +30,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<An
       toRevision: String(s.toRevision),
     })),
     gaps: cluster.gaps.length,
+    ...(purged && { purged: { changes: purged.changes, lastAt: timeOf(purged.lastMs) } }),
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),
     ...(input.from === undefined
       ? {}

@@ -65,7 +65,9 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       truncated: false,
       // kstatus looks at nothing of a Secret but its deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
-      note: 'Secret values are never stored. Their lengths and keyed fingerprints show whether two values are equal.',
+      note: row.isMasked
+        ? 'A redaction rule hides this value. It stays in the database until etcdscope purge removes it.'
+        : 'Redacted values are never stored. Their lengths and keyed fingerprints show whether two values are equal.',
     }
   }
   const shown = presentValue(row.key, row.value, row.revision)

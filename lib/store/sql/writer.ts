@@ -93,7 +93,12 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   const summaries = createSummaryWriter(statements)
   const pulses = createPulseWriter(statements)
   const epochs = createEpochTable(statements)
-  const owners = createOwnershipTable(statements, values.meetSweep)
+  let purges = 0
+  const owners = createOwnershipTable(statements, (sweep) => {
+    values.meetSweep(sweep)
+    if (sweep.purges !== purges) summaries.forgetAll()
+    purges = sweep.purges
+  })
   const tokens = new Map<number, bigint>()
   const resources = createResourceCursorTable(statements, epochs, owners)
   const members = createMemberWriter(statements, pulses)

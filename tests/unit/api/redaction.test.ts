@@ -5,6 +5,7 @@ import { endpoints, type RedactionRuleItem } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { KeyEvent } from '@/lib/etcd'
 import { createDescriber } from '@/lib/kubernetes'
+import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { provideServing } from '@/lib/query/service/serving'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakeOperator'
@@ -79,7 +80,7 @@ it('each rule tells how many keys it covers now, what it came too late for, and 
     access: openToAll,
     notify: noChannels,
     operator,
-    reader,
+    reader: maskedReader(reader, clusters, fingerprintKey),
     version: '1',
     startedAtMs: 0,
     settings: served,

@@ -40,6 +40,7 @@ import * as memberStates from '@/app/api/v1/clusters/[cluster]/member-states/rou
 import * as members from '@/app/api/v1/clusters/[cluster]/members/route'
 import * as metrics from '@/app/api/v1/clusters/[cluster]/metrics/route'
 import * as podConfig from '@/app/api/v1/clusters/[cluster]/pod-config/route'
+import * as probableCredentials from '@/app/api/v1/clusters/[cluster]/probable-credentials/route'
 import * as redaction from '@/app/api/v1/clusters/[cluster]/redaction/route'
 import * as requests from '@/app/api/v1/clusters/[cluster]/requests/route'
 import * as previewRetention from '@/app/api/v1/clusters/[cluster]/retention/preview/route'
@@ -150,6 +151,7 @@ const routes = {
   deleteChannel: channel,
   testChannel,
   redaction,
+  probableCredentials,
   retention,
   setRetention: retention,
   previewRetention,

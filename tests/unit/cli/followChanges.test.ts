@@ -42,7 +42,7 @@ it('hands out each change once and in order, over cuts, refusals and a restored 
 
   const abort = new AbortController()
   const source = await openRecordSource({
-    settings: { databaseUrl, clusters: [] },
+    settings: { databaseUrl, clusters: [], dataDir: '', fingerprintKey: Buffer.alloc(32) },
     version: 'test',
     signal: abort.signal,
   })

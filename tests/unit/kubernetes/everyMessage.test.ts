@@ -53,7 +53,7 @@ function kinds(): [string, string, string][] {
       if (nested instanceof protobuf.Type && nested.fields.metadata?.type.endsWith('ObjectMeta')) {
         const parts = nested.fullName.slice(1).split('.')
         const [family = '', version = '', kind = ''] = parts.slice(-3)
-        found.push([family, version, kind])
+        found.push([parts.includes('openshift') ? `${family}.openshift.io` : family, version, kind])
       }
       if (nested instanceof protobuf.Namespace) visit(nested)
     }
@@ -101,7 +101,7 @@ describe(`every kind of the tables with every field set (seed ${seed})`, () => {
     const decoded = decodeObject(envelope(apiVersion, kind, type.encode(type.fromObject(written)).finish()))
     expect(decoded.failure).toBeUndefined()
     if (decoded.object === undefined) return
-    expect(decoded.partial).toBe(false)
+    expect(decoded.undecoded).toBe('')
     expect(decoded.object).toMatchObject({ apiVersion, kind, metadata: { annotations: {}, generation: -(2 ** 40) } })
     const shown = new Set(leaves(decoded.object))
     // `selfLink` and `resourceVersion` are in the message too; nothing that was written may be missing.
@@ -115,18 +115,21 @@ describe('what the tables do not know', () => {
   const configMap = root.lookupType('k8s.io.api.core.v1.ConfigMap')
   const raw = configMap.encode(configMap.fromObject({ metadata: { name: 'a' }, data: { x: '1' } })).finish()
 
-  it('an unknown field leaves the known part shown, marked as partial', () => {
+  it('an unknown field is shown by its number', () => {
     const newer = Buffer.concat([raw, Buffer.from([0xfa, 0x07, 2, 0x41, 0x42])])
     expect(decodeObject(envelope('v1', 'ConfigMap', newer))).toMatchObject({
-      object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { x: '1' } },
-      partial: true,
+      object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { x: '1' }, '#127': 'AB' },
     })
   })
 
   it('an unknown kind still shows who it is', () => {
     expect(decodeObject(envelope('brandnew.k8s.io/v9', 'Thing', raw))).toMatchObject({
-      object: { apiVersion: 'brandnew.k8s.io/v9', kind: 'Thing', metadata: { name: 'a' } },
-      partial: true,
+      object: {
+        apiVersion: 'brandnew.k8s.io/v9',
+        kind: 'Thing',
+        metadata: { name: 'a' },
+        '#2': { '#1': 'x', '#2': '1' },
+      },
     })
   })
 

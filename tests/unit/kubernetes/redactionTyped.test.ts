@@ -209,7 +209,9 @@ describe('Secrets inside other values are redacted without any rule', () => {
   })
 
   it('of a whole recorded cluster nothing else is taken for one', () => {
-    const holding = readRecordedHistory().filter(({ value }) => holdsSecret(value, objectTypeOf(value)))
+    const holding = readRecordedHistory().filter(
+      ({ key, value }) => !key.includes('/secrets/') && holdsSecret(value, objectTypeOf(value)),
+    )
     expect(holding.map(({ key }) => key.toString())).toEqual([])
   })
 })

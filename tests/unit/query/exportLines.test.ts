@@ -22,17 +22,12 @@ function stored(apiVersion: string, kind: string): ValueRow {
 
 const there = { isThere: true, object: null }
 
-it('an object of a kind that cannot be read is no document: it would empty the live one', () => {
-  const { kind, text } = restorePart(stored('policy/v1beta1', 'PodSecurityPolicy'), there, true)
-  expect(kind).toBe('other')
-  expect(text).toMatch(
-    /^# "\/registry\/x\/a", revision 7, policy\/v1beta1 PodSecurityPolicy: .*nothing to apply\n# removed in Kube.*\n$/,
-  )
-})
-
-it('a document without fields that are newer says what replace does to them', () => {
-  const { kind, text } = restorePart(stored('v1', 'ConfigMap'), there, true)
-  expect(kind).toBe('object')
-  expect(text).toMatch(/# Some fields are not in .* kubectl replace removes them\.\n/)
-  expect(restorePart(stored('v1', 'ConfigMap'), { isThere: false, object: null }, true).text).not.toContain('removes')
+it.each([
+  ['an unknown kind', stored('policy/v1beta1', 'PodSecurityPolicy')],
+  ['a known kind with a newer field', stored('v1', 'ConfigMap')],
+])('comments out %s, because applying it would drop fields', (_, row) => {
+  const { kind, text } = restorePart(row, there, true)
+  expect(kind).toBe('withheld')
+  expect(text).toMatch(/# NOT APPLIED: name or remove the undecoded fields? .*#127/)
+  expect(text.split('\n').filter((line) => /^[^#]/.test(line))).toEqual([])
 })

@@ -72,7 +72,9 @@ describe('alerts in the store', () => {
     const ownership = await owned(store)
     await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('firing', startMs + 60_000)]))
     const { state, ...rest } = alertOf(record)
-    expect(await record.reader.alerts({}, { limit: 10, after: null })).toEqual([{ ...rest, acknowledged: null }])
+    expect(await record.reader.alerts({}, { limit: 10, after: null })).toEqual([
+      { ...rest, acknowledged: null, newestChange: null },
+    ])
     expect(await store.openAlerts()).toEqual([{ ...rest, state }])
     expect((await record.reader.pulses()).map((pulse) => pulse.topic)).toContain('alerts')
     await store.reportEngine(ownership, { evaluatedMs: startMs + 60_000, error: null })

@@ -2,8 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadChannels } from '@/lib/alerts/notify/loadChannels'
+import { redactOf } from '@/lib/config/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { secretMetadataOf } from '@/lib/query/values/value'
+import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openAccessStore, openReader, openWriter, upgradeRecord } from '@/lib/store'
 import { openTables } from '../../support/recordTables'
 import { releasedRecords, unpackRecord } from '../../support/releasedRecord'
@@ -140,7 +142,7 @@ describe('a record that a released version wrote', () => {
     },
   )
 
-  it("of format 6 keeps a Secret's type and every candidate for an author", async () => {
+  it("of format 6 keeps a Secret's type, every candidate for an author, and a purge", async () => {
     const { databaseUrl } = unpackRecord('6', temporaryFolder())
     await upgradeRecord({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
@@ -151,6 +153,23 @@ describe('a record that a released version wrote', () => {
     expect(await reader.authorsOf(cluster, [{ epoch: 1, revision: 2_777n }])).toMatchObject([
       { certainty: 'oneOf', request: { user: 'ada', manager: 'ada-cli' }, alternatives: [{ user: 'grace' }] },
     ])
+    expect((await reader.verify(cluster)).purged?.changes).toBeGreaterThan(0)
+  })
+
+  it('of format 5 can be purged', async () => {
+    const { folder, databaseUrl } = unpackRecord('5', temporaryFolder())
+    const redact = redactOf({ redact: { resources: ['configmaps'] } }, String)
+    const settings = { databaseUrl, clusters: [{ name: 'other', kubernetesPrefixes: [], redact }] }
+    const fingerprintKey = readFileSync(path.join(folder, 'fingerprint.key'))
+    await purgeHistory({ settings, fingerprintKey, apply: true, signal: new AbortController().signal })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const [cluster] = await reader.clusters()
+    const { firstBad, purged, checkedValues, chain } = await reader.verify(cluster, undefined, third.head)
+    expect([firstBad, chain.holdsKnownHead, checkedValues + purged.changes]).toEqual([null, true, third.values])
+    expect(await reader.storedValues(cluster, { resources: ['configmaps'], prefixes: [] })).toMatchObject({
+      versions: 0,
+    })
   })
 
   it('between releases, with tables of another meaning under the same names, is refused with a sentence', async () => {

@@ -31,7 +31,7 @@ describe('a rule of redaction in words', () => {
       rules: inClear.map((count) => rule({ inClear: count })),
     })
     expect(clearSentence(answer(0))).toBeNull()
-    expect(clearSentence(answer(1, 0))).toMatch(/^One version was stored .* until retention removes it/)
-    expect(clearSentence(answer(400, 1_012))).toMatch(/^1,412 versions were stored .* until retention removes them/)
+    expect(clearSentence(answer(1, 0))).toMatch(/^One version was stored .* etcdscope purge/)
+    expect(clearSentence(answer(400, 1_012))).toMatch(/^1,412 versions were stored .* etcdscope purge/)
   })
 })

@@ -41,6 +41,7 @@ patches:
             - coordination.k8s.io
             - discovery.k8s.io
             - flowcontrol.apiserver.k8s.io
+            - lifecycle.k8s.io
             - networking.k8s.io
             - node.k8s.io
             - policy

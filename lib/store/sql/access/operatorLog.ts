@@ -34,7 +34,7 @@ export function loggedParts({ write, ...parts }: OperatorParts, by: string | nul
         if (name === undefined) return result
         const note = typeof changed.note === 'function' ? changed.note() : (changed.note ?? null)
         const documentOf = (shown: Shown | null) => (shown === null ? null : JSON.stringify(shown))
-        append(statements, {
+        appendToOperatorLog(statements, {
           atMs: clock.nowMs(),
           by,
           kind: changed.kind,
@@ -59,7 +59,7 @@ interface Entry {
   readonly after: string | null
 }
 
-function append(statements: Statements, entry: Entry): void {
+export function appendToOperatorLog(statements: Statements, entry: Entry): void {
   const newest = statements.raw('SELECT seq, hash FROM operator_log ORDER BY seq DESC LIMIT 1').get()
   const seq = numberOf(newest?.[0] ?? 0) + 1
   const hash = hashOf(newest === undefined ? firstPrevious : bytesOf(newest[1]), seq, entry)

@@ -7,8 +7,9 @@ import { bigOf, numberOf, numberOrNull, type Row, textOf, textOrNull } from '../
 const alertColumns = `alert.id, alert.fingerprint, alert.rule_id, alert.rule, alert.cluster_id, cluster.name,
   alert.severity, alert.phase, alert.active_ms, alert.starts_ms, alert.ends_ms, alert.evaluated_ms, alert.value,
   alert.peak, alert.threshold, alert.comparison, alert.unit, alert.labels, alert.summary, alert.annotations,
-  alert.runbook_url, alert.group_key, alert.superseded_by, alert.leader_change_term`
-const alertColumnCount = 24
+  alert.runbook_url, alert.group_key, alert.superseded_by, alert.leader_change_term, alert.state`
+const alertColumnCount = 25
+const stateColumn = 24
 
 /** With the acknowledgement behind the alert's own columns. */
 export const selectAlerts = `SELECT ${alertColumns}, acked.at_ms, acked.by, acked.note FROM alert
@@ -22,7 +23,7 @@ export const selectSteps = `SELECT ${alertColumns}, acked.at_ms, acked.by, acked
   JOIN cluster ON cluster.id = alert.cluster_id
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
-export const selectOpen = `SELECT ${alertColumns}, alert.state FROM alert
+export const selectOpen = `SELECT ${alertColumns} FROM alert
   JOIN cluster ON cluster.id = alert.cluster_id WHERE alert.phase IN ('pending', 'firing')`
 
 export const upsertAlert = `INSERT OR REPLACE INTO alert (id, fingerprint, rule_id, rule, cluster_id, severity, phase,
@@ -63,6 +64,7 @@ export function alertOfRow(row: Row): AcknowledgeableAlert {
   const ackedMs = numberOrNull(row[alertColumnCount])
   return {
     ...plainAlert(row),
+    newestChange: newestChangeOf(textOf(row[stateColumn])),
     acknowledged:
       ackedMs === null
         ? null
@@ -71,7 +73,7 @@ export function alertOfRow(row: Row): AcknowledgeableAlert {
 }
 
 export function openAlertOfRow(row: Row): AlertInput {
-  return { ...plainAlert(row), state: JSON.parse(textOf(row[alertColumnCount])) }
+  return { ...plainAlert(row), state: JSON.parse(textOf(row[stateColumn])) }
 }
 
 export function stepOfRow(row: Row): AlertStepRow {
@@ -116,6 +118,12 @@ function plainAlert(row: Row) {
     supersededBy: textOrNull(row[22]),
     leaderChangeTerm: row[23] === null ? null : bigOf(row[23]),
   }
+}
+
+function newestChangeOf(state: string): AcknowledgeableAlert['newestChange'] {
+  const { key, revision, summary }: Record<string, unknown> = JSON.parse(state)?.details ?? {}
+  if (typeof key !== 'string' || typeof summary !== 'string' || !/^\d{1,18}$/.test(String(revision))) return null
+  return { key, revision: BigInt(String(revision)), summary }
 }
 
 const phases: readonly StoredPhase[] = ['pending', 'firing', 'resolved', 'cancelled']

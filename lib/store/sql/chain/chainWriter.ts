@@ -45,7 +45,7 @@ export interface ChainWriter {
 }
 
 export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
-export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention'>
+export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
 /** A link ends with the next whole revision, so that even without its checksums a finding is narrow. */

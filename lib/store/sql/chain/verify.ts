@@ -33,6 +33,7 @@ async function verifySnapshot(
   let checkedChanges = 0
   let checkedValues = 0
   let isKnown = false
+  const purged = { changes: 0, lastMs: 0 }
   const chainFault = await verifyChain(statements, {
     cluster,
     head,
@@ -41,6 +42,7 @@ async function verifySnapshot(
       checkedChanges++
       if (change.value !== null) checkedValues++
     },
+    onPurge: ({ changes, atMs }) => Object.assign(purged, { changes: purged.changes + changes, lastMs: atMs }),
     onLink: (hash) => {
       isKnown ||= hash.toString('hex') === knownHead
     },
@@ -50,6 +52,7 @@ async function verifySnapshot(
     checkedChanges,
     checkedValues,
     firstBad,
+    purged: purged.changes === 0 ? null : purged,
     chain: {
       links: head.links,
       head: head.hash?.toString('hex') ?? '',

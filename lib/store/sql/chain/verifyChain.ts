@@ -4,6 +4,7 @@ import { type LinkedRow, locate } from '../../chain/locate'
 import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements, textOf } from '../engine/statements'
+import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
 import { readThinned } from '../retention/statement'
 import { statementFor, takeThinning } from '../retention/verifyThinning'
 import { type EpochTrail, epochFault, type Finding, findingAt, takeAction, trailOf } from './chainFaults'
@@ -29,6 +30,7 @@ export interface ChainWalk {
   /** Told of each change that was read, and of each link's hash. */
   readonly onChange: (change: ChainedChange) => void
   readonly onLink: (hash: Buffer) => void
+  readonly onPurge: (entry: PurgeEntry) => void
 }
 
 /**
@@ -86,7 +88,9 @@ interface LinkWalker {
   check(link: Row, trail: EpochTrail): Promise<Finding | null>
 }
 
-function createLinkWalker(statements: Statements, { cluster, signal, onChange, onLink }: ChainWalk): LinkWalker {
+function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
+  const { cluster, signal, onChange, onLink, onPurge } = walk
+  const purgedDigestOf = createPurgedDigests(statements, cluster.id)
   const hasher = createLinkHasher()
   const rows = createChainRows(statements)
   const inOrder = readingAhead(rows)
@@ -108,6 +112,7 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
     const from = trail.through
     hasher.begin(previous)
     let changes = 0
+    /** The digest that a later link states, if retention or a purge has changed this link's rows. */
     let left: string | null = null
     let lastOfThinnedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {
@@ -117,6 +122,10 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
     } else if (kind === 'horizon' || kind === 'retention') {
       const fault = takeThinning(trail.thinning, kind, seq, body ?? '')
       if (fault !== null) return findingAt(trail, trail.through, fault)
+    } else if (kind === 'purge') {
+      const entry = readPurgeEntry(body)
+      if (entry === null) return altered('contains an invalid purge entry')
+      onPurge(entry)
     } else {
       if (kind === 'thinned') {
         const spoken = statementFor(statements, cluster.id, { seq, body, hash, previous })
@@ -127,6 +136,7 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
         trail.firstRevision ??= said.firstRevision === null ? null : BigInt(said.firstRevision)
         lastOfThinnedMs = said.lastMs
       }
+      left = purgedDigestOf({ seq, body }) ?? left
       const read = await readRows(link, kind, trail, checksums.byteLength / bytesAChecksum)
       if (read.finding !== null || signal?.aborted) return read.finding
       changes = read.rows.length
@@ -148,7 +158,7 @@ function createLinkWalker(statements: Statements, { cluster, signal, onChange, o
       throughRevision,
       throughOrdinal,
       changes,
-      body: kind === 'thinned' ? null : body,
+      body: left === null ? body : null,
     })
     if (left === null ? !computed.equals(hash) : computed.toString('hex') !== left)
       return altered('was altered: its hash does not match the previous link and its changes')

@@ -55,9 +55,10 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     const missing: { revision: bigint; id: number }[] = []
     for (const { revision, id } of wanted) {
       if (id === null) continue
-      const known = id > 0 ? keptFor(epochId, revision) : null
-      if (known === null) missing.push({ revision, id })
-      else texts.set(nameOf(epochId, revision, id), known.page.textOf(id))
+      // A purge adds texts to a page that may be cached here.
+      const text = (id > 0 ? keptFor(epochId, revision) : null)?.page.textOf(id) ?? null
+      if (text === null) missing.push({ revision, id })
+      else texts.set(nameOf(epochId, revision, id), text)
     }
     if (missing.length === 0) return texts
     // The fresh ones first: a page that takes them in meanwhile is seen then, and counts.

@@ -6,7 +6,7 @@ import { type FilteredChange, filteredColumns, filteredOf, putFilter } from './s
 
 /**
  * Summaries of changes, each text once: fresh ones as rows, and as soon as some hundred changes have come together as
- * one deflated page of theirs. A page never changes; the texts of its changes are looked for in it alone. Everything
+ * one deflated page of theirs. Only retention and a purge change a page. The texts of its changes are looked for in it alone. Everything
  * here runs inside the transaction of the changes.
  */
 export interface SummaryWriter {

@@ -35,12 +35,12 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
 
   const read = (clusterId: number, [row]: readonly Row[] = select.all(clusterId)) => {
     return row === undefined
-      ? { owner: NOBODY, token: 0n, expiresMs: 0, sweep: sweepOf(0, 0) }
+      ? { owner: NOBODY, token: 0n, expiresMs: 0, sweep: sweepOf(0, 0, 0) }
       : {
           owner: textOf(row[0]),
           token: bigOf(row[1]),
           expiresMs: numberOf(row[2]),
-          sweep: sweepOf(row[3], row[4]),
+          sweep: sweepOf(row[3], row[4], row[5]),
         }
   }
 

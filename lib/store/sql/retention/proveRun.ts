@@ -4,6 +4,7 @@ import { codeOf, linkCodes } from '../../codes'
 import { type ChainPosition, type ChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
 import { numberOf, type Statements } from '../engine/statements'
+import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
 import { readStatement, readThinned } from './statement'
 
@@ -32,6 +33,7 @@ export async function proveRun(
   const { clusterId, epoch } = place
   const [proof, left] = [createLinkHasher(), createLinkHasher()]
   const inOrder = readingAhead(rows)
+  const purgedDigestOf = createPurgedDigests(statements, clusterId)
   const checksums: number[] = []
   let firstRevision: bigint | null = null
   let lastMs: number | null = null
@@ -65,13 +67,14 @@ export async function proveRun(
       throughOrdinal: link.throughOrdinal,
       changes,
     }
+    const [digest, purged] = [proof.end({ ...ends, body: null }).toString('hex'), purgedDigestOf(link)]
     if (link.kind === 'thinned') {
       const said = statementOf(statements, clusterId, link)
-      const digest = proof.end({ ...ends, body: null }).toString('hex')
-      if (said === null || said.left !== digest || said.hash !== link.hash.toString('hex')) throw unproven(link)
+      if (said === null || (purged ?? said.left) !== digest || said.hash !== link.hash.toString('hex'))
+        throw unproven(link)
       firstRevision = said.firstRevision === null ? firstRevision : BigInt(said.firstRevision)
       lastMs = said.lastMs ?? lastMs
-    } else if (changes !== changesOf(link) || !proof.end({ ...ends, body: link.body }).equals(link.hash)) {
+    } else if (changes !== changesOf(link) || digest !== (link.body === null ? link.hash.toString('hex') : purged)) {
       throw unproven(link)
     }
     previous = link.hash

@@ -38,7 +38,11 @@ export function readStatement(body: Cell | undefined): Statement | null {
 }
 
 /** Body of a thinned link: its first number, and the number of the retention link that speaks for it. */
-export const thinnedShape = z.strictObject({ from: z.number().int(), by: z.number().int() })
+export const thinnedShape = z.strictObject({
+  from: z.number().int(),
+  by: z.number().int(),
+  purgedBy: z.number().int().optional(),
+})
 
 export function readThinned(body: Cell | undefined): z.infer<typeof thinnedShape> | null {
   if (typeof body !== 'string') return null

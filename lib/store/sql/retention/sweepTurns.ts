@@ -18,18 +18,28 @@ export interface Sweep {
   readonly turn: number
   /** Values up to this one may go now; 0 when nobody sweeps. */
   readonly through: number
+  /** Grows with each transaction of a purge, which replaces summaries that a writer may have cached. */
+  readonly purges: number
 }
 
 const [turnName, throughName, untilName] = ['sweep', 'sweep through', 'sweep until']
+const purgesName = 'purges'
 const heldMs = 180_000
 
 const kept = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
-/** Two columns for whatever is read at the beginning of a transaction: no further way to a server. */
-export const sweepColumns = `${kept(turnName)}, ${kept(throughName)}`
-export const sweepOf = (turn: unknown, through: unknown): Sweep => ({
+/** Columns for whatever is read at the beginning of a transaction: no further way to a server. */
+export const sweepColumns = `${kept(turnName)}, ${kept(throughName)}, ${kept(purgesName)}`
+export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep => ({
   turn: Number(turn ?? 0),
   through: Number(through ?? 0),
+  purges: Number(purges ?? 0),
 })
+
+export function countPurge(statements: Statements): void {
+  statements
+    .run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO UPDATE SET value = upkeep.value + 1')
+    .run(purgesName)
+}
 
 export function createSweepTurns(statements: Statements): SweepTurns {
   const select = statements.raw(`SELECT coalesce(${kept(turnName)}, 0), coalesce(${kept(untilName)}, 0)`)

@@ -42,7 +42,10 @@ interface Sweep extends SweepParts, SweepOptions {
 }
 
 /** Waits while another process deletes: who makes room for a size must not take its time for a record that stays large. */
-export async function sweepValues(parts: SweepParts, options: SweepOptions): Promise<{ bytes: number }> {
+export async function sweepValues(
+  parts: SweepParts,
+  options: SweepOptions,
+): Promise<{ bytes: number; isComplete: boolean }> {
   const { statements, values, nowMs } = parts
   const turns = createSweepTurns(statements)
   const begin = () =>
@@ -53,7 +56,7 @@ export async function sweepValues(parts: SweepParts, options: SweepOptions): Pro
   let { newest, turn } = begin()
   while (turn === null) {
     await options.pause()
-    if (options.signal.aborted) return { bytes: 0 }
+    if (options.signal.aborted) return { bytes: 0, isComplete: false }
     ;({ newest, turn } = begin())
   }
   const own = turn
@@ -79,9 +82,9 @@ export async function sweepValues(parts: SweepParts, options: SweepOptions): Pro
   try {
     await markUsed(sweep)
     await moveOffUnused(sweep)
-    return await deleteUnused(sweep)
+    return { ...(await deleteUnused(sweep)), isComplete: !options.signal.aborted }
   } catch (error) {
-    if (error instanceof SweepEnded) return { bytes: 0 }
+    if (error instanceof SweepEnded) return { bytes: 0, isComplete: false }
     throw error
   } finally {
     values.onUse = null

@@ -5,7 +5,7 @@ import { checksumBytes } from '../chain/chainWriter'
 import { bigOf, bytesOf, numberOf, numberOrNull, type Statements } from '../engine/statements'
 import type { ToRemove } from './chooseRemoved'
 import type { LinkRun } from './linkRuns'
-import type { LeftOfRun } from './proveRun'
+import { type LeftOfRun, Unproven } from './proveRun'
 import { readThinned } from './statement'
 import { declareStretches, sumText, type ThinnedKey } from './stretches'
 import { thinSummaries } from './thinSummaries'
@@ -31,6 +31,12 @@ export function thinRun(
 ): { keys: number } {
   const { statements, chain } = parts
   const { clusterId, epoch } = place
+  const bodies = statements
+    .raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
+    .all(clusterId, run.links[0]?.seq ?? 0, run.links.at(-1)?.seq ?? 0)
+  if (run.links.some(({ body }, at) => body !== bodies[at]?.[0])) {
+    throw new Unproven('a purge changed the history after it was verified')
+  }
   const remove = statements.raw(
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ? RETURNING summary_id',
   )

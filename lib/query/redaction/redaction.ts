@@ -8,7 +8,7 @@ import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
 import { meansResource, meansType } from '../../kubernetes/decode/typedResource'
 import { prefixesBelow } from '../../kubernetes/redact/redactionRules'
-import { partsAt } from '../../kubernetes/redact/redactPaths'
+import { partsAt, wordsOf } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRow } from '../../store/store'
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -24,7 +24,11 @@ export async function redactionOf(scope: Scope, cluster: ClusterRow): Promise<An
   const known = rules.length === 0 ? [] : await scope.reader.resourcesOf(cluster)
   const items: RedactionRuleItem[] = []
   for (const rule of rules) items.push(await ruleItem(scope, cluster, rule, known, kubernetesPrefixes))
-  return { credentialConfigMaps: redact?.credentialConfigMaps ?? false, rules: items }
+  return {
+    disabledDefaults: [...(redact?.disabledDefaults ?? [])],
+    credentialConfigMaps: redact?.credentialConfigMaps ?? false,
+    rules: items,
+  }
 }
 
 async function ruleItem(
@@ -45,9 +49,11 @@ async function ruleItem(
   const remark =
     stored.keys === 0
       ? `The rule matches no keys${found.nearest === null ? '' : `: did you mean ${found.nearest}?`}`
-      : parts !== null && parts.redacted + parts.inClear === 0
+      : parts?.matched === 0
         ? `The path matches no field in ${stored.examples.length === 1 ? 'the one value' : `the ${stored.examples.length} values`} checked`
-        : null
+        : missesCopies(found.resources, path)
+          ? 'The rule does not cover the Pods that are created from the template. Name a field inside the template to cover them'
+          : null
   return {
     typed,
     resources: [...found.resources],
@@ -58,6 +64,13 @@ async function ruleItem(
     more: stored.more,
     remark: remark === null || remark.endsWith('?') ? remark : `${remark}.`,
   }
+}
+
+const workloads = new Set(['cronjobs', 'daemonsets', 'deployments', 'jobs', 'replicasets', 'statefulsets'])
+
+function missesCopies(resources: readonly string[], path: RedactionRule['path']): boolean {
+  const isWholeTemplate = path === null || /^(spec|template|jobtemplate)$/.test(wordsOf(path).at(-1) ?? '')
+  return isWholeTemplate && resources.some((resource) => workloads.has(resource))
 }
 
 interface Meant {
@@ -134,8 +147,8 @@ async function partsOf(
   cluster: ClusterRow,
   path: NonNullable<RedactionRule['path']>,
   keys: readonly Uint8Array[],
-): Promise<{ redacted: number; inClear: number }> {
-  const sum = { redacted: 0, inClear: 0 }
+): Promise<{ matched: number; inClear: number }> {
+  const sum = { matched: 0, inClear: 0 }
   const epoch = cluster.epochs.at(-1)
   if (epoch === undefined) return sum
   for (const key of keys) {
@@ -143,9 +156,9 @@ async function partsOf(
     const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
     if (row === null || row.op === 'delete') continue
     // A value that could not be read is redacted whole.
-    const parts = row.value === null ? { redacted: 1, inClear: 0 } : partsAt(path, row.value)
-    if (parts.inClear > 0) sum.inClear++
-    else if (parts.redacted > 0) sum.redacted++
+    if (row.value !== null && partsAt(path, row.value) === 0) continue
+    sum.matched++
+    if (row.isMasked) sum.inClear++
   }
   return sum
 }

@@ -1,0 +1,61 @@
+import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
+import { exactNumber } from '../../words/format'
+import { command } from '../command'
+import { endedBySignals } from '../endedBySignals'
+import type { Column } from '../terminal/table'
+
+const columns: readonly Column<PurgedResource>[] = [
+  { head: 'CLUSTER', text: ({ cluster }) => cluster },
+  { head: 'RESOURCE', text: ({ resource }) => resource ?? '-', least: 16 },
+  { head: 'KEYS', text: ({ keys }) => exactNumber(keys), align: 'end' },
+  { head: 'CHANGES', text: ({ changes }) => exactNumber(changes), align: 'end' },
+  { head: 'EXAMPLE', text: ({ example }) => Buffer.from(example).toString(), least: 24, cut: 'start' },
+]
+
+export const purge = command(
+  {
+    name: 'purge',
+    summary: 'remove stored values that the redaction rules now cover',
+    about:
+      'Applies the redaction rules in the configuration file, and the defaults, to the whole history. Without --apply it ' +
+      'only reports what would change. A purge cannot be undone. It can run while etcdscope records, and running it ' +
+      'again resumes it. It needs the database and the fingerprint key, so run it where the collector runs.',
+    options: {
+      cluster: { value: 'NAME', completes: 'cluster', help: 'purge only this cluster (default: all)' },
+      apply: { help: 'change the database' },
+    },
+    examples: [
+      { line: 'etcdscope purge', does: 'show what would be purged' },
+      { line: 'etcdscope purge --apply', does: 'purge all clusters' },
+    ],
+    exitCodes: { 1: 'the purge failed or is incomplete' },
+  },
+  ({ cluster, apply }, { terminal, env, abort }) =>
+    endedBySignals(abort, async () => {
+      const { existingFingerprintKey } = await import('../../runtime/dataFolder')
+      const { purgeHistory } = await import('../../runtime/purgeHistory')
+      const { readSettings } = await import('../../runtime/readSettings')
+      const { recordFile } = await import('../source/recordFile')
+      const { Table } = await import('../terminal/table')
+      const { settings } = readSettings(env)
+      recordFile(settings.databaseUrl)
+      const fingerprintKey = existingFingerprintKey(settings, { isRequired: apply })
+      const onProgress = (text: string) => terminal.progress(text)
+      const result = await purgeHistory({ settings, fingerprintKey, cluster, apply, signal: abort.signal, onProgress })
+      terminal.progress(null)
+      await terminal.write(`${new Table(columns, terminal).lines(result.resources)}${conclusion(result, apply)}\n`)
+      return apply && !result.isErased ? 1 : 0
+    }),
+)
+
+function conclusion({ resources, engine, isErased }: PurgeResult, apply: boolean): string {
+  const count = resources.reduce((sum, { changes }) => sum + changes, 0)
+  const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}`
+  if (apply && !isErased) {
+    return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
+  }
+  if (count === 0) return 'No stored change contains anything that the redaction rules cover.'
+  if (!apply) return `Dry run: ${changes} would be purged. Add --apply to purge them.`
+  const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
+  return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.`
+}

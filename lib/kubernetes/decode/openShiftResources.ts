@@ -1,0 +1,34 @@
+import type { BuiltInResource } from './builtInResources'
+
+export const openShiftPrefix = 'openshift.io'
+
+const paths: readonly [path: string, group: string, namespaced: boolean, plural?: string][] = [
+  ['brokertemplateinstances', 'template', false],
+  ['buildconfigs', 'build', true],
+  ['builds', 'build', true],
+  ['deploymentconfigs', 'apps', true],
+  ['groups', 'user', false],
+  ['images', 'image', false],
+  ['imagestreams', 'image', true],
+  ['oauth/accesstokens', 'oauth', false, 'oauthaccesstokens'],
+  ['oauth/authorizetokens', 'oauth', false, 'oauthauthorizetokens'],
+  ['oauth/clientauthorizations', 'oauth', false, 'oauthclientauthorizations'],
+  ['oauth/clients', 'oauth', false, 'oauthclients'],
+  ['rangeallocations', 'security', false],
+  ['routes', 'route', true],
+  ['templateinstances', 'template', true],
+  ['templates', 'template', true],
+  ['useridentities', 'user', false, 'identities'],
+  ['users', 'user', false],
+]
+
+/**
+ * OpenShift's own API servers store their kinds without a group. Each resource gets its group here, because that is how
+ * the audit log and the API server source name it.
+ */
+export const openShiftResources: ReadonlyMap<string, BuiltInResource> = new Map(
+  paths.map(([path, name, namespaced, plural = path]) => {
+    const group = `${name}.openshift.io`
+    return [path, { resource: `${plural}.${group}`, group, namespaced }]
+  }),
+)

@@ -1,0 +1,14 @@
+const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** The text of valid UTF-8 without control characters other than tab, line feed, form feed, return; else null. */
+export function plainText(bytes: Uint8Array): string | null {
+  for (let i = 0; i < bytes.length; i++) {
+    const byte = bytes[i] as number
+    if (byte < 0x20 && byte !== 0x09 && byte !== 0x0a && byte !== 0x0c && byte !== 0x0d) return null
+  }
+  try {
+    return strict.decode(bytes)
+  } catch {
+    return null // not UTF-8
+  }
+}

@@ -1,0 +1,48 @@
+import { plainText } from './plainText'
+import { Cursor, WireError } from './wire'
+
+/**
+ * Protobuf fields that the tables do not have. They are named by number, such as `#12`, so that they appear in values
+ * and diffs. Without a schema, bytes are shown as text, as a nested message or as base64, whichever fits first.
+ */
+
+type JsonObject = Record<string, unknown>
+
+const maxDepth = 16
+
+export const isUndecodedName = (name: string): boolean => /^#(\d+|\?)$/.test(name)
+
+/** Reads the field whose tag was just read, and adds it to `into`. A repeated field becomes a list. */
+export function readUndecoded(cursor: Cursor, tag: number, end: number, into: JsonObject, depth = 0): void {
+  const start = new Cursor(cursor.bytes, cursor.at, false)
+  cursor.skip(tag, end)
+  const name = `#${tag >>> 3}`
+  const value = contentOf(start, tag & 7, cursor.at, depth)
+  const held = into[name]
+  if (Array.isArray(held)) held.push(value)
+  else into[name] = held === undefined ? value : [held, value]
+}
+
+function contentOf(cursor: Cursor, wireType: number, end: number, depth: number): unknown {
+  if (wireType === 0) return cursor.int64()
+  if (wireType === 2) cursor.lengthEnd(end)
+  const bytes = cursor.bytes.subarray(cursor.at, end)
+  const readable = wireType === 2 ? (plainText(bytes) ?? messageOf(bytes, depth + 1)) : null
+  return readable ?? `base64:${bytes.toString('base64')}`
+}
+
+function messageOf(bytes: Buffer, depth: number): JsonObject | null {
+  if (depth > maxDepth) return null
+  const [cursor, message] = [new Cursor(bytes, 0, false), {}]
+  try {
+    while (cursor.at < bytes.length) {
+      const tag = cursor.varint32()
+      if (tag < 8) return null
+      readUndecoded(cursor, tag, bytes.length, message, depth)
+    }
+  } catch (error) {
+    if (error instanceof WireError) return null
+    throw error
+  }
+  return message
+}

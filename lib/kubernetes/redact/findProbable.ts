@@ -1,0 +1,60 @@
+import { type PathStep, pathText } from '../../core/jsonPath'
+import { isJsonObject } from '../decode/decodeObject'
+import { recogniseValue } from '../decode/recogniseValue'
+import { isUndecodedName } from '../decode/undecoded'
+import { isCredentialName, isProbableCredential } from './credentials'
+
+const maxDepth = 30
+
+/** The paths for rules that would redact the probable credentials in a value. Null stands for the whole value. */
+export function findProbableCredentials(key: string, value: Uint8Array): (string | null)[] {
+  const recognised = recogniseValue(value)
+  if (recognised.encoding === 'text') {
+    return isProbableCredential(key.split('/').slice(-2).join('.'), recognised.text.trim()) ? [null] : []
+  }
+  if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return []
+  const found = new Set<string>()
+
+  function visit(part: unknown, name: string, path: readonly PathStep[]): void {
+    if (typeof part === 'string' && isProbableCredential(name, part)) found.add(pathText(path))
+    if (path.length >= maxDepth) return
+    if (Array.isArray(part)) {
+      if (hasCredentialFlag(part)) found.add(pathText(path))
+      else for (const element of part) visit(element, '', [...path, stepOf(element)])
+    } else if (isJsonObject(part)) {
+      for (const [field, inner] of Object.entries(part)) {
+        if (isCopy(field) || isUndecodedName(field)) continue
+        visit(inner, field === 'value' && typeof part.name === 'string' ? part.name : field, [...path, field])
+      }
+    }
+  }
+
+  const { object } = recognised
+  if (recognised.encoding === 'json') visit(object, '', [])
+  else if (!isCreatedFromTemplate(recognised.object)) visit({ ...recognised.object, status: null }, '', [])
+  return [...found].map((path) => path || null)
+}
+
+/** A rule for the original covers these too. */
+const isCopy = (field: string) => field === 'managedFields' || field.endsWith('/last-applied-configuration')
+
+function isCreatedFromTemplate({ kind, metadata }: Record<string, unknown>): boolean {
+  const owners = isJsonObject(metadata) && Array.isArray(metadata.ownerReferences) ? metadata.ownerReferences : []
+  const templated = /^(ReplicaSet|ReplicationController|StatefulSet|DaemonSet|Job|CronJob)$/
+  return (kind === 'Pod' || kind === 'Job') && owners.some((owner) => templated.test(String(owner?.kind)))
+}
+
+/** An environment variable is selected by its name, so that the others stay readable. */
+function stepOf(element: unknown): PathStep {
+  const isVariable = isJsonObject(element) && 'value' in element && /^[\w.-]+$/.test(String(element.name ?? ''))
+  return isVariable ? { name: String(element.name) } : { every: true }
+}
+
+function hasCredentialFlag(list: readonly unknown[]): boolean {
+  return list.some((argument, index) => {
+    const [, flag, value = list[index + 1]] =
+      (typeof argument === 'string' && /^--?([\w.-]+)(?:=(.*))?$/.exec(argument)) || []
+    if (flag === undefined || typeof value !== 'string' || value.startsWith('-')) return false
+    return isCredentialName(flag) && isProbableCredential(flag, value)
+  })
+}

@@ -1,0 +1,130 @@
+import { placeholderOf } from './placeholder'
+
+/**
+ * Finds credentials in any text by their form. The text can be JSON, also JSON within JSON, so the patterns accept
+ * escapes. No pattern may backtrack over more than a bounded length, because anybody can write these values.
+ */
+
+export interface TextPattern {
+  /** A quick check on the raw bytes. False means that `redact` would change nothing. */
+  mayMatch(bytes: Buffer): boolean
+  redact(text: string, fingerprintKey: Uint8Array): string
+}
+
+const inline = (secret: string, key: Uint8Array) => `[${placeholderOf(secret, key)}]`
+
+const unescaped = (text: string) =>
+  text.replace(/\\+(?:u(00[0-9a-f]{2})|(\/)|[nrt])/gi, (_, code, slash) =>
+    code === undefined ? (slash ?? '') : String.fromCharCode(Number.parseInt(code, 16)),
+  )
+
+const boundary = (word: string) => `-----${word} [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----`
+/** The body can be split into a JSON list of lines. A key without its last line is redacted too. */
+const pem = new RegExp(
+  String.raw`${boundary('BEGIN')}((?:[A-Za-z0-9+/=\s:,.()#>]+|-(?!--)|\\+(?:[nrt/]|u00[0-9a-fA-F]{2})|\\*",\s*\\*"(?=[\w+/=-]*(?:\\|",|"\s*\])|-----END)){0,4000})(?:${boundary('END')})?`,
+  'g',
+)
+const base64Run =
+  /(?:[A-Za-z0-9+/]{16,}(?:\r?\n[ \t]*|\\+(?:r\\+)?n *|\\+\/)?|(?<=\\\/)[A-Za-z0-9+]{0,15}(?:\\+\/)?(?=[A-Za-z0-9+\\=])){1,20000}[A-Za-z0-9+/]{0,15}={0,2}/g
+/** The shortest PEM key, Ed25519, takes 160 characters in base64. */
+const minBase64 = 128
+
+function redactPem(text: string, key: Uint8Array): string {
+  return text.replace(pem, (match, body: string) => {
+    const content = unescaped(body).replace(/[\s\\",]/g, '')
+    // Documentation often mentions the first line of a key.
+    if (!/[A-Za-z0-9+/]{40}/.test(unescaped(body))) return match
+    return inline(content, key)
+  })
+}
+
+/** A kubeconfig has its key in base64, and can itself be stored in base64. */
+function encodesPem(encoded: string, depth = 1): boolean {
+  const compact = unescaped(encoded).replace(/\s/g, '')
+  // A run can begin with a few unrelated characters, which shifts the encoding.
+  return [0, 1, 2, 3].some((offset) => {
+    const text = Buffer.from(compact.slice(offset), 'base64').toString('latin1')
+    if (text.includes('PRIVATE KEY')) return true
+    return (
+      depth > 0 && (text.match(base64Run) ?? []).some((run) => run.length >= minBase64 && encodesPem(run, depth - 1))
+    )
+  })
+}
+
+const isBase64Byte = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(/[A-Za-z0-9+/\\]/.test(String.fromCharCode(byte))),
+)
+/** The shortest usual line length of wrapped base64. */
+const base64Line = 60
+
+/** Looks only at the end of each possible run, so most bytes are never read. SHA-256 digests have no capitals. */
+function hasBase64Line(bytes: Buffer): boolean {
+  for (let start = 0; start + base64Line <= bytes.length; ) {
+    let [at, hasCapital] = [start + base64Line - 1, false]
+    for (let byte = bytes[at] as number; at >= start && isBase64Byte[byte] === 1; byte = bytes[--at] as number) {
+      hasCapital ||= byte >= 0x41 && byte <= 0x5a
+    }
+    if (at < start && hasCapital) return true
+    start = at < start ? start + base64Line / 2 : at + 1
+  }
+  return false
+}
+
+const privateKey = Buffer.from('PRIVATE KEY')
+
+export const privateKeys: TextPattern = {
+  mayMatch: (bytes) => bytes.includes(privateKey) || hasBase64Line(bytes),
+  redact: (text, key) =>
+    redactPem(text, key).replace(base64Run, (run) => {
+      if (run.length < minBase64 || !encodesPem(run)) return run
+      const [, content = '', after = ''] = /^(.*?)((?:\s|\\+[nr]){0,200})$/s.exec(run.slice(-200)) ?? []
+      return inline(unescaped(run.slice(0, -200) + content).replace(/\s/g, ''), key) + after
+    }),
+}
+
+/** Variables, templates and the examples in documentation. */
+const notAPassword =
+  /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[.*|\*+|pass|passwd|password|pwd)$/
+const escapes = String.raw`\\+u00[0-9a-f]{2}`
+const slash = String.raw`\\*/`
+/** A password can contain `@`, or `/` if it does not look like a port that is followed by a path. */
+const userInfo = new RegExp(
+  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|${slash}|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
+  'g',
+)
+const queryPassword = new RegExp(
+  String.raw`((?:[?&;]|\\u0026)(?:[\w.-]{0,20}password|passwd|secret-access-key)=)((?:[^\s"'\\&;]|${slash}){1,512})`,
+  'gi',
+)
+
+const replacePassword = (key: Uint8Array) => (match: string, before: string, password: string) =>
+  notAPassword.test(unescaped(password)) ? match : before + inline(unescaped(password), key)
+
+const [scheme, escapedScheme] = [Buffer.from('://'), Buffer.from('\\/')]
+
+/** Whether `@` or `=` follows a URL scheme before the URL ends. Most URLs, such as container IDs, have neither. */
+function mayHaveUrlPassword(bytes: Buffer): boolean {
+  for (let at = bytes.indexOf(scheme); at >= 0; at = bytes.indexOf(scheme, at)) {
+    for (let byte = bytes[at] as number; byte > 0x20 && byte !== 0x22; byte = bytes[++at] as number) {
+      if (byte === 0x40 || byte === 0x3d) return true
+    }
+  }
+  return bytes.includes(escapedScheme)
+}
+
+export const urlPasswords: TextPattern = {
+  mayMatch: mayHaveUrlPassword,
+  redact: (text, key) =>
+    text
+      .replace(userInfo, replacePassword(key))
+      .replace(/:\\*\/\\*\/(?:[^\s"]){1,4096}/g, (url) => url.replace(queryPassword, replacePassword(key))),
+}
+
+const postgresqlOption =
+  /(\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|[^\s"'\\]{1,512})/gi
+
+/** Passwords in `pg_hba` lines, connection strings and archive commands. */
+export const postgresqlPasswords: TextPattern = {
+  mayMatch: () => true,
+  redact: (text, key) => text.replace(postgresqlOption, replacePassword(key)),
+}

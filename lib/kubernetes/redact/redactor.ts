@@ -1,0 +1,137 @@
+import { stringifyExactJson } from '../../core/exactJson'
+import { bufferOf, isKubernetesProtobuf } from '../decode/decodeObject'
+import { objectTypeOf } from '../decode/objectType'
+import {
+  isSecretText,
+  keyPrefixes,
+  type ParsedKey,
+  parseKeyText,
+  plainResourceOfText,
+  textOfKey,
+} from '../decode/parseKey'
+import { plainText } from '../decode/plainText'
+import { parseContainer, recogniseValue } from '../decode/recogniseValue'
+import { holdsSecret } from './holdsSecret'
+import { isPlaceholder, placeholderOf } from './placeholder'
+import { compileRules, noRules, type Plan, type RedactionRules } from './redactionRules'
+import { PathNotEvaluated, replaceAll } from './redactPaths'
+import type { TextPattern } from './redactText'
+import type { Subject } from './subject'
+
+/** Decides what may be stored of a value. Recording, masking on read and purging all ask here. */
+
+export interface RedactorOptions {
+  /** Key prefixes with Kubernetes' layout. The defaults of Kubernetes and OpenShift always count. */
+  readonly prefixes: readonly string[]
+  /** At least 16 bytes. Fingerprints are comparable only under the same key. */
+  readonly fingerprintKey: Uint8Array
+  readonly redact?: RedactionRules | undefined
+}
+
+/**
+ * Null: the value is unchanged. Bytes: the value with placeholders. `secret`: only a fingerprint and the metadata of a
+ * Secret. `whole`: only a fingerprint.
+ */
+export type Redacted = Uint8Array | 'secret' | 'whole' | null
+
+export interface KeySubject extends Subject {
+  /** Empty unless the key is printable. */
+  readonly printable: string
+  readonly parsed: ParsedKey | null
+  readonly isSecret: boolean
+}
+
+export interface Redactor {
+  /** `value` null: only the key is known. */
+  subjectOf(key: Uint8Array, value: Uint8Array | null): KeySubject
+  redact(subject: KeySubject, value: Uint8Array): Redacted
+  /** Whether a rule is meant for this key in particular, whatever its value. */
+  covers(subject: KeySubject): boolean
+  /** Applies the patterns that hold for every value. */
+  redactText(text: string): string
+}
+
+export function createRedactor({ fingerprintKey, ...options }: RedactorOptions): Redactor {
+  const prefixes = keyPrefixes(options.prefixes)
+  const rules = compileRules(options.redact ?? noRules, prefixes)
+  return {
+    subjectOf(key, value) {
+      const printable = textOfKey(key)
+      const parsed = parseKeyText(printable, prefixes)
+      // A Secret's key that is not printable is still a Secret's key.
+      const text = printable === '' ? bufferOf(key).toString('latin1', 0, 1024) : printable
+      const type = value === null ? null : objectTypeOf(value)
+      const resource = parsed?.resource ?? plainResourceOfText(printable)
+      const isSecret = isSecretText(text, prefixes) || type?.kind === 'Secret'
+      return { text, printable, parsed, resource, type, isSecret, isKubernetesKey: parsed !== null }
+    },
+    redact(subject, value) {
+      const plan = rules.planFor(subject, bufferOf(value))
+      if (plan === 'whole') return 'whole'
+      // A path rule for Secrets can only be meant for their metadata.
+      if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
+      return holdsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
+    },
+    covers: rules.covers,
+    redactText: (text) => applyPatterns(rules.patterns, text, fingerprintKey),
+  }
+}
+
+function redactParts(plan: Plan, value: Buffer, key: Uint8Array): Redacted {
+  const byPath = plan.paths.length + plan.fields.length === 0 ? null : redactPaths(plan, value, key)
+  if (byPath === 'whole') return byPath
+  const patterns = plan.patterns.filter(({ mayMatch }) => mayMatch(value))
+  return (patterns.length === 0 ? null : redactPatterns(patterns, byPath ?? value, key)) ?? byPath
+}
+
+/** APISIX can refer to a secret instead of containing it. */
+const isCredential = (part: unknown) => typeof part === 'string' && !/^$|^\$(secret|env):\/\//i.test(part)
+
+function redactPaths({ paths, fields }: Plan, value: Buffer, key: Uint8Array): Buffer | 'whole' | null {
+  const recognised = recogniseValue(value)
+  if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') {
+    // A value that is encrypted at rest has no field that a default could protect.
+    return paths.length === 0 && recognised.encoding === 'encrypted' ? null : 'whole'
+  }
+  const redact = (part: unknown) => (isPlaceholder(part) ? null : placeholderOf(part, key))
+  try {
+    const found =
+      replaceAll(recognised.object, paths, redact) +
+      replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
+    return found === 0 ? null : Buffer.from(stringifyExactJson(recognised.object))
+  } catch (error) {
+    // A RangeError means that the value is nested too deeply to be serialized.
+    if (error instanceof PathNotEvaluated || error instanceof RangeError) return 'whole'
+    throw error
+  }
+}
+
+const applyPatterns = (patterns: readonly TextPattern[], text: string, key: Uint8Array) =>
+  patterns.reduce((redacted, pattern) => pattern.redact(redacted, key), text)
+
+function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Uint8Array): Redacted {
+  const apply = (text: string) => applyPatterns(patterns, text, key)
+  const text = plainText(value)
+  if (text === null) {
+    const raw = value.toString('latin1')
+    if (apply(raw) === raw) return null
+    return (isKubernetesProtobuf(value) ? redactProtobuf(value, apply, key) : undefined) ?? 'whole'
+  }
+  const redacted = apply(text)
+  if (redacted === text) return null
+  const isBroken = parseContainer(redacted) === undefined && parseContainer(text) !== undefined
+  return isBroken ? 'whole' : Buffer.from(redacted)
+}
+
+/** Protobuf has length prefixes, so the redacted object is stored as JSON. Undefined if no field has the match. */
+function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uint8Array): Buffer | undefined {
+  const recognised = recogniseValue(value)
+  if (recognised.encoding !== 'kubernetes') return undefined
+  const json = stringifyExactJson(recognised.object)
+  // Fields of type bytes are base64 in JSON.
+  const redacted = apply(json).replace(/(?<=[:,[]")(?:base64:)?([A-Za-z0-9+/]{12,}={0,2})(?=")/g, (field, encoded) => {
+    const bytes = Buffer.from(encoded, 'base64').toString('latin1')
+    return apply(bytes) === bytes ? field : placeholderOf(encoded, key)
+  })
+  return redacted === json || parseContainer(redacted) === undefined ? undefined : Buffer.from(redacted)
+}

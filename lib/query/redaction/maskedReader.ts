@@ -1,0 +1,102 @@
+import { redactionOfCluster } from '../../config/redactSettings'
+import type { ClusterSettings } from '../../config/settings'
+import type { AcknowledgeableAlert, AlertStepRow, ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store'
+import { createMasker, type Masker } from './masker'
+import { outdatedQuotes } from './outdatedQuotes'
+
+/** Applies today's redaction rules to everything that is read, so that a new rule also hides what is already stored. */
+export function maskedReader(
+  reader: RecordReader,
+  clusters: readonly ClusterSettings[],
+  fingerprintKey: Uint8Array,
+): RecordReader {
+  const maskers = new Map<string, Masker>()
+  function maskerOf(cluster: ClusterRef): Masker {
+    const { name } = cluster
+    const masker =
+      maskers.get(name) ?? createMasker(reader, cluster, redactionOfCluster(clusters, name), fingerprintKey)
+    maskers.set(name, masker)
+    return masker
+  }
+
+  async function maskVersion(cluster: ClusterRef, row: ValueRow | null): Promise<ValueRow | null> {
+    const replacement = row && (await maskerOf(cluster).mask(row))
+    return row && replacement ? { ...row, ...replacement, isMasked: true } : row
+  }
+
+  /** Returns the same row if nothing changes, because `valueWritten` recognizes its own rows. */
+  async function maskChange(cluster: ClusterRef, row: ChangeRow, readsValue: boolean): Promise<ChangeRow> {
+    const value = readsValue && row.op !== 'delete' ? await reader.valueWritten(cluster, row) : null
+    const replacement = await maskerOf(cluster).mask({ ...row, value })
+    return replacement === null ? row : { ...row, fingerprint: replacement.fingerprint, summary: replacement.summary }
+  }
+
+  const changes: RecordReader['changes'] = async (cluster, filter, page) => {
+    const found: ChangeRow[] = []
+    const needle = filter.text?.toLowerCase() ?? ''
+    for (let { after } = page; ; ) {
+      const limit = page.limit - found.length
+      const rows = await reader.changes(cluster, filter, { ...page, limit, after })
+      for (const row of rows) {
+        const masked = await maskChange(cluster, row, maskerOf(cluster).covers(row.key))
+        // A search must not confirm a guess of the hidden text.
+        const text = masked === row ? needle : `${Buffer.from(row.key)}\n${masked.summary}`.toLowerCase()
+        if (text.includes(needle)) found.push(masked)
+      }
+      if (rows.length < limit || found.length === page.limit) return found
+      after = rows.at(-1) ?? null
+    }
+  }
+
+  const masked: Partial<RecordReader> = {
+    changes,
+    history: (cluster, key, page) => changes(cluster, { key }, { ...page, order: 'desc' }),
+    valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),
+    async valueWritten(cluster, change) {
+      const value = await reader.valueWritten(cluster, change)
+      return value && maskerOf(cluster).maskValue(change.key, value)
+    },
+    async differences(cluster, ...rest) {
+      const { rows, nextKey } = await reader.differences(cluster, ...rest)
+      const side = (row: ChangeRow | null) => row && maskChange(cluster, row, true)
+      const sides = []
+      for (const row of rows) sides.push({ ...row, before: await side(row.before), after: await side(row.after) })
+      return { rows: sides, nextKey }
+    },
+    lastVersions: async (cluster, ...rest) =>
+      (await reader.lastVersions(cluster, ...rest)).map((row) => ({
+        ...row,
+        value: row.value && maskerOf(cluster).maskValue(row.key, row.value),
+      })),
+    alerts: async (...query) => Promise.all((await reader.alerts(...query)).map(maskAlert)),
+    async alert(id) {
+      const alert = await reader.alert(id)
+      return alert && maskAlert(alert)
+    },
+    alertHistory: async (...query) => Promise.all((await reader.alertHistory(...query)).map(maskStep)),
+  }
+
+  const textMasker = async (alert: AcknowledgeableAlert) => {
+    const quotes = await outdatedQuotes(reader, maskerOf(alert.cluster), alert)
+    return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
+  }
+  const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))
+
+  async function maskStep(step: AlertStepRow): Promise<AlertStepRow> {
+    const mask = await textMasker(step.alert)
+    return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
+  }
+
+  // The reader replaces its own methods after a failover, so they must be looked up on each call.
+  return Object.assign(Object.create(reader), masked)
+}
+
+function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {
+  const { summary, annotations, newestChange } = alert
+  return {
+    ...alert,
+    summary: mask(summary),
+    annotations: Object.fromEntries(Object.entries(annotations).map(([name, text]) => [name, mask(text)])),
+    newestChange: newestChange && { ...newestChange, summary: mask(newestChange.summary) },
+  }
+}

@@ -1,0 +1,87 @@
+import type { ClusterRedaction } from '../../config/redactSettings'
+import { ScopeError } from '../../core/errors'
+import { createDescriber } from '../../kubernetes'
+import { outsideWords } from '../../kubernetes/describe/outsideWrite'
+import { createRedactor } from '../../kubernetes/redact/redactor'
+import type { ClusterRef, RecordReader, Replacement, StoredChange } from '../../store'
+
+/** Works out what would have been stored of a change under today's rules. Reads show that, and a purge stores it. */
+export interface Masker {
+  /** Null if the change stays as it is. */
+  mask(change: StoredChange): Promise<Replacement | null>
+  /** Whether the summary can quote something that a rule for this key redacts. */
+  covers(key: Uint8Array): boolean
+  maskSummary(summary: string | null): string | null
+  maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
+}
+
+/** `reader` must not mask. */
+export function createMasker(
+  reader: Pick<RecordReader, 'valueAt'>,
+  cluster: ClusterRef,
+  { redact, kubernetesPrefixes }: ClusterRedaction,
+  fingerprintKey: Uint8Array,
+): Masker {
+  const options = { prefixes: kubernetesPrefixes, redact, fingerprintKey }
+  const [redactor, describer] = [createRedactor(options), createDescriber(options)]
+  const redacted = (key: Uint8Array, value: Uint8Array | null) =>
+    value && redactor.redact(redactor.subjectOf(key, value), value)
+  const maskSummary = (summary: string | null) => summary && redactor.redactText(summary)
+
+  async function previousOf({ epoch, key, revision, op }: StoredChange) {
+    if (op !== 'update') return null
+    const row = await reader.valueAt(cluster, epoch, key, revision - 1n).catch((error: unknown) => {
+      if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+      throw error
+    })
+    return row?.op === 'delete' ? null : row
+  }
+
+  const describe = (
+    key: Uint8Array,
+    value: Uint8Array,
+    leaseId: bigint,
+    before: Replacement | null,
+    created: boolean,
+  ) =>
+    describer.describe({
+      ...{ op: 'put', key, value, leaseId, created },
+      ...{ previous: before?.value ?? null, previousFingerprint: before?.fingerprint ?? null },
+    })
+
+  /** The summary of a clean version quotes an earlier credential only where the field was removed. */
+  async function quotesRemoved(change: StoredChange): Promise<boolean> {
+    const { key, value, summary, op } = change
+    if (op !== 'update' || !/→ (unset|"")|\] removed/.test(summary ?? '')) return false
+    if (!redactor.covers(redactor.subjectOf(key, value))) return false
+    const previous = await previousOf(change)
+    return previous === null || previous.fingerprint !== null || redacted(key, previous.value) !== null
+  }
+
+  return {
+    maskSummary,
+    covers: (key) => redactor.covers(redactor.subjectOf(key, null)),
+    maskValue(key, value) {
+      const kept = redacted(key, value)
+      return typeof kept === 'string' ? null : (kept ?? value)
+    },
+    async mask(change) {
+      const { key, value, fingerprint, leaseId } = change
+      const isExposed = redacted(key, value) !== null
+      if (value === null || !(isExposed || (await quotesRemoved(change)))) {
+        const summary = maskSummary(change.summary)
+        return summary === change.summary ? null : { value, fingerprint, summary }
+      }
+      const stored = await previousOf(change)
+      const previous =
+        stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
+      const now = describe(key, value, leaseId, previous, change.op === 'create')
+      // That evidence depends on when the change was observed, so it cannot be derived again.
+      const wasOutside = change.summary?.startsWith(outsideWords) && !now.summary?.startsWith(outsideWords)
+      const summary = wasOutside ? `${outsideWords}: ${now.summary}` : now.summary
+      if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }
+      // A fingerprint that was stored is of etcd's own value.
+      return { value: now.value, fingerprint: fingerprint ?? now.fingerprint, summary }
+    },
+  }
+}

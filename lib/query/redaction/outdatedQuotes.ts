@@ -1,0 +1,41 @@
+import type { AcknowledgeableAlert, RecordReader } from '../../store'
+import type { Masker } from './masker'
+
+export interface Quote {
+  readonly before: string
+  readonly after: string
+}
+
+const maxChanges = 200
+
+/**
+ * The change summaries that an alert can quote and that today's rules redact, longest first. Earlier transitions and
+ * notifications quote earlier changes, so the key's history is read back to the start of the alert.
+ * `reader` must not mask.
+ */
+export async function outdatedQuotes(
+  reader: Pick<RecordReader, 'changes' | 'valueWritten'>,
+  masker: Masker,
+  { cluster, newestChange, activeMs }: AcknowledgeableAlert,
+): Promise<Quote[]> {
+  if (newestChange === null) return []
+  const { summary, revision } = newestChange
+  const key = Buffer.from(newestChange.key)
+  const quotes = new Map([[summary, masker.maskSummary(summary) ?? summary]])
+  if (masker.covers(key)) {
+    const page = { order: 'desc', limit: maxChanges, after: null } as const
+    const changes = await reader.changes(cluster, { key, toRevision: revision }, page)
+    // Retention has removed the change, so the quote cannot be checked.
+    if (changes[0]?.revision !== revision) quotes.set(summary, 'changed')
+    for (const change of changes) {
+      const value = change.op === 'delete' ? null : await reader.valueWritten(cluster, change)
+      const after = ((await masker.mask({ ...change, value })) ?? change).summary ?? 'changed'
+      if (change.summary) quotes.set(change.summary, after)
+      if (change.revision === revision) quotes.set(summary, after)
+      if (change.atMs < activeMs) break
+    }
+  }
+  return [...quotes]
+    .flatMap(([before, after]) => (before === after || before === '' ? [] : [{ before, after }]))
+    .sort((a, b) => b.before.length - a.before.length)
+}

@@ -1,0 +1,53 @@
+import type { AnswerOf, InputOf } from '../../contract'
+import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
+import type { ChangeRow } from '../../store'
+import { prefixRange, textOfBytes } from '../common/keyBytes'
+import { clusterOf, type Scope } from '../common/scope'
+import { rowsIn } from '../restore/rowsThen'
+
+/** Copies, bookkeeping and schemas. A rule for a pod template also covers its copies. */
+const skipped =
+  /^\/?[^/]+\/(secrets|events|leases|masterleases|minions|replicasets|controllerrevisions|endpointslices|services\/endpoints|apiextensions\.k8s\.io)\//
+const limits = { values: 20_000, bytes: 256 * 1024 * 1024, findings: 200, examples: 3 }
+
+type Finding = AnswerOf<'probableCredentials'>['items'][number]
+
+/** Looks through the current values for what is probably a credential and not redacted. No value is returned. */
+export async function probableCredentials(
+  scope: Scope,
+  input: InputOf<'probableCredentials'>,
+): Promise<AnswerOf<'probableCredentials'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
+  const findings = new Map<string, Finding>()
+  let [checked, bytes, truncated] = [0, 0, false]
+  for await (const { key, valueBytes } of rowsIn(scope, { cluster, moment: { epoch, revision } }, prefixRange(''))) {
+    const text = textOfBytes(key)
+    if (text === null || (isKubernetesKey.test(text) && skipped.test(text))) continue
+    truncated = checked >= limits.values || bytes >= limits.bytes || findings.size >= limits.findings
+    if (truncated) break
+    if (checked++ % 50 === 0) await new Promise(setImmediate)
+    scope.signal?.throwIfAborted()
+    bytes += valueBytes
+    const row = await scope.reader.valueAt(cluster, epoch, key, revision)
+    if (!row?.value) continue
+    for (const path of findProbableCredentials(text, row.value)) {
+      const target = targetOf(row, text, path)
+      const id = JSON.stringify(target)
+      const finding = findings.get(id) ?? { ...target, keys: 0, examples: [] }
+      if (finding.keys++ < limits.examples) finding.examples.push(text)
+      findings.set(id, finding)
+    }
+  }
+  return { items: [...findings.values()].sort((a, b) => b.keys - a.keys), checked, truncated }
+}
+
+const isKubernetesKey = /^\/(registry|kubernetes\.io)\//
+
+/** A field is redacted for a resource or a folder of keys. A whole value is redacted only for its own key. */
+function targetOf({ name, resource }: ChangeRow, key: string, path: string | null) {
+  if (path === null) return { resource: null, keyPrefix: key, path }
+  if (name !== null && resource !== null) return { resource, keyPrefix: null, path }
+  const end = key.lastIndexOf('/')
+  return { resource: null, keyPrefix: end > 0 ? key.slice(0, end + 1) : key, path }
+}

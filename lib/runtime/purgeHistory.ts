@@ -1,0 +1,101 @@
+import { userInfo } from 'node:os'
+import { redactionOfCluster } from '../config/redactSettings'
+import type { Settings } from '../config/settings'
+import { byteText } from '../core/byteText'
+import { systemClock } from '../core/clock'
+import { ScopeError } from '../core/errors'
+import { createMasker, type Masker } from '../query/redaction/masker'
+import { outdatedQuotes } from '../query/redaction/outdatedQuotes'
+import { type ClusterRef, openPurger, openReader, type Purger, type RecordReader, upgradeRecord } from '../store'
+
+export interface PurgeRequest {
+  readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
+  readonly fingerprintKey: Uint8Array
+  /** Undefined: all clusters. */
+  readonly cluster?: string | undefined
+  readonly apply: boolean
+  readonly signal: AbortSignal
+  readonly onProgress?: (text: string) => void
+}
+
+export interface PurgedResource {
+  readonly cluster: string
+  readonly resource: string | null
+  readonly keys: number
+  readonly changes: number
+  readonly example: Uint8Array
+}
+
+export interface PurgeResult {
+  readonly resources: readonly PurgedResource[]
+  readonly engine: RecordReader['engine']
+  /** False if old pages remain in SQLite's write-ahead log. */
+  readonly isErased: boolean
+}
+
+/** Applies today's redaction rules to the stored history. What is already purged is skipped, so it can run again. */
+export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> {
+  const { settings, fingerprintKey, apply, signal, onProgress } = request
+  const database = { databaseUrl: settings.databaseUrl, clock: systemClock }
+  await upgradeRecord(database)
+  const [reader, purger] = [await openReader({ ...database, waitMs: 0 }), await openPurger(database)]
+  try {
+    const clusters = (await reader.clusters()).filter(({ name }) => (request.cluster ?? name) === name)
+    if (request.cluster !== undefined && clusters.length === 0) {
+      throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
+    }
+    const resources: PurgedResource[] = []
+    for (const cluster of clusters) {
+      const masker = createMasker(reader, cluster, redactionOfCluster(settings.clusters, cluster.name), fingerprintKey)
+      // Alerts come first, because their quotes are found through the old summaries.
+      if (apply) await purgeAlerts(reader, purger, cluster, masker)
+      resources.push(...(await purgeCluster(purger, cluster, masker, request)))
+    }
+    if (apply) onProgress?.('Erasing the old values …')
+    return { resources, engine: reader.engine, isErased: apply && (await purger.erase(signal)) }
+  } finally {
+    await purger.close()
+    await reader.close()
+  }
+}
+
+async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {
+  const { apply, signal, onProgress } = request
+  const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
+  let checked = 0
+  await purger.purge(cluster, {
+    ...{ apply, signal, by: `${accountName()} (command line)` },
+    async replace(change) {
+      if (checked++ % 5_000 === 0) onProgress?.(`Checking ${cluster.name} at revision ${change.revision} …`)
+      const replacement = await masker.mask(change)
+      if (replacement === null) return null
+      const entry = found.get(change.resource) ?? { keys: new Set(), changes: 0, example: change.key }
+      entry.keys.add(byteText(change.key))
+      entry.changes++
+      found.set(change.resource, entry)
+      return replacement
+    },
+  })
+  return [...found].map(([resource, entry]) => ({ ...entry, cluster: cluster.name, resource, keys: entry.keys.size }))
+}
+
+async function purgeAlerts(reader: RecordReader, purger: Purger, cluster: ClusterRef, masker: Masker): Promise<void> {
+  const filter = { clusterId: cluster.id }
+  for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
+    for (const alert of page) {
+      for (const { before, after } of await outdatedQuotes(reader, masker, alert)) {
+        await purger.replaceInAlert(alert.id, before, after)
+      }
+    }
+    page = await reader.alerts(filter, { limit: 500, after: page.at(-1) ?? null })
+  }
+}
+
+/** A container can run under a user ID that has no name. */
+function accountName(): string {
+  try {
+    return userInfo().username
+  } catch {
+    return `uid ${process.getuid?.()}`
+  }
+}

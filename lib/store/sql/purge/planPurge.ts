@@ -1,0 +1,111 @@
+import { ScopeError } from '@/lib/core/errors'
+import { type ChainedChange, createLinkHasher, firstPrevious } from '../../chain/linkHasher'
+import { linkCodes, opCodes, wordOf } from '../../codes'
+import type { PurgeOptions, Replacement } from '../../purge'
+import { hashOf } from '../../value/encoding'
+import { beforeAll, type ChainPosition, createChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
+import type { LinkEpoch } from '../chain/chainWriter'
+import { bigOf, bytesOf, numberOf, numberOrNull, type Statements, textOrNull } from '../engine/statements'
+import { positionAt } from '../retention/linkRuns'
+import { statementFor } from '../retention/verifyThinning'
+import { createPurgedDigests } from './purgeEntry'
+
+/** Walks a cluster's chain and works out how each link changes. It only reads. */
+
+export interface LinkPlan {
+  readonly seq: number
+  readonly epoch: LinkEpoch
+  /** As it was read. Retention can replace the link before the plan is written. */
+  readonly body: string | null
+  readonly replaced: readonly (ChainPosition & Replacement)[]
+  readonly checksums: readonly number[]
+  readonly digest: string
+}
+
+/** The link does not match its changes: they were tampered with, or retention has just removed some. */
+export class LinkMismatch extends ScopeError {
+  readonly seq: number
+
+  constructor(seq: number) {
+    super(
+      'INTERNAL',
+      `The purge stopped, because hash chain link ${seq} does not match its changes. Run etcdscope verify.`,
+    )
+    this.seq = seq
+  }
+}
+
+const linksAPage = 256
+const withChanges = new Set(['append', 'resync', 'adopted', 'thinned', 'late'])
+
+export async function* planPurge(
+  statements: Statements,
+  clusterId: number,
+  { replace, signal }: Pick<PurgeOptions, 'replace' | 'signal'>,
+): AsyncGenerator<LinkPlan> {
+  const rows = createChainRows(statements)
+  const inOrder = readingAhead(rows)
+  const purgedDigestOf = createPurgedDigests(statements, clusterId)
+  const [original, purged] = [createLinkHasher(), createLinkHasher()]
+  const head = numberOf(statements.raw('SELECT max(seq) FROM chain_link WHERE cluster_id = ?').get(clusterId)?.[0] ?? 0)
+  const links = statements.big(
+    `SELECT l.seq, l.kind, l.epoch_id, e.epoch, l.through_revision, l.through_ordinal, l.hash, l.body
+     FROM chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
+     WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksAPage}`,
+  )
+  let [seq, previous, position] = [0, firstPrevious, beforeAll]
+
+  function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange> {
+    const link = { epochId, seq }
+    for (let after = through === null ? beforeAll : position; ; ) {
+      const page = through === null ? rows.late(link, after) : inOrder(link, after, through)
+      for (const row of page) {
+        after = positionOf(row)
+        yield rows.read(row, clusterId)
+      }
+      if (page.length < rowsAPage) return
+    }
+  }
+
+  for (let page = links.all(clusterId, 0, head); page.length > 0; page = links.all(clusterId, seq, head)) {
+    for (const [number, code, epochId, epochNumber, revision, ordinal, stored, text] of page) {
+      signal.throwIfAborted()
+      seq = numberOf(number)
+      const [kind, hash, body] = [wordOf(linkCodes, numberOf(code)), bytesOf(stored), textOrNull(text ?? null)]
+      if (kind === 'epoch') position = beforeAll
+      if (withChanges.has(kind)) {
+        const epoch = { id: numberOf(epochId), epoch: numberOf(epochNumber) }
+        const [throughRevision, throughOrdinal] = [bigOf(revision), numberOrNull(ordinal ?? null)]
+        const through = kind === 'late' ? null : positionAt(throughRevision, throughOrdinal)
+        const [replaced, checksums]: [LinkPlan['replaced'][number][], number[]] = [[], []]
+        original.begin(previous)
+        purged.begin(previous)
+        for (const change of changesOf(epoch.id, through)) {
+          const next = await replace({ ...change, epoch: epoch.epoch, op: wordOf(opCodes, change.op) })
+          if (next !== null) replaced.push({ ...next, revision: change.revision, ordinal: change.ordinal })
+          original.add(change)
+          checksums.push(
+            purged.add(next === null ? change : { ...change, ...next, valueHash: next.value && hashOf(next.value) }),
+          )
+        }
+        position = through ?? position
+        if (replaced.length > 0) {
+          const changes = checksums.length
+          const end = { kind: numberOf(code), epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body: null }
+          // A purge must not make altered changes look authentic.
+          if (original.end(end).toString('hex') !== expectedDigest(kind, body, hash)) throw new LinkMismatch(seq)
+          yield { seq, epoch, body, replaced, checksums, digest: purged.end(end).toString('hex') }
+        }
+      }
+      previous = hash
+    }
+    await new Promise(setImmediate)
+  }
+
+  function expectedDigest(kind: string, body: string | null, hash: Buffer): string | null {
+    const digest = purgedDigestOf({ seq, body })
+    if (digest !== null || kind !== 'thinned') return digest ?? hash.toString('hex')
+    const pruned = statementFor(statements, clusterId, { seq, body, hash, previous })
+    return typeof pruned === 'string' ? null : pruned.said.left
+  }
+}

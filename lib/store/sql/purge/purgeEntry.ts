@@ -1,0 +1,43 @@
+import { z } from 'zod'
+import { codeOf, linkCodes } from '../../codes'
+import type { Cell, Statements } from '../engine/statements'
+
+/**
+ * A purged link keeps its hash, so the chain and saved heads stay valid. Its body points to a later `purge` link, which
+ * states the digest that the link's changes have now.
+ */
+
+const entryShape = z.strictObject({
+  atMs: z.number(),
+  changes: z.number().int(),
+  /** By link number, in hex. */
+  digests: z.record(z.string(), z.string()),
+})
+export type PurgeEntry = z.infer<typeof entryShape>
+
+const pointerShape = z.object({ purgedBy: z.number().int() })
+
+function read<T>(shape: z.ZodType<T>, body: Cell | undefined): T | null {
+  if (typeof body !== 'string') return null
+  try {
+    return shape.safeParse(JSON.parse(body)).data ?? null
+  } catch {
+    return null
+  }
+}
+
+export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => read(entryShape, body)
+
+/** Returns the digest that a purge stated for a link, or null if none did. */
+export function createPurgedDigests(statements: Statements, clusterId: number) {
+  const select = statements.raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
+  let last: { seq: number; entry: PurgeEntry | null } | null = null
+  return ({ seq, body }: { readonly seq: number; readonly body: string | null }): string | null => {
+    const by = read(pointerShape, body)?.purgedBy
+    if (by === undefined || by <= seq) return null
+    if (last?.seq !== by) {
+      last = { seq: by, entry: readPurgeEntry(select.get(clusterId, by, codeOf(linkCodes, 'purge'))?.[0]) }
+    }
+    return last.entry?.digests[seq] ?? null
+  }
+}

@@ -1,0 +1,186 @@
+import { randomBytes } from 'node:crypto'
+import type { Clock } from '@/lib/core/clock'
+import type { ClusterRef } from '../../identity'
+import type { PurgeOptions, Purger } from '../../purge'
+import { appendToOperatorLog } from '../access/operatorLog'
+import { checksumBytes, createChainWriter } from '../chain/chainWriter'
+import { createPulseWriter } from '../clusters/pulses'
+import type { Database } from '../engine/database'
+import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
+import { createStatements, numberOf } from '../engine/statements'
+import { countPurge, sweepColumns, sweepOf } from '../retention/sweepTurns'
+import { sweepValues } from '../retention/sweepValues'
+import { createValueWriter } from '../values/valueWriter'
+import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
+import type { PurgeEntry } from './purgeEntry'
+import { replaceSummaries } from './replaceSummaries'
+
+/** These keep a transaction short enough for a collector to wait for it. */
+const batchLimits = { changes: 500, bytes: 8 * 1024 * 1024 }
+const pauseMs = 20
+const checkpointTries = 6
+
+type Batch = readonly [LinkPlan, ...LinkPlan[]]
+
+/** Opens an existing, migrated database. */
+export async function openPurger(options: { databaseUrl: string; clock: Clock }): Promise<Purger> {
+  const { clock } = options
+  const path = databasePath(options.databaseUrl)
+  const db = openForWriting(path)
+  const statements = createStatements(db)
+  const [chain, values, pulses] = [
+    createChainWriter(statements),
+    createValueWriter(statements),
+    createPulseWriter(statements),
+  ]
+
+  function write<T>(work: () => T): T {
+    try {
+      return db.immediately(() => {
+        values.begin()
+        const [turn, through, purges] = statements.raw(`SELECT ${sweepColumns}`).get() ?? []
+        values.meetSweep(sweepOf(turn, through, purges))
+        return work()
+      })
+    } catch (error) {
+      values.forgetAll()
+      throw storeError(path, error)
+    }
+  }
+
+  const store = (value: Uint8Array, keyId: number) =>
+    values.put(value, { keyId, group: 'purged', family: `${keyId}`, turn: '', mayReturn: true, previousId: () => null })
+      .id
+
+  function writeLink(cluster: ClusterRef, plan: LinkPlan, purgedBy: number): void {
+    const { seq, epoch, body, replaced, checksums } = plan
+    const { changes } = statements
+      .run(`UPDATE chain_link SET body = ?, checksums = ? WHERE cluster_id = ? AND seq = ? AND coalesce(body, '') = ?`)
+      .run(
+        JSON.stringify({ ...JSON.parse(body ?? '{}'), purgedBy }),
+        checksumBytes(checksums),
+        cluster.id,
+        seq,
+        body ?? '',
+      )
+    if (changes !== 1) throw new LinkMismatch(seq)
+    const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
+    for (const { revision, ordinal, value, fingerprint } of replaced) {
+      const keyId = numberOf(
+        statements.raw(`SELECT key_id FROM change WHERE ${here}`).get(epoch.id, revision, ordinal)?.[0],
+      )
+      statements
+        .run(`UPDATE change SET value_id = ?, fingerprint = ? WHERE ${here}`)
+        .run(value && store(value, keyId), fingerprint, epoch.id, revision, ordinal)
+    }
+  }
+
+  const log = (cluster: ClusterRef, by: string, note: string) =>
+    appendToOperatorLog(statements, {
+      atMs: clock.nowMs(),
+      by,
+      kind: 'purge',
+      name: cluster.name,
+      note,
+      before: null,
+      after: null,
+    })
+
+  function writeBatch(cluster: ClusterRef, plans: Batch): void {
+    const entry: PurgeEntry = {
+      atMs: clock.nowMs(),
+      changes: changesIn(plans),
+      digests: Object.fromEntries(plans.map(({ seq, digest }) => [seq, digest])),
+    }
+    const purgedBy = chain.act(cluster.id, plans[0].epoch, 'purge', entry)
+    for (const plan of plans) writeLink(cluster, plan, purgedBy)
+    for (const epochId of new Set(plans.map((plan) => plan.epoch.id))) {
+      const own = plans.filter((plan) => plan.epoch.id === epochId).flatMap(({ replaced }) => replaced)
+      replaceSummaries(
+        statements,
+        epochId,
+        own.sort((a, b) => Number(a.revision - b.revision)),
+      )
+    }
+    countPurge(statements)
+    pulses.bump(cluster.id, 'state')
+  }
+
+  async function purge(cluster: ClusterRef, options: PurgeOptions): Promise<void> {
+    let total = 0
+    for (let failedAt = 0; ; ) {
+      try {
+        for await (const plans of batchesOf(planPurge(statements, cluster.id, options))) {
+          if (!options.apply) continue
+          write(() => {
+            if (total === 0) log(cluster, options.by, 'The purge started.')
+            writeBatch(cluster, plans)
+          })
+          total += changesIn(plans)
+          await clock.sleep(pauseMs)
+        }
+        break
+      } catch (error) {
+        // Retention may have pruned the link in the meantime. If it fails again, it was altered.
+        if (!(error instanceof LinkMismatch) || error.seq === failedAt) throw error
+        failedAt = error.seq
+      }
+    }
+    if (total > 0) write(() => log(cluster, options.by, `Changes purged: ${total}.`))
+  }
+
+  return {
+    purge,
+    async replaceInAlert(alertId, before, after) {
+      const inJson = [before, after].map((text) => JSON.stringify(text).slice(1, -1))
+      const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>
+        statements
+          .run(`UPDATE ${table} SET ${column} = replace(${column}, ?, ?) WHERE instr(${column}, ?) > 0 ${where}`)
+          .run(...texts, texts[0], ...ids)
+      write(() => {
+        for (const column of ['labels', 'annotations', 'state']) replace('alert', column, inJson, 'AND id = ?', alertId)
+        replace('alert', 'summary', [before, after], 'AND id = ?', alertId)
+        replace('alert_transition', 'summary', [before, after], 'AND alert_id = ?', alertId)
+        for (const table of ['notification', 'notify_group'])
+          replace(table, 'document', inJson, 'AND instr(document, ?) > 0', alertId)
+      })
+    },
+    async erase(signal) {
+      // The sweep never deletes the newest value.
+      write(() => store(randomBytes(8), 0))
+      const nowMs = () => db.serverMs() ?? clock.nowMs()
+      const parts = { statements, values, write, nowMs }
+      while (!(await sweepValues(parts, { signal, pause: () => clock.sleep(1) })).isComplete) signal.throwIfAborted()
+      return db.engine === 'sqlite' ? rewriteFile(db) : true
+    },
+    async close() {
+      if (db.open) db.close()
+    },
+  }
+}
+
+const changesIn = (plans: readonly LinkPlan[]) => plans.reduce((sum, { replaced }) => sum + replaced.length, 0)
+
+async function* batchesOf(plans: AsyncIterable<LinkPlan>): AsyncGenerator<Batch> {
+  let [batch, bytes]: [Batch | null, number] = [null, 0]
+  for await (const plan of plans) {
+    batch = batch === null ? [plan] : [...batch, plan]
+    for (const { value } of plan.replaced) bytes += value?.length ?? 0
+    if (changesIn(batch) < batchLimits.changes && bytes < batchLimits.bytes) continue
+    yield batch
+    ;[batch, bytes] = [null, 0]
+  }
+  if (batch !== null) yield batch
+}
+
+/** Deleted rows remain in free pages, in the unused parts of other pages, and in the write-ahead log. */
+function rewriteFile(db: Database): boolean {
+  // The temporary copy is as large as the database.
+  db.exec('PRAGMA temp_store = FILE')
+  db.exec('VACUUM')
+  // Each try waits for readers until the busy timeout.
+  for (let tries = 0; tries < checkpointTries; tries++) {
+    if (db.prepare('PRAGMA wal_checkpoint(TRUNCATE)').get()?.[0] === 0) return true
+  }
+  return false
+}

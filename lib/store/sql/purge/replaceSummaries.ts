@@ -1,0 +1,74 @@
+import { packSummaries } from '../../summary/page'
+import { unpacked } from '../changes/summaryReader'
+import { sealedThrough } from '../changes/summaryWriter'
+import { bytesOf, numberOf, type Statements } from '../engine/statements'
+import { thinSummaries } from '../retention/thinSummaries'
+
+interface NewSummary {
+  readonly revision: bigint
+  readonly ordinal: number
+  readonly summary: string | null
+}
+
+/**
+ * Gives changes new summaries, and removes texts that no change uses any more from pages and search filters. A new text
+ * gets a new ID, because readers cache pages. Runs inside a transaction. `changes` are ascending.
+ */
+export function replaceSummaries(statements: Statements, epochId: number, changes: readonly NewSummary[]): void {
+  const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
+  const setId = statements.run(`UPDATE change SET summary_id = ? WHERE ${here}`)
+  const sealed = sealedThrough(statements, epochId)
+  const pages = new Map<bigint, Map<number, string>>()
+  let pageEnd = -1n
+
+  function addToPage(revision: bigint, text: string): number {
+    if (revision > pageEnd) {
+      const [end, texts] =
+        statements
+          .big(
+            'SELECT through_revision, texts FROM summary_page WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1',
+          )
+          .get(epochId, revision) ?? []
+      pageEnd = BigInt(numberOf(end))
+      pages.set(pageEnd, new Map(unpacked(bytesOf(texts), pageEnd).texts()))
+    }
+    const texts = pages.get(pageEnd) ?? new Map<number, string>()
+    const id = [...texts.keys()].reduce((highest, one) => Math.max(highest, one), 0) + 1
+    texts.set(id, text)
+    return id
+  }
+
+  function addFresh(text: string): number {
+    const highest = statements.raw('SELECT max(id) FROM summary_fresh WHERE epoch_id = ?').get(epochId)?.[0]
+    const id = Math.max(0, numberOf(highest ?? 0)) + 1
+    statements.run('INSERT INTO summary_fresh (epoch_id, id, text) VALUES (?, ?, ?)').run(epochId, id, text)
+    return id
+  }
+
+  for (const { revision, ordinal, summary } of changes) {
+    const id = numberOf(
+      statements.raw(`SELECT summary_id FROM change WHERE ${here}`).get(epochId, revision, ordinal)?.[0] ?? 0,
+    )
+    if (summary === null) continue
+    // A change that a resync stored late has a text of its own.
+    if (id < 0)
+      statements.run('UPDATE summary_fresh SET text = ? WHERE epoch_id = ? AND id = ?').run(summary, epochId, id)
+    else setId.run(revision > sealed ? addFresh(summary) : addToPage(revision, summary), epochId, revision, ordinal)
+  }
+  for (const [end, texts] of pages) {
+    statements
+      .run('UPDATE summary_page SET texts = ? WHERE epoch_id = ? AND through_revision = ?')
+      .run(packSummaries([...texts]), epochId, end)
+  }
+  thinSummaries(
+    statements,
+    epochId,
+    changes.map(({ revision }) => ({ revision, summaryId: null })),
+  )
+  statements
+    .run(
+      `DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0 AND id NOT IN
+         (SELECT summary_id FROM change WHERE epoch_id = ? AND revision > ? AND summary_id IS NOT NULL)`,
+    )
+    .run(epochId, epochId, sealed)
+}
