@@ -7,16 +7,16 @@ import { hasPlaceholder } from './placeholder'
 
 /** Names that are worth reporting to the user. */
 const credentialName =
-  /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|(api|access|private|encryption|signing|license|master)[-_.]?key/i
+  /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|^authorization$|(api|access|private|encryption|signing|license|master)[-_.]?key/i
 /** Names that are often harmless, but too risky to quote. */
 const doubtfulName =
   /pass|auth|cookie|session|salt|signature|dsn|connection[-_.]?string|webhook|(^|[^a-z])keys?([^a-z]|$)/i
 /** Names that describe a credential without containing it, such as its location or lifetime. */
 const harmlessName =
-  /(name|ref|path|file|ttl|seconds|timeout|enabled|rotation|policy|mode|type|class|count|size|url_?prefix)$/i
+  /(name|ref|path|file|ttl|seconds|timeout|enabled|rotation|policy|mode|type|class|count|size|endpoint|url_?prefix)$/i
 
 const credentialValue =
-  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|\b(Bearer|Basic) [\w+/=.-]{12,}/
+  /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
 const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
 /** `password=x` or `password: x` in a file, unless `x` refers to a variable or is a switch. */

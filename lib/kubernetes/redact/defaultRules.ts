@@ -34,12 +34,12 @@ const anywhere = (names: string) => names.split(/\s+/).map((name) => `**.${name}
 
 const apisixKey =
   /\/(routes|stream_routes|services|upstreams|consumers|consumer_groups|ssls?|secrets|global_rules|plugin_configs|plugin_metadata)\/[^/]/
-/** Under another root than `/apisix`, its values are recognized by their timestamp. */
+/** Under another root than `/apisix`, its values are recognized by their timestamp or their plugins. */
 const isApisix = ({ text, type, isKubernetesKey }: Subject, value: Buffer | null) =>
   type === null &&
   !isKubernetesKey &&
   apisixKey.test(text) &&
-  (value === null || /apisix[^/]*\//.test(text) || value.includes('"update_time"'))
+  (value === null || /apisix[^/]*\//.test(text) || value.includes('"update_time"') || value.includes('"plugins"'))
 
 export const defaultRules: readonly DefaultRule[] = [
   { name: 'privateKeys', text: privateKeys },
@@ -63,7 +63,7 @@ export const defaultRules: readonly DefaultRule[] = [
     fields: anywhere(`key-auth.key csrf.key jwe-decrypt.key tls.client_key secret secret_fallbacks.* secret_key
       client_secret app_secret access_key_secret secret_access_key password redis_password sentinel_password ldap_password
       token session_token service_token customer_token api_key apikey master_apikey iam.accesskey iam.secretkey
-      private_key client_rsa_private_key sp_private_key service_account_json auth_header auth.header.* auth.query.*
+      private_key client_rsa_private_key sp_private_key service_account_json auth_header Authorization authorization auth.header.* auth.query.*
       elasticsearch-logger.headers.* loki-logger.headers.*`),
   },
   { name: 'k3s', applies: keyMatches(/^\/bootstrap\/[0-9a-f]{12}$/), whole: true },
@@ -81,6 +81,7 @@ export const defaultRules: readonly DefaultRule[] = [
       type === null &&
       text.endsWith('/config') &&
       (value === null || /"(postgresql|standby_cluster)"/.test(value.toString())),
+    fields: anywhere('password'),
     text: postgresqlPasswords,
   },
 ]

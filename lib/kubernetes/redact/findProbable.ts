@@ -16,15 +16,18 @@ export function findProbableCredentials(key: string, value: Uint8Array): (string
   const found = new Set<string>()
 
   function visit(part: unknown, name: string, path: readonly PathStep[]): void {
-    if (typeof part === 'string' && isProbableCredential(name, part)) found.add(pathText(path))
+    const isValue = typeof part === 'string' || (typeof part === 'number' && /password/i.test(name))
+    if (isValue && isProbableCredential(name, String(part))) found.add(pathText(path))
     if (path.length >= maxDepth) return
     if (Array.isArray(part)) {
       if (hasCredentialFlag(part)) found.add(pathText(path))
-      else for (const element of part) visit(element, '', [...path, stepOf(element)])
+      else
+        for (const element of part) visit(element, typeof element === 'string' ? name : '', [...path, stepOf(element)])
     } else if (isJsonObject(part)) {
       for (const [field, inner] of Object.entries(part)) {
         if (isCopy(field) || isUndecodedName(field)) continue
-        visit(inner, field === 'value' && typeof part.name === 'string' ? part.name : field, [...path, field])
+        const named = [part.name, part.key, name].find((one) => typeof one === 'string')
+        visit(inner, field === 'value' ? (named ?? field) : field, [...path, field])
       }
     }
   }

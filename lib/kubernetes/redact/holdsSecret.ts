@@ -23,8 +23,8 @@ export function holdsSecret(value: Uint8Array, type: ObjectType | null): boolean
   return mayHaveData.test(text) && textHolds(text, 0)
 }
 
-/** An entry named so, quoted or not; `metadata` is none. */
-const mayHaveData = /(?:^|[^a-z])(?:data|stringData)\b/
+/** A field with one of these names, also after an escaped line break. `metadata` does not match. */
+const mayHaveData = /(?:^|[^a-z]|\\[nt])(?:data|stringData)\b/
 
 const yamlKind = /^[\s-]*["']?kind["']?\s*:\s*["']?Secret(?:List)?["']?\s*(?:#.*)?$/m
 const yamlData = /^[\s-]*["']?(?:data|stringData)["']?\s*:/m

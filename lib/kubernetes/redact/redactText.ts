@@ -29,7 +29,22 @@ const base64Run =
 /** The shortest PEM key, Ed25519, takes 160 characters in base64. */
 const minBase64 = 128
 
+const anyBoundary = (word: string) => `-----${word}[A-Z0-9 +%]{1,30}PRIVATE(?:[ +]|%20)KEY[A-Z0-9 +%]{0,8}-----`
+/** Everything between the boundaries, whatever separates the lines: XML entities, percent escapes or program code. */
+const pemSpan = new RegExp(
+  `${anyBoundary('BEGIN')}((?:(?!-----(?:BEGIN|END))[^]){0,20000})(${anyBoundary('END')})?`,
+  'g',
+)
+
 function redactPem(text: string, key: Uint8Array): string {
+  return text.replace(pemSpan, (span, body: string, end: string | undefined) => {
+    const redacted = redactPlainPem(span, key)
+    const isDone = redacted !== span && (end === undefined || !redacted.endsWith(end))
+    return isDone || !/^.{0,200}?[A-Za-z0-9+/%]{40}/s.test(body) ? redacted : inline(span, key)
+  })
+}
+
+function redactPlainPem(text: string, key: Uint8Array): string {
   return text.replace(pem, (match, body: string) => {
     const content = unescaped(body).replace(/[\s\\",]/g, '')
     // Documentation often mentions the first line of a key.
@@ -70,7 +85,7 @@ function hasBase64Line(bytes: Buffer): boolean {
   return false
 }
 
-const privateKey = Buffer.from('PRIVATE KEY')
+const privateKey = Buffer.from('PRIVATE')
 
 export const privateKeys: TextPattern = {
   mayMatch: (bytes) => bytes.includes(privateKey) || hasBase64Line(bytes),
@@ -89,18 +104,20 @@ const escapes = String.raw`\\+u00[0-9a-f]{2}`
 const slash = String.raw`\\*/`
 /** A password can contain `@`, or `/` if it does not look like a port that is followed by a path. */
 const userInfo = new RegExp(
-  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|${slash}|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
+  String.raw`(:${slash}${slash}[^\s"\\/:[]{0,128}:)((?!\d+[?#])(?:[^\s"\\/]|${escapes}){1,512}|(?!\d*[\\/?#]|[$%{])(?:[^\s"\\@:]|${slash}|${escapes}){1,512})(?=@(?!sha(?:256|512):)[\w[$%/{(])`,
   'g',
 )
 const queryPassword = new RegExp(
-  String.raw`((?:[?&;]|\\u0026)(?:[\w.-]{0,20}password|passwd|secret-access-key)=)((?:[^\s"'\\&;]|${slash}){1,512})`,
+  String.raw`((?:[?&;]|\\u0026)(?:amp;)?(?:[\w.-]{0,40}password|passwd|secret-access-key|sig)=)(\{(?:[^"}]|\}\}){1,512}\}(?!\})|(?:[^\s"'\\&;<,]|<(?!\\*/)|,(?![\w.-]{1,40}=)|${slash}){1,512})`,
   'gi',
 )
+
+const oraclePassword = /(jdbc:oracle:\w{1,10}:[^\s"\\/@]{1,128}\\*\/)([^\s@]{1,512})(?=@)/g
 
 const replacePassword = (key: Uint8Array) => (match: string, before: string, password: string) =>
   notAPassword.test(unescaped(password)) ? match : before + inline(unescaped(password), key)
 
-const [scheme, escapedScheme] = [Buffer.from('://'), Buffer.from('\\/')]
+const [scheme, escapedScheme, oracleScheme] = [Buffer.from('://'), Buffer.from('\\/'), Buffer.from('jdbc:oracle:')]
 
 /** Whether `@` or `=` follows a URL scheme before the URL ends. Most URLs, such as container IDs, have neither. */
 function mayHaveUrlPassword(bytes: Buffer): boolean {
@@ -109,13 +126,14 @@ function mayHaveUrlPassword(bytes: Buffer): boolean {
       if (byte === 0x40 || byte === 0x3d) return true
     }
   }
-  return bytes.includes(escapedScheme)
+  return bytes.includes(escapedScheme) || bytes.includes(oracleScheme)
 }
 
 export const urlPasswords: TextPattern = {
   mayMatch: mayHaveUrlPassword,
   redact: (text, key) =>
     text
+      .replace(oraclePassword, replacePassword(key))
       .replace(userInfo, replacePassword(key))
       .replace(/:\\*\/\\*\/(?:[^\s"]){1,4096}/g, (url) => url.replace(queryPassword, replacePassword(key))),
 }

@@ -98,13 +98,18 @@ function redactPaths({ paths, fields }: Plan, value: Buffer, key: Uint8Array): B
     const found =
       replaceAll(recognised.object, paths, redact) +
       replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
-    return found === 0 ? null : Buffer.from(stringifyExactJson(recognised.object))
+    if (found > 0) return Buffer.from(stringifyExactJson(recognised.object))
+    // A path cannot reach a field that a later field of the same name hides.
+    const mayHide = paths.length > 0 && recognised.encoding === 'json'
+    return mayHide && quotesIn(value.toString()) !== quotesIn(stringifyExactJson(recognised.object)) ? 'whole' : null
   } catch (error) {
     // A RangeError means that the value is nested too deeply to be serialized.
     if (error instanceof PathNotEvaluated || error instanceof RangeError) return 'whole'
     throw error
   }
 }
+
+const quotesIn = (json: string) => json.replace(/\\./g, '').split('"').length
 
 const applyPatterns = (patterns: readonly TextPattern[], text: string, key: Uint8Array) =>
   patterns.reduce((redacted, pattern) => pattern.redact(redacted, key), text)

@@ -12,6 +12,7 @@ export function obstaclesOf(object: JsonObject): string[] {
     if (typeof part === 'string' && hasPlaceholder(part)) redacted.push(dotted(path))
     if (typeof part !== 'object' || part === null) return
     for (const [name, inner] of Object.entries(part)) {
+      if (hasPlaceholder(name)) redacted.push(dotted([...path, name]))
       if (isUndecodedName(name)) undecoded.push(dotted([...path, name]))
       else visit(inner, [...path, Array.isArray(part) ? `[${name}]` : name])
     }

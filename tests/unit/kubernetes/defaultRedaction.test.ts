@@ -49,6 +49,7 @@ describe('default rules', () => {
     ['/app/a', 'https://registry.example:5000/a@b'],
     ['/app/b', 'docker-pullable://nginx:1.27@sha256:0123'],
     ['/app/c', 'postgres://app:$(DB_PASSWORD)@db/shop http://user:password@host https://a.example?to=b@c.example'],
+    ['/app/port', 'https://example.com:8443?email=bob@corp.com'],
     ['/app/d', 'The key starts with -----BEGIN PRIVATE KEY----- and ends with -----END PRIVATE KEY-----.'],
     ['/app/e', pemOf('', 'CERTIFICATE')],
     ['/app/f', Buffer.from(pemOf('', 'CERTIFICATE')).toString('base64')],
@@ -266,4 +267,28 @@ it.each([
     namespace,
     name: 'web',
   })
+})
+
+it('redacts the whole value if a duplicate key hides the field of a rule', () => {
+  const paths = [{ keyPrefix: '/app/', path: 'db.password' }]
+  expect(stored(record('/app/a', [`{"db":{"password":"${canary}"},"db":{}}`], { paths }))).toBeNull()
+  expect(stored(record('/app/a', ['{ "db": {"user": "a\\"b"} }'], { paths }))).toContain('user')
+})
+
+it('does not apply an object that has a placeholder in a map key', () => {
+  const object = { apiVersion: 'a.example/v1', kind: 'A', metadata, spec: { [`https://u:${canary}@h/`]: 'main' } }
+  const key = '/registry/a.example/as/shop/x'
+  const row = change({ key: Buffer.from(key), ...record(key, [object]) })
+  expect(restorePart(row, { isThere: false, object: null }, true).kind).toBe('withheld')
+})
+
+it.each([
+  [{ headers: { Authorization: 'Bearer abc' } }, ['headers.Authorization']],
+  [{ env: [{ key: 'DB_PASSWORD', value: 'abcdef' }] }, ['env[*].value']],
+  [{ password: { value: 'abcdef' } }, ['password.value']],
+  [{ passwords: ['abcdef'], password: 123458 }, ['passwords[*]', 'password']],
+  [{ hook: 'https://hooks.slack.com/services/T0/B0/x', run: 'mysql -uroot -pabc' }, ['hook', 'run']],
+  [{ token_endpoint: 'https://id.example/token' }, []],
+])('the scan reports the probable credentials in %j', (value, paths) => {
+  expect(findProbableCredentials('/app/a', bytes(value))).toEqual(paths)
 })
