@@ -6,11 +6,11 @@ import { Button } from './_ui/Button'
 export default function ScreenError({ error, reset }: { error: Error & { digest?: string }; reset: () => void }) {
   return (
     <main className="lonely" role="alert">
-      <h1>This screen stopped</h1>
+      <h1>This page failed</h1>
       <p className="mid">{error.message}</p>
-      <p className="dim">Recording goes on.</p>
+      <p className="dim">Recording continues.</p>
       <Button tone="ink" onClick={reset}>
-        Draw it again
+        Try again
       </Button>
     </main>
   )

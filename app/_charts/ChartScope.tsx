@@ -1,9 +1,9 @@
 'use client'
 
-import { createContext, type ReactNode, useContext, useMemo } from 'react'
+import { createContext, type ReactNode, useCallback, useContext, useMemo, useState } from 'react'
 import { useCluster } from '../_client/queries'
 import { useRange } from '../_client/range'
-import type { Span } from '../_client/urlState'
+import { doubled, MIN_SPAN_MS, type Span } from '../_client/urlState'
 import { useRevisionsAt } from '../_client/useRevisions'
 import { recordGaps } from './prepareGaps'
 import type { ChartMark } from './prepareMarks'
@@ -20,7 +20,12 @@ export interface Scope {
   readonly scale: XScale
   readonly gaps: readonly ChartGap[]
   readonly marks: readonly ChartMark[]
-  readonly zoomTo: ((span: Span) => void) | null
+  /** True if the range is not the page's. */
+  readonly isOwn: boolean
+  readonly isZoomed: boolean
+  /** Null resets the zoom. */
+  readonly zoomTo: (span: Span | null) => void
+  readonly zoomOut: () => void
 }
 
 const ScopeContext = createContext<Scope | null>(null)
@@ -47,7 +52,16 @@ export interface ChartScopeProps {
 
 export function ChartScope({ cluster, span: given, marks = noMarks, gaps, children }: ChartScopeProps) {
   const range = useRange()
-  const span = given ?? range.span
+  // A chart with a range of its own zooms without changing the page.
+  const [ownZoom, setOwnZoom] = useState<Span | null>(null)
+  const isOwn = given !== undefined
+  const span = isOwn ? (ownZoom ?? given) : range.span
+  const zoomOwn = useCallback(
+    (to: Span | null) => setOwnZoom(to && { fromMs: to.fromMs, toMs: Math.max(to.toMs, to.fromMs + MIN_SPAN_MS) }),
+    [],
+  )
+  const zoomOutOwn = useCallback(() => setOwnZoom(given ? doubled(span, given) : null), [span, given])
+  const isZoomed = (isOwn ? ownZoom : range.state.zoom) !== null
   const { data } = useCluster(cluster ?? '')
   const anchors = useAnchors(range.axis === 'revision' ? cluster : null, span, data?.storedRevision ?? null)
   const scale = useMemo(
@@ -55,10 +69,10 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
     [range.axis, span, anchors],
   )
   const shownGaps = useSame(useMemo(() => gaps ?? recordGaps(data, span), [gaps, data, span]))
-  const zoomTo = given === undefined ? range.zoomTo : null
+  const [zoomTo, zoomOut] = isOwn ? [zoomOwn, zoomOutOwn] : [range.zoomTo, range.zoomOut]
   const scope = useMemo(
-    () => ({ cluster, scale, gaps: shownGaps, marks, zoomTo }),
-    [cluster, scale, shownGaps, marks, zoomTo],
+    () => ({ cluster, scale, gaps: shownGaps, marks, isOwn, isZoomed, zoomTo, zoomOut }),
+    [cluster, scale, shownGaps, marks, isOwn, isZoomed, zoomTo, zoomOut],
   )
   return <ScopeContext value={scope}>{children}</ScopeContext>
 }

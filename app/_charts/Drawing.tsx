@@ -1,51 +1,195 @@
+'use client'
+
 import { memo, useMemo } from 'react'
-import { useIsolation } from './Legend'
-import { areaPath, linePath, type Plot } from './linePaths'
-import type { ValueAxis } from './prepareAxis'
-import type { ChartKind, ChartRow, ChartSeries } from './prepareSeries'
+import {
+  Area,
+  Bar,
+  type BarShapeProps,
+  CartesianGrid,
+  ComposedChart,
+  Line,
+  Rectangle,
+  ReferenceLine,
+  XAxis,
+  type XAxisTickContentProps,
+  YAxis,
+  type YAxisTickContentProps,
+} from 'recharts'
+import { formatNumber } from '../_client/format'
+import type { Threshold } from './Overlays'
+import type { LinePoint, PreparedLine, PreparedLines } from './prepareLines'
+import type { ChartKind } from './prepareSeries'
+import { ThresholdHandle } from './ThresholdHandle'
+import type { XScale } from './xScale'
 
-const dashes = { solid: undefined, dashed: '5 3', dotted: '1.5 2.5' } as const
-
-interface DrawingProps {
+export interface DrawingProps {
   readonly kind: ChartKind
-  readonly rows: readonly ChartRow[]
-  readonly series: readonly ChartSeries[]
-  readonly axis: ValueAxis
+  readonly prepared: PreparedLines
+  /** Null hides the time axis. */
+  readonly scale: XScale | null
+  readonly thresholds: readonly Threshold[]
+  readonly log: boolean
+  readonly isCount: boolean
+  readonly filled: string | undefined
+  /** The size of the plot area. The axes are drawn around it. */
   readonly width: number
   readonly height: number
+  /** Free space above the highest value, for the labels of bands and markers. */
+  readonly headPx: number
 }
 
-/** Happens again only when what is drawn changed. */
-export const Drawing = memo(function Drawing({ kind, rows, series, axis, width, height }: DrawingProps) {
-  const { isFaded } = useIsolation()
-  const paths = useMemo(() => {
-    const plot: Plot = { axis, widthPx: width, heightPx: height, isStep: kind === 'step' }
-    const hasArea = kind === 'stacked' || kind === 'area'
-    return series.map((_, index) => ({
-      line: linePath(rows, index, plot),
-      area: hasArea ? areaPath(rows, index, plot) : '',
-    }))
-  }, [rows, series, axis, width, height, kind])
+const Y_AXIS_PX = 64
+const X_AXIS_PX = 20
+const TOP_PX = 8
+const margin = { top: TOP_PX, right: 0, bottom: 0, left: 0 }
+const position = { left: -Y_AXIS_PX, top: -TOP_PX }
+const wholeWidth = [0, 1]
+const dashes = { solid: 'none', dashed: '5 3', dotted: '1.5 2.5' } as const
+const still = { dataKey: 'y', isAnimationActive: false, activeDot: false } as const
+
+/** The axes, grid, series and thresholds of every chart. It has no pointer events: see PlotArea. */
+export default memo(function Drawing(props: DrawingProps) {
+  const { kind, prepared, scale, thresholds, width, height, headPx } = props
+  const { lines, unit, low, high } = prepared
+  const log = props.log && high > 0
+  const xTicks = useMemo(() => scale?.ticks(Math.max(2, Math.floor(width / 100))) ?? [], [scale, width])
+  const places = useMemo(() => xTicks.map(({ place }) => place), [xTicks])
+  const shown = thresholds.filter(({ value, onMove }) => onMove !== undefined || value / prepared.scale <= high * 2)
+  // A threshold that can be dragged needs room above it.
+  const top = Math.max(high, ...shown.map(({ value, onMove }) => (value / prepared.scale) * (onMove ? 1.25 : 1)))
+  const values = useMemo(() => (log ? logAxis(low, top) : { domain: [0, 'auto'] as const }), [log, low, top])
+  const padding = useMemo(() => ({ top: headPx }), [headPx])
+  const xTick = ({ x, y, index }: XAxisTickContentProps) => {
+    const { place = 0, label } = xTicks[index] ?? {}
+    const anchor = place * width < 24 ? 'start' : (1 - place) * width < 24 ? 'end' : 'middle'
+    return (
+      <text x={x} y={y} dy={10} textAnchor={anchor} className="plot-tick" data-axis="x">
+        {label}
+      </text>
+    )
+  }
+  const yTick = ({ x, y, payload }: YAxisTickContentProps) => (
+    <text x={x} y={y} dy={3.5} textAnchor="end" className="plot-tick" data-axis="y">
+      {formatNumber(payload.value)}
+      {payload.value === 0 ? '' : /^[/%]|^$/.test(unit) ? unit : ` ${unit}`}
+    </text>
+  )
+  const axis = { tickLine: false, tickSize: 3, interval: 0, stroke: 'var(--chart-axis)', type: 'number' } as const
   return (
-    <svg width={width} height={height} aria-hidden="true">
-      {series.map((one, index) => {
-        const path = paths[index]
-        if (path === undefined) return null
-        const isStacked = kind === 'stacked'
-        return (
-          <g key={one.id} opacity={isFaded(one.id) ? 0.2 : 1}>
-            {path.area !== '' && <path d={path.area} fill={one.color} fillOpacity={isStacked ? 0.92 : 0.12} />}
-            <path
-              d={path.line}
-              fill="none"
-              stroke={isStacked ? 'var(--panel)' : one.color}
-              strokeWidth={isStacked ? 0.75 : 1.5}
-              strokeDasharray={dashes[isStacked ? 'solid' : (one.style ?? 'solid')]}
-              strokeLinejoin="round"
-            />
-          </g>
-        )
-      })}
-    </svg>
+    <div className="plot-drawing" style={position}>
+      <ComposedChart
+        width={width + Y_AXIS_PX}
+        height={TOP_PX + height + X_AXIS_PX}
+        margin={margin}
+        {...(kind === 'bars' && { data: lines[0]?.points ?? [] })}
+        accessibilityLayer={false}
+      >
+        <CartesianGrid stroke="var(--chart-grid)" vertical={false} syncWithTicks />
+        <XAxis
+          {...axis}
+          dataKey="x"
+          domain={wholeWidth}
+          allowDataOverflow
+          height={X_AXIS_PX}
+          ticks={places}
+          tick={xTick}
+        />
+        <YAxis
+          {...axis}
+          {...values}
+          width={Y_AXIS_PX}
+          axisLine={false}
+          padding={padding}
+          niceTicks="snap125"
+          tickCount={Math.min(6, Math.max(2, Math.floor(height / 26)))}
+          allowDecimals={!props.isCount}
+          tick={yTick}
+        />
+        {/* It gives the value axis its extent, also while there is no data. */}
+        <Line
+          {...still}
+          data={useMemo(() => [0, 1].map((x) => ({ x, y: top || 1 })), [top])}
+          stroke="none"
+          dot={false}
+        />
+        {(kind === 'step' ? lines.toReversed() : lines).map((line) => (
+          <Series
+            key={line.series.id}
+            kind={kind}
+            line={line}
+            width={width}
+            isFilled={line.series.id === props.filled}
+          />
+        ))}
+        {shown.map(({ onMove, ...threshold }) =>
+          onMove === undefined ? (
+            <ThresholdLine key={threshold.label} {...threshold} value={threshold.value / prepared.scale} />
+          ) : (
+            <ThresholdHandle key={threshold.severity} {...threshold} unitScale={prepared.scale} onMove={onMove} />
+          ),
+        )}
+      </ComposedChart>
+    </div>
   )
 })
+
+function logAxis(low: number, high: number) {
+  const [from, to] = [Math.floor(Math.log10(low)), Math.ceil(Math.log10(high * 1.001))]
+  const ticks = Array.from({ length: to - from + 1 }, (_, index) => 10 ** (from + index))
+  return { scale: 'log' as const, domain: [10 ** from, 10 ** to], ticks }
+}
+
+function Series({
+  kind,
+  line,
+  width,
+  isFilled,
+}: {
+  kind: ChartKind
+  line: PreparedLine
+  width: number
+  isFilled: boolean
+}) {
+  const { points, isolated, series } = line
+  const { color, style = 'solid' } = series
+  if (kind === 'bars') return <Bars points={points} color={color} width={width} />
+  const stroke = { stroke: color, strokeWidth: 1.5, strokeDasharray: dashes[style] }
+  return (
+    <>
+      {kind === 'stacked' ? (
+        <Area {...still} data={points} fill={color} fillOpacity={0.92} stroke="var(--panel)" strokeWidth={0.5} />
+      ) : kind === 'area' || isFilled ? (
+        <Area {...still} {...stroke} data={points} fill={color} fillOpacity={0.12} />
+      ) : (
+        <Line {...still} {...stroke} data={points} dot={false} />
+      )}
+      {isolated.length > 0 && <Line {...still} data={isolated} stroke="none" dot={{ r: 2.5, fill: color }} />}
+    </>
+  )
+}
+
+function Bars({ points, color, width }: { points: readonly LinePoint[]; color: string; width: number }) {
+  // Bars read the chart's data, which has the same times as every series.
+  const dataKey = useMemo(() => {
+    const byPlace = new Map(points.map(({ x, y }) => [x, y]))
+    return ({ x }: LinePoint) => byPlace.get(x)
+  }, [points])
+  // Bars are placed by time, because they differ in width on the revision axis.
+  const shape = ({ payload, y, height }: BarShapeProps) => {
+    const { x, endX = x }: LinePoint = payload
+    if (!(height > 0)) return <g />
+    const place = { x: Y_AXIS_PX + x * width, width: Math.max(1, (endX - x) * width - 1) }
+    return <Rectangle {...place} y={y} height={Math.max(1, height)} fill={color} />
+  }
+  return <Bar dataKey={dataKey} barSize={1} shape={shape} isAnimationActive={false} />
+}
+
+function ThresholdLine({ value, label, severity }: Threshold) {
+  const text = {
+    value: label,
+    position: 'insideTopRight',
+    className: 'plot-tick',
+    fill: `var(--${severity}-text)`,
+  } as const
+  return <ReferenceLine y={value} stroke={`var(--${severity}-mark)`} strokeDasharray="4 3" label={text} />
+}

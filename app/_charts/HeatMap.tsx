@@ -33,7 +33,7 @@ export function HeatMap({ label, rows, stepMs, noun }: HeatMapProps) {
       <div className="heat-names">
         {rows.map((row) => (
           <div key={row.id} title={row.label} className="mono">
-            {row.label}
+            <bdi dir="ltr">{row.label}</bdi>
           </div>
         ))}
       </div>

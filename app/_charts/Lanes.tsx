@@ -1,13 +1,13 @@
 'use client'
 
-import { type ReactNode, useMemo } from 'react'
+import { useMemo } from 'react'
 import { MarkTag } from '../_ui/MarkTag'
 import { useChartScope } from './ChartScope'
 import type { ChartTable } from './chartTable'
 import { Swatch } from './Legend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
-import { type Lane, type LaneState, laneWords, prepareLanes } from './prepareLanes'
+import { type LaneState, laneWords, prepareLanes } from './prepareLanes'
 import { type ChartMark, placeMarks } from './prepareMarks'
 import { useWidth } from './useWidth'
 
@@ -17,17 +17,17 @@ export interface LanesProps {
   /** Member ids in the order of the member list: fixes the colours. */
   readonly order: readonly string[]
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
+  readonly onPick?: ((ms: number) => void) | undefined
   readonly selectedMarkId?: string | null | undefined
   /** Above the tags: "Term". */
   readonly markTitle?: string | undefined
   /** Words beside a tag: "term 118". */
   readonly markWords?: ((mark: ChartMark) => string) | undefined
-  /** Replaces the state's word at the right end of a lane. */
-  readonly laneEnd?: ((lane: Lane) => ReactNode) | undefined
 }
 
 /** Leader lanes: a filled bar where a member led, a line where it followed, hatched where it did not answer. */
-export function Lanes({ label, states, order, onOpenMark, selectedMarkId, markTitle, markWords, laneEnd }: LanesProps) {
+export function Lanes(props: LanesProps) {
+  const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markWords } = props
   const { scale } = useChartScope()
   const lanes = useMemo(() => prepareLanes(states, order, scale), [states, order, scale])
   const [ref, width] = useWidth<HTMLDivElement>()
@@ -48,7 +48,26 @@ export function Lanes({ label, states, order, onOpenMark, selectedMarkId, markTi
           </div>
         ))}
       </div>
-      <PlotArea label={label} table={() => statesTable(states)} className="lanes-area">
+      <PlotArea
+        label={label}
+        table={() => statesTable(states)}
+        className="lanes-area"
+        onPick={onPick}
+        tooltip={(ms) =>
+          lanes.map(({ id, name, look }) => {
+            const held = states.findLast(
+              (one) => one.memberId === id && Date.parse(one.from) <= ms && ms <= Date.parse(one.to),
+            )
+            return (
+              <p key={id}>
+                <Swatch {...look} />
+                <span>{name}</span>
+                <b>{held === undefined ? 'no data' : laneWords(held.state)}</b>
+              </p>
+            )
+          })
+        }
+      >
         <div className="plot-measure" ref={ref} />
         <GapLayer widthPx={width} />
         <MarkLayer widthPx={width} selectedId={selectedMarkId} />
@@ -59,7 +78,8 @@ export function Lanes({ label, states, order, onOpenMark, selectedMarkId, markTi
                 key={`${segment.from}-${segment.state}`}
                 className="lane-segment"
                 data-state={segment.state}
-                title={segment.label}
+                role="img"
+                aria-label={segment.label}
                 style={{ left: `${segment.from * 100}%`, width: `${segment.width * 100}%` }}
               >
                 <Words words={segment.words} widthPx={segment.width * width} />
@@ -71,7 +91,7 @@ export function Lanes({ label, states, order, onOpenMark, selectedMarkId, markTi
       <div className="lanes-ends">
         {lanes.map((lane) => (
           <div key={lane.id} className="lane-end" data-state={order.includes(lane.id) ? lane.now : undefined}>
-            {laneEnd?.(lane) ?? laneWords(lane.now)}
+            {order.length > 0 && !order.includes(lane.id) ? 'removed' : laneWords(lane.now)}
           </div>
         ))}
       </div>

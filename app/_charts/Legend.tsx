@@ -1,19 +1,22 @@
 'use client'
 
+import { useMemo } from 'react'
 import { formatMetric } from '../_client/format'
 import { useUrlList } from '../_client/useUrlState'
 import { useChartScope } from './ChartScope'
 import { useCursor } from './cursor'
-import { formatInUnit, type ValueAxis } from './prepareAxis'
-import { type ChartSeries, newestValue, valueAt } from './prepareSeries'
+import { type ChartSeries, readingOf } from './prepareSeries'
 
-/** Which series stand alone: in the URL under `only`, shared by all charts and tables of a screen. */
-export function useIsolation() {
-  const [only, setOnly] = useUrlList('only')
+/** The selected series are in the `only` URL parameter. A chart that has none of them shows all of its own. */
+export function useIsolation<Series extends { readonly id: string }>(series: readonly Series[]) {
+  const [all, setOnly] = useUrlList('only')
+  const chosen = useMemo(() => series.filter(({ id }) => all.includes(id)), [series, all])
+  const only = chosen.map(({ id }) => id)
   return {
     only,
+    shown: chosen.length > 0 ? chosen : series,
     isFaded: (id: string) => only.length > 0 && !only.includes(id),
-    /** Click shows one alone (again: all); Ctrl click adds or takes away. */
+    /** A click shows one series alone, or all again. With Ctrl, it adds or removes one. */
     toggle: (id: string, additive: boolean) => {
       if (additive) return setOnly(only.includes(id) ? only.filter((one) => one !== id) : [...only, id])
       setOnly(only.length === 1 && only[0] === id ? [] : [id])
@@ -40,85 +43,45 @@ export function Swatch({
   )
 }
 
-/** Older than this many steps is not "the value under the cursor" any more. */
-const REACH_STEPS = 3
-
-/** The value of a series under the cursor; without one, its newest. Null when nothing was measured there. */
+/** The value under the cursor, or the newest value if there is no cursor. */
 export function useReading(series: ChartSeries): number | null {
-  const ms = useCursor()
-  const { gaps } = useChartScope()
-  if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : newestValue(series)
-  if (gaps.some((gap) => ms > gap.fromMs && ms < gap.toMs)) return null
-  if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
-  const [first, second] = series.points
-  const stepMs = first !== undefined && second !== undefined ? second[0] - first[0] : 0
-  return valueAt(series, ms, stepMs * REACH_STEPS)
+  return readingOf(series, useCursor(), useChartScope().gaps)
 }
 
-export interface LegendProps {
+interface LegendProps {
   readonly series: readonly ChartSeries[]
   readonly unit: string
-  readonly axis?: ValueAxis | undefined
-  /** Boxes for areas and stacks, lines otherwise. */
-  readonly box?: boolean | undefined
-  /** Stands in a track's label column: one series a row. */
-  readonly column?: boolean | undefined
+  /** Boxes for stacks and bars, lines otherwise. */
+  readonly box: boolean
+  /** With a title, the legend is the label column of a track. */
   readonly title?: string | undefined
-  /** Without values: for a panel's head. */
-  readonly bare?: boolean | undefined
 }
 
-export function Legend({ series, unit, axis, box = false, column = false, title, bare = false }: LegendProps) {
+export function Legend({ series, unit, box, title }: LegendProps) {
+  const { isFaded, toggle, only } = useIsolation(series)
   return (
-    <div className={column ? 'legend-column' : 'legend'}>
-      {title !== undefined && (
-        <b>
-          {title}
-          {axis !== undefined && axis.unit !== '' && !axis.unit.startsWith('/') ? `, ${axis.unit}` : ''}
-        </b>
-      )}
+    <div className={title === undefined ? 'legend' : 'legend-column'}>
+      {title !== undefined && <b>{title}</b>}
       {series.map((one) => (
-        <LegendItem key={one.id} series={one} unit={unit} axis={column ? axis : undefined} box={box} bare={bare} />
+        <button
+          key={one.id}
+          type="button"
+          className="legend-item"
+          data-faded={isFaded(one.id)}
+          aria-pressed={only.includes(one.id)}
+          title={one.name}
+          onClick={(event) => toggle(one.id, event.ctrlKey || event.metaKey)}
+        >
+          <Swatch color={one.color} style={one.style} box={box} />
+          <span className="legend-name">{one.name}</span>
+          {!box && one.points.length > 0 && <Reading series={one} unit={unit} />}
+        </button>
       ))}
     </div>
   )
 }
 
-interface LegendItemProps {
-  readonly series: ChartSeries
-  readonly unit: string
-  readonly axis: ValueAxis | undefined
-  readonly box: boolean
-  readonly bare: boolean
-}
-
-function LegendItem({ series, unit, axis, box, bare }: LegendItemProps) {
-  const { isFaded, toggle, only } = useIsolation()
-  return (
-    <button
-      type="button"
-      className="legend-item"
-      data-faded={isFaded(series.id)}
-      aria-pressed={only.includes(series.id)}
-      title={series.name}
-      onClick={(event) => toggle(series.id, event.ctrlKey || event.metaKey)}
-    >
-      <Swatch color={series.color} style={series.style} box={box} />
-      <span className="legend-name">{series.name}</span>
-      {!bare && <Reading series={series} unit={unit} axis={axis} />}
-    </button>
-  )
-}
-
-function Reading({ series, unit, axis }: { series: ChartSeries; unit: string; axis: ValueAxis | undefined }) {
+export function Reading({ series, unit }: { series: ChartSeries; unit: string }) {
   const value = useReading(series)
-  // Without a point nothing has been answered yet, which is not "none".
-  if (series.points.length === 0) return null
-  if (value === null) return <b className="dim">none</b>
-  // In a track the unit stands in the title once; elsewhere it goes with the value.
-  return (
-    <b title={formatMetric(value, unit)}>
-      {axis === undefined ? formatMetric(value, unit) : formatInUnit(value, axis)}
-    </b>
-  )
+  return value === null ? <b className="dim">no data</b> : <b>{formatMetric(value, unit)}</b>
 }

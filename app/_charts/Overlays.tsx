@@ -4,10 +4,8 @@ import { formatDuration, formatMoment } from '../_client/format'
 import { MarkTag } from '../_ui/MarkTag'
 import { Tooltip } from '../_ui/Tooltip'
 import { useChartScope } from './ChartScope'
-import type { ValueAxis } from './prepareAxis'
 import { type ChartMark, placeMarks } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
-import { ThresholdHandle } from './ThresholdHandle'
 
 /** Layers that stand behind or over the data of a plot, placed in percent so that they never drift from it. */
 
@@ -96,41 +94,6 @@ export interface Threshold {
   readonly onMove?: ((value: number) => void) | undefined
 }
 
-export function ThresholdLayer({ thresholds, axis }: { thresholds: readonly Threshold[]; axis: ValueAxis }) {
-  return (
-    <>
-      {thresholds
-        .filter(({ value, onMove }) => value <= axis.high || onMove !== undefined)
-        .map(({ value, label, severity, onMove }) => {
-          const place = axis.place(value)
-          if (onMove !== undefined) {
-            return (
-              <ThresholdHandle
-                key={severity}
-                value={value}
-                label={label}
-                severity={severity}
-                axis={axis}
-                onMove={onMove}
-              />
-            )
-          }
-          return (
-            <div
-              key={label}
-              className="plot-threshold"
-              data-severity={severity}
-              data-below={place > 0.85}
-              style={{ bottom: percent(place) }}
-            >
-              <span>{label}</span>
-            </div>
-          )
-        })}
-    </>
-  )
-}
-
 export interface Band {
   readonly fromMs: number
   readonly toMs: number
@@ -168,33 +131,4 @@ export function BandLayer({ bands, widthPx }: { bands: readonly Band[]; widthPx?
 
 function fits(label: string, share: number, widthPx: number | undefined): boolean {
   return widthPx === undefined || label.length * BAND_CHAR_PX + BAND_ENDS_PX <= share * widthPx
-}
-
-/** Value ticks at the left of a plot. */
-export function ValueTicks({ axis, heightPx, unit }: { axis: ValueAxis; heightPx: number; unit: boolean }) {
-  const last = axis.ticks.length - 1
-  return (
-    <div className="plot-y" style={{ height: heightPx }} aria-hidden="true">
-      {axis.ticks.map(({ value, label }, index) => (
-        <span key={value} style={{ bottom: percent(axis.place(value)) }}>
-          {label}
-          {unit && index === last && axis.unit !== ''
-            ? axis.unit.startsWith('/') || axis.unit === '%'
-              ? axis.unit
-              : ` ${axis.unit}`
-            : ''}
-        </span>
-      ))}
-    </div>
-  )
-}
-
-export function GridLines({ axis }: { axis: ValueAxis }) {
-  return (
-    <>
-      {axis.ticks.map(({ value }, index) => (
-        <div key={value} className="plot-grid" data-base={index === 0} style={{ bottom: percent(axis.place(value)) }} />
-      ))}
-    </>
-  )
 }

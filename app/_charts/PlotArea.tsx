@@ -2,7 +2,9 @@
 
 import dynamic from 'next/dynamic'
 import { type KeyboardEvent, type PointerEvent, type ReactNode, type SyntheticEvent, useRef, useState } from 'react'
+import { IconButton } from '../_ui/Button'
 import { useChartScope } from './ChartScope'
+import { ChartTooltip } from './ChartTooltip'
 import type { ImageLegend } from './chartImage'
 import type { ChartTable } from './chartTable'
 import { useCursor, useCursorStore } from './cursor'
@@ -26,12 +28,15 @@ export interface PlotAreaProps {
   readonly className?: string | undefined
   /** A click without a drag, with the moment under the pointer. */
   readonly onPick?: ((ms: number) => void) | undefined
+  readonly onEnlarge?: (() => void) | undefined
+  /** The rows of the tooltip for the time under the cursor. */
+  readonly tooltip?: ((ms: number) => ReactNode) | undefined
   readonly children: ReactNode
 }
 
 /**
- * The surface of every chart, lane and heat-map: carries the shared cursor, drags to zoom, and does both from the
- * keyboard (arrows move the cursor, Shift by ten, Escape removes it).
+ * The interactive surface of charts, lanes and heat maps: shared crosshair, tooltip and drag to zoom. Arrow keys move
+ * the cursor, plus and minus zoom, and Escape removes the cursor.
  */
 export function PlotArea({
   label,
@@ -41,17 +46,21 @@ export function PlotArea({
   heightPx,
   className = '',
   onPick,
+  onEnlarge,
+  tooltip,
   children,
 }: PlotAreaProps) {
-  const { scale, zoomTo } = useChartScope()
+  const { scale, zoomTo, zoomOut } = useChartScope()
   const cursor = useCursorStore()
   const element = useRef<HTMLDivElement>(null)
   const start = useRef<number | null>(null)
   const [isNear, setIsNear] = useState(false)
+  const [isActive, setActive] = useState(false)
   const [brush, setBrush] = useState<readonly [number, number] | null>(null)
 
   // React hands on what happens in a menu that was opened from here, wherever that stands.
   const isOwn = (event: SyntheticEvent) => event.target instanceof Node && element.current?.contains(event.target)
+  const isButton = ({ target }: SyntheticEvent) => target instanceof Element && target.closest('button, a') !== null
   const placeOf = (event: PointerEvent) => {
     const box = element.current?.getBoundingClientRect()
     if (box === undefined || box.width === 0) return 0
@@ -60,17 +69,14 @@ export function PlotArea({
   const move = (event: PointerEvent) => {
     if (!isOwn(event)) return
     const at = placeOf(event)
+    const top = event.clientY - event.currentTarget.getBoundingClientRect().top
+    element.current?.style.setProperty('--pointer-y', `${top}px`)
+    setActive(!isButton(event))
     cursor.set(scale.msAt(at))
-    if (start.current !== null && zoomTo !== null) setBrush([start.current, at])
+    if (start.current !== null) setBrush([start.current, at])
   }
   const down = (event: PointerEvent) => {
-    // Marks on the plot are buttons of their own.
-    if (
-      !isOwn(event) ||
-      event.button !== 0 ||
-      (event.target instanceof Element && event.target.closest('button, a') !== null)
-    )
-      return
+    if (!isOwn(event) || event.button !== 0 || isButton(event)) return
     if (event.pointerType === 'mouse') {
       event.preventDefault()
       element.current?.setPointerCapture(event.pointerId)
@@ -84,20 +90,31 @@ export function PlotArea({
     if (from === null) return
     const to = placeOf(event)
     const dragged = Math.abs(to - from) * (element.current?.clientWidth ?? 0) > DRAG_PX
-    if (dragged) zoomTo?.({ fromMs: scale.msAt(Math.min(from, to)), toMs: scale.msAt(Math.max(from, to)) })
+    if (dragged) zoomTo({ fromMs: scale.msAt(Math.min(from, to)), toMs: scale.msAt(Math.max(from, to)) })
     else onPick?.(scale.msAt(to))
   }
   const stop = () => {
     start.current = null
     setBrush(null)
   }
+  const leave = () => {
+    setActive(false)
+    cursor.set(null)
+  }
   const key = (event: KeyboardEvent) => {
     if (!isOwn(event)) return
     const ms = cursor.get()
     if (event.key === 'Escape') return cursor.set(null)
     if (event.key === 'Enter' && ms !== null && event.target === element.current) return onPick?.(ms)
+    if (event.ctrlKey || event.metaKey || event.altKey) return
+    if (event.key === '-') return zoomOut()
+    if (event.key === '+') {
+      const from = Math.min(0.5, Math.max(0, (ms === null ? 1 : scale.place(ms)) - 0.25))
+      return zoomTo({ fromMs: scale.msAt(from), toMs: scale.msAt(from + 0.5) })
+    }
     if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return
     event.preventDefault()
+    setActive(true)
     const by = (event.shiftKey ? 0.1 : 0.01) * (event.key === 'ArrowLeft' ? -1 : 1)
     const from = ms === null ? 1 : scale.place(ms)
     cursor.set(scale.msAt(Math.min(1, Math.max(0, from + by))))
@@ -110,6 +127,7 @@ export function PlotArea({
       aria-label={label}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: the plot takes arrow keys, see above
       tabIndex={0}
+      data-picks={onPick !== undefined}
       className={`plot-area ${className}`}
       style={heightPx === undefined ? undefined : { height: heightPx }}
       onPointerEnter={() => setIsNear(true)}
@@ -118,15 +136,16 @@ export function PlotArea({
       onPointerDown={down}
       onPointerUp={up}
       onPointerCancel={stop}
-      onPointerLeave={() => cursor.set(null)}
+      onPointerLeave={leave}
       onKeyDown={key}
-      onBlur={() => cursor.set(null)}
+      onBlur={leave}
     >
       {words !== undefined && <p className="visually-hidden">{words}</p>}
       {children}
-      {table !== undefined && isNear && (
-        <ChartMenu label={label} table={table} legend={legend} hasValues={words !== undefined} plot={element} />
-      )}
+      <div className="chart-menu">
+        {table !== undefined && isNear && <ChartMenu label={label} table={table} legend={legend} plot={element} />}
+        {onEnlarge !== undefined && <IconButton icon="enlarge" label={`Enlarge: ${label}`} onClick={onEnlarge} />}
+      </div>
       {brush !== null && (
         <div
           className="plot-brush"
@@ -134,12 +153,13 @@ export function PlotArea({
         />
       )}
       <CursorLine />
+      {isActive && brush === null && tooltip !== undefined && <ChartTooltip rows={tooltip} />}
     </div>
   )
 }
 
 /** The hair-line; nothing while the pointer is elsewhere or the moment lies outside. */
-export function CursorLine() {
+function CursorLine() {
   const { scale } = useChartScope()
   const ms = useCursor()
   if (ms === null) return null

@@ -1,27 +1,32 @@
 'use client'
 
 import { type KeyboardEvent, type PointerEvent, useRef } from 'react'
-import type { ValueAxis } from './prepareAxis'
+import { usePlotArea, useYAxisInverseScale, useYAxisScale, ZIndexLayer } from 'recharts'
 import { roundFigure } from './roundFigure'
 
 interface ThresholdHandleProps {
   readonly value: number
-  /** In words: "500 ms". */
+  /** For example "500 ms". */
   readonly label: string
   readonly severity: 'warn' | 'critical'
-  readonly axis: ValueAxis
+  /** One unit of the axis in the unit of `value`. */
+  readonly unitScale: number
   readonly onMove: (value: number) => void
 }
 
 /** Arrow keys move by this share of the axis, with Shift by ten times that. */
 const KEY_STEP = 0.01
 
-/** A threshold that drags: to round values, because nobody means 487.3 ms. */
-export function ThresholdHandle({ value, label, severity, axis, onMove }: ThresholdHandleProps) {
+/** A threshold that can be dragged. It snaps to round values. It must be a child of the Recharts chart. */
+export function ThresholdHandle({ value, label, severity, unitScale, onMove }: ThresholdHandleProps) {
   const line = useRef<HTMLDivElement>(null)
-  const place = axis.place(value)
+  const [area, toPx, fromPx] = [usePlotArea(), useYAxisScale(), useYAxisInverseScale()]
+  if (area === undefined || toPx === undefined || fromPx === undefined) return null
+  const bottomPx = area.y + area.height
+  const place = (bottomPx - (toPx(value / unitScale) ?? bottomPx)) / area.height
+  const valueAt = (at: number) => Number(fromPx(bottomPx - Math.min(1, Math.max(0, at)) * area.height))
   const moveTo = (next: number) => {
-    const moved = roundFigure(axis.valueAt(Math.min(1, Math.max(0, next))) / axis.scale) * axis.scale
+    const moved = roundFigure(valueAt(next)) * unitScale
     if (moved !== value) onMove(moved)
   }
   const drag = (event: PointerEvent) => {
@@ -37,27 +42,32 @@ export function ThresholdHandle({ value, label, severity, axis, onMove }: Thresh
     moveTo(place + (event.shiftKey ? 10 : 1) * KEY_STEP * (up ? 1 : -1))
   }
   return (
-    <div
-      ref={line}
-      className="plot-threshold plot-threshold-live"
-      data-severity={severity}
-      style={{ bottom: `${place * 100}%` }}
-    >
-      <button
-        type="button"
-        role="slider"
-        aria-label={severity === 'critical' ? 'Threshold, critical' : 'Threshold, warning'}
-        aria-orientation="vertical"
-        aria-valuemin={axis.low}
-        aria-valuemax={axis.high}
-        aria-valuenow={value}
-        aria-valuetext={label}
-        onPointerDown={(event) => event.currentTarget.setPointerCapture(event.pointerId)}
-        onPointerMove={drag}
-        onKeyDown={key}
-      >
-        {label}
-      </button>
-    </div>
+    <ZIndexLayer zIndex={2000}>
+      <foreignObject {...area} overflow="visible">
+        {' '}
+        <div
+          ref={line}
+          className="plot-threshold plot-threshold-live"
+          data-severity={severity}
+          style={{ bottom: `${place * 100}%` }}
+        >
+          <button
+            type="button"
+            role="slider"
+            aria-label={severity === 'critical' ? 'Threshold, critical' : 'Threshold, warning'}
+            aria-orientation="vertical"
+            aria-valuemin={0}
+            aria-valuemax={valueAt(1) * unitScale}
+            aria-valuenow={value}
+            aria-valuetext={label}
+            onPointerDown={(event) => event.currentTarget.setPointerCapture(event.pointerId)}
+            onPointerMove={drag}
+            onKeyDown={key}
+          >
+            {label}
+          </button>
+        </div>
+      </foreignObject>
+    </ZIndexLayer>
   )
 }

@@ -2,7 +2,7 @@ import type { ReactNode } from 'react'
 import { XAxisRow } from './XAxisRow'
 
 export interface TracksProps {
-  /** `<Lanes>` and `<TimeChart track={{title}}>`, top to bottom: cause over effect. */
+  /** `<Lanes>` and `<Chart track={{title}}>`, top to bottom: cause over effect. */
   readonly children: ReactNode
 }
 

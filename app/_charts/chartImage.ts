@@ -15,7 +15,7 @@ export async function imageOf(chart: HTMLElement, title: string, legend: ImageLe
   const headPx = LINE_PX * (legend.length === 0 ? 1 : 2)
   canvas.height = Math.ceil((height + headPx + 2 * MARGIN_PX) * SCALE)
   const paint = canvas.getContext('2d')
-  if (paint === null) throw new Error('This browser paints no images')
+  if (paint === null) throw new Error('This browser cannot create images')
   paint.scale(SCALE, SCALE)
   paint.fillStyle = getComputedStyle(chart.closest('.panel') ?? document.body).backgroundColor
   paint.fillRect(0, 0, canvas.width, canvas.height)
@@ -108,7 +108,17 @@ function paintText(paint: CanvasRenderingContext2D, style: CSSStyleDeclaration, 
   paint.fillText(text, line.left, line.top + line.height / 2)
 }
 
-const drawn = ['fill', 'fill-opacity', 'stroke', 'stroke-width', 'stroke-dasharray', 'stroke-opacity', 'opacity']
+const drawn = [
+  'font',
+  'visibility',
+  'fill',
+  'fill-opacity',
+  'stroke',
+  'stroke-width',
+  'stroke-dasharray',
+  'stroke-opacity',
+  'opacity',
+]
 
 /** An image knows nothing of the page's styles: each shape takes its own along. */
 async function paintSvg(paint: CanvasRenderingContext2D, svg: SVGSVGElement, box: DOMRect): Promise<void> {

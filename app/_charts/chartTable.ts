@@ -42,7 +42,7 @@ export function seriesWords(series: readonly Pick<ChartSeries, 'name' | 'points'
   const told = series.map(({ name, points }) => {
     const values = points.flatMap(([, value]) => (value === null ? [] : [value]))
     const last = values.at(-1)
-    if (last === undefined) return `${name}: nothing measured`
+    if (last === undefined) return `${name}: no data`
     const low = values.reduce((a, b) => Math.min(a, b))
     const high = values.reduce((a, b) => Math.max(a, b))
     const range = low === high ? '' : `, ${formatMetric(low, unit)} to ${formatMetric(high, unit)}`

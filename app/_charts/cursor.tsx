@@ -3,7 +3,7 @@
 import { createContext, type ReactNode, useContext, useState, useSyncExternalStore } from 'react'
 
 /**
- * One hair-line over the ruler and all charts of a screen. It lives outside React's state, so that moving the
+ * One crosshair for all charts of a screen. It lives outside React's state, so that moving the
  * pointer re-renders only lines and legends, never a chart.
  */
 export class CursorStore {

@@ -12,7 +12,7 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
   if (classification === 'planned') return 'no outage observed'
   return classification === 'unknown'
     ? 'not known whether planned'
-    : `no leader for at most ${formatDuration(leaderlessMs)}`
+    : `no leader for up to ${formatDuration(leaderlessMs)}`
 }
 
 /** For example ["1 unplanned", "2 planned"]. */

@@ -32,7 +32,7 @@ function beforeRecord(cluster: Cluster, span: Span): readonly ChartGap[] {
   if (cluster.firstTime === null) return []
   const firstMs = Date.parse(cluster.firstTime)
   if (firstMs <= span.fromMs) return []
-  const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'The record begins here'
+  const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'Recording starts here'
   return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]
 }
 

@@ -35,7 +35,7 @@ const words: Readonly<Record<LaneState['state'], string>> = {
   learner: 'learner',
   'no-leader': 'no leader',
   'leaderless-bound': 'no leader (upper bound)',
-  down: 'not answering',
+  down: 'down',
 }
 
 export const laneWords = (state: LaneState['state'] | null) => (state === null ? 'unknown' : words[state])

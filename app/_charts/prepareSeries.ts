@@ -5,7 +5,7 @@ import type { XScale } from './xScale'
  * components only draw. Missing stays missing: a null never becomes a zero, also not inside a stack.
  */
 
-export type ChartKind = 'line' | 'area' | 'stacked' | 'step'
+export type ChartKind = 'line' | 'area' | 'stacked' | 'step' | 'bars'
 
 export type LineStyle = 'solid' | 'dashed' | 'dotted'
 
@@ -105,25 +105,6 @@ function stack(values: readonly (number | null)[]): (readonly [number, number] |
   })
 }
 
-/** What a drawing holds beyond the right edge, as a part of the range: so far it can move before it is drawn anew. */
-export const ROOM = 1 / 60
-
-/** Largest and smallest positive value that the rows show within the plot. */
-export function extent(rows: readonly ChartRow[]): { readonly high: number; readonly low: number } {
-  let high = 0
-  let low = Infinity
-  for (const row of rows) {
-    if (row.place < -0.02 || row.place > 1.02) continue
-    for (const value of row.values) {
-      const top = value === null ? null : typeof value === 'number' ? value : value[1]
-      if (top === null) continue
-      if (top > high) high = top
-      if (top > 0 && top < low) low = top
-    }
-  }
-  return { high, low: Number.isFinite(low) ? low : high }
-}
-
 /** The value of a series at a moment: its newest point at or before it, if that is not older than `reachMs`. */
 export function valueAt(series: ChartSeries, ms: number, reachMs: number): number | null {
   const { points } = series
@@ -136,6 +117,23 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
   }
   const point = points[high]
   return point === undefined || ms - point[0] > reachMs ? null : point[1]
+}
+
+/** A sample older than this many steps is not the value at a time any more. */
+const REACH_STEPS = 3
+
+/** The value nearest to a time, or the newest value if `ms` is null. Null if nothing was measured then. */
+export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly ChartGap[]): number | null {
+  if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : newestValue(series)
+  if (inGap(ms, gaps)) return null
+  if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
+  // A missing value is a null point, so only the end of a series needs a limit.
+  const [beforeMs = 0, lastMs = beforeMs] = series.points.slice(-2).map(([at]) => at)
+  if (ms >= lastMs) return valueAt(series, ms, (lastMs - beforeMs) * REACH_STEPS)
+  const next = series.points.findIndex(([at]) => at > ms)
+  const [before, after] = [series.points[next - 1], series.points[next]]
+  if (before === undefined || after === undefined) return null
+  return (ms - before[0] <= after[0] - ms ? before : after)[1]
 }
 
 /** The newest value that is not missing. */

@@ -1,9 +1,9 @@
-import { formatClock, formatClockShort, formatDay } from '../_client/format'
+import { formatClock, formatClockShort, formatDay, zoneOffsetMs } from '../_client/format'
 import type { Axis, Span } from '../_client/urlState'
 
 /**
  * The one x scale of a screen: moments to places (0 at the left edge, 1 at the right) and back, by time or by
- * revision. Charts, lanes, heat-maps and the ruler share it, so that cause stands over effect. Pure.
+ * revision. Charts, lanes and heat maps share it, so that they are aligned. Pure.
  */
 
 /** A known pair of the record: the newest revision at or before a moment. */
@@ -50,7 +50,7 @@ export function roundMoments(
 ): { readonly stepMs: number; readonly moments: readonly number[] } {
   const stepMs = stepFor(span.toMs - span.fromMs, count)
   // Steps of hours and days are round in local time, not in UTC.
-  const zoneMs = stepMs >= HOUR ? -new Date(span.fromMs).getTimezoneOffset() * MINUTE : 0
+  const zoneMs = stepMs >= HOUR ? zoneOffsetMs(span.fromMs) : 0
   const moments: number[] = []
   for (let ms = Math.ceil((span.fromMs + zoneMs) / stepMs) * stepMs - zoneMs; ms <= span.toMs; ms += stepMs)
     moments.push(ms)

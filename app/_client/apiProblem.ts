@@ -36,7 +36,7 @@ export async function problemOf(response: Response): Promise<ApiProblem> {
   return new ApiProblem({
     status: response.status,
     code: 'INTERNAL',
-    detail: `The server answered ${response.status} ${response.statusText}`.trim(),
+    detail: `The server responded with ${response.status} ${response.statusText}`.trim(),
   })
 }
 
@@ -48,7 +48,7 @@ function isProblem(body: unknown): body is Problem {
 }
 
 export function unreachable(): ApiProblem {
-  return new ApiProblem({ status: NO_ANSWER, code: 'UNREACHABLE', detail: 'etcdscope does not answer' })
+  return new ApiProblem({ status: NO_ANSWER, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
 }
 
 /** The sentence to show for whatever a query failed with. */

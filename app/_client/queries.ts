@@ -40,6 +40,14 @@ export const useClusters = () => useQuery(clustersQuery)
 export const useOfClusters = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
   useQuery({ ...clustersQuery, select: pick }).data
 
+const onlyName = (clusters: readonly Cluster[]) => (clusters.length === 1 ? (clusters[0]?.name ?? null) : null)
+
+/** The name of the only cluster. Null if there are several or the list failed, and undefined while it loads. */
+export function useOnlyCluster(): string | null | undefined {
+  const { data, isPending } = useQuery({ ...clustersQuery, select: onlyName })
+  return isPending ? undefined : (data ?? null)
+}
+
 /** Without what moves at each look: who shows none of it is drawn again only when something has happened. */
 export type SteadyCluster = Omit<
   Cluster,

@@ -14,6 +14,7 @@ import {
   resolveSpans,
   type Span,
   usualRange,
+  zoomedOut,
 } from './urlState'
 import { useUrlState } from './useUrlState'
 
@@ -24,7 +25,7 @@ import { useUrlState } from './useUrlState'
 export interface PageRange {
   /** What the page shows. */
   readonly span: Span
-  /** What the ruler shows; contains `span` unless a link says otherwise. */
+  /** The range without its zoom. */
   readonly outer: Span
   readonly axis: Axis
   /** The end moves with the clock. */
@@ -40,6 +41,7 @@ export interface PageRange {
   readonly isChosen: boolean
   /** Zooms into a part; the back button undoes. Null goes back to the whole outer range. */
   readonly zoomTo: (span: Span | null) => void
+  readonly zoomOut: () => void
 }
 
 interface Provided extends PageRange {
@@ -84,21 +86,31 @@ const absolute = (span: Span): RangeParams => ({
   to: String(Math.round(span.toMs)),
 })
 
+type Fits = Parameters<typeof usualRange>[2]
+
 /** The usual range of one cluster, or of all: that of the oldest record. */
-function useUsualRange(cluster: string | null): { readonly usual: Range; readonly isKnown: boolean } {
+function useUsualRange(cluster: string | null, fits: Fits): { readonly usual: Range; readonly isKnown: boolean } {
   const { data, isPending } = useClusters()
   const known = data?.filter(({ name, state }) => (cluster === null ? state !== 'archived' : name === cluster)) ?? []
   const [oldest] = known.toSorted(
     (a, b) => Date.parse(a.firstTime ?? '9999-12-31') - Date.parse(b.firstTime ?? '9999-12-31'),
   )
-  const key = JSON.stringify(usualRange(oldest, Date.now()))
+  const key = JSON.stringify(usualRange(oldest, Date.now(), fits))
   const usual = useMemo(() => JSON.parse(key) as Range, [key])
   return { usual, isKnown: !isPending }
 }
 
-export function RangeProvider({ cluster, children }: { cluster: string | null; children: ReactNode }) {
+export function RangeProvider({
+  cluster,
+  fits,
+  children,
+}: {
+  cluster: string | null
+  fits: Fits
+  children: ReactNode
+}) {
   const [address, update] = useUrlState()
-  const { usual, isKnown } = useUsualRange(cluster)
+  const { usual, isKnown } = useUsualRange(cluster, fits)
   const [own, setOwn] = useState<Range | null>(null)
   const state = useMemo((): RangeState => ({ ...address, range: address.range ?? own ?? usual }), [address, own, usual])
   const lengthMs = state.range.kind === 'relative' ? (durationMs(state.range.duration) ?? 0) : 0
@@ -115,6 +127,7 @@ export function RangeProvider({ cluster, children }: { cluster: string | null; c
     },
     [update],
   )
+  const zoomOut = useCallback(() => update(zoomedOut(state, Date.now())), [state, update])
   const range = useMemo((): Provided => {
     const { outer, page } = resolveSpans(state, nowMs)
     const moving = state.range.kind === 'relative' && state.pausedAtMs === null
@@ -132,8 +145,9 @@ export function RangeProvider({ cluster, children }: { cluster: string | null; c
       isSettled: address.range !== null || isKnown,
       isChosen: address.range !== null || state.zoom !== null,
       zoomTo,
+      zoomOut,
       setOwn,
     }
-  }, [address, state, nowMs, isKnown, zoomTo])
+  }, [address, state, nowMs, isKnown, zoomTo, zoomOut])
   return <RangeContext value={range}>{children}</RangeContext>
 }

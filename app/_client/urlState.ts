@@ -20,9 +20,9 @@ export interface Span {
 }
 
 export interface UrlState {
-  /** What the ruler shows; null: what the screen's question needs. */
+  /** The chosen range. Null: the screen chooses one. */
   readonly range: Range | null
-  /** What the page shows, when that is a part of the ruler. */
+  /** Replaces the range until it is reset. */
   readonly zoom: Span | null
   readonly axis: Axis
   /** Epoch ms at which a live page was paused; null while it lives. */
@@ -121,7 +121,7 @@ export function withParams(
 /** A state whose range is settled. */
 export type RangeState = UrlState & { readonly range: Range }
 
-/** Both spans of a state at a moment: the ruler's and the page's. */
+/** The range without its zoom, and the range that the page shows. */
 export function resolveSpans(state: RangeState, nowMs: number): { readonly outer: Span; readonly page: Span } {
   const endMs = state.pausedAtMs ?? nowMs
   const outer =
@@ -158,15 +158,53 @@ const USUAL_MS = 6 * 3_600_000
 export const widerRange = (ms: number): Range | null =>
   ms <= USUAL_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
 
-/** What a cluster's screens open on: six hours, all of a younger record, and all of an archive. */
-export function usualRange(cluster: Pick<Cluster, 'state' | 'firstTime' | 'since'> | undefined, nowMs: number): Range {
+/** Each is at most half as long again as the one before, so that data fills at least two thirds of a chart. */
+const fittedDurations = '1m 90s 2m 3m 4m 5m 7m 10m 15m 20m 30m 45m 1h 90m 2h 3h 4h 6h'.split(' ')
+
+/** The shortest round duration that reaches back this far. */
+export const fittedDuration = (ms: number): string =>
+  fittedDurations.find((one) => (durationMs(one) ?? 0) >= ms) ?? durationCovering(ms)
+
+/**
+ * The automatic range: six hours, or all the data if there is less, or all of an archive. Member data starts when
+ * etcdscope first connected, but history can be older, because it is read back from etcd.
+ */
+export function usualRange(
+  cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs'>>) | undefined,
+  nowMs: number,
+  fits: 'history' | 'members' = 'history',
+): Range {
   const firstMs = cluster?.firstTime == null ? null : Date.parse(cluster.firstTime)
   if (cluster?.state === 'archived' && firstMs !== null) {
     const toMs = Math.max(Date.parse(cluster.since), firstMs + MIN_SPAN_MS)
-    // A twentieth of room on both sides, so that the first and the last change do not stand on the edge.
-    const roomMs = Math.ceil((toMs - firstMs) / 20)
-    return { kind: 'absolute', fromMs: firstMs - roomMs, toMs: toMs + roomMs }
+    // The margin keeps the first and the last change off the edges.
+    const marginMs = Math.ceil((toMs - firstMs) / 20)
+    return { kind: 'absolute', fromMs: firstMs - marginMs, toMs: toMs + marginMs }
   }
-  const ageMs = firstMs === null ? USUAL_MS : nowMs - firstMs
-  return { kind: 'relative', duration: durationCovering(Math.min(USUAL_MS, ageMs)) }
+  const connected = cluster?.epochs?.[0]?.startedAt
+  const startMs = connected !== undefined && (fits === 'members' || firstMs === null) ? Date.parse(connected) : firstMs
+  const ageMs = startMs === null ? USUAL_MS : nowMs - startMs
+  return { kind: 'relative', duration: fittedDuration(Math.min(USUAL_MS, ageMs)) }
+}
+
+/** Twice as long around the same centre, but within `limit`. Null if that is all of `limit`. */
+export function doubled({ fromMs, toMs }: Span, limit: Span): Span | null {
+  const lengthMs = 2 * (toMs - fromMs)
+  if (lengthMs >= limit.toMs - limit.fromMs) return null
+  const endMs = Math.round(Math.min(limit.toMs, toMs + lengthMs / 4))
+  return { fromMs: endMs - lengthMs, toMs: endMs }
+}
+
+/** Zooming out ends a zoom step by step, and then widens the range itself. */
+export function zoomedOut(state: RangeState, nowMs: number): Partial<UrlState> {
+  const { outer, page } = resolveSpans(state, nowMs)
+  const lengthMs = page.toMs - page.fromMs
+  if (state.zoom !== null) {
+    const isInside = page.fromMs >= outer.fromMs && page.toMs <= outer.toMs
+    return { zoom: doubled(page, isInside ? outer : { fromMs: nowMs - MAX_SPAN_MS, toMs: nowMs }) }
+  }
+  if (2 * lengthMs >= MAX_SPAN_MS) return {}
+  if (state.range.kind === 'relative') return { range: { kind: 'relative', duration: durationCovering(2 * lengthMs) } }
+  const wider = doubled(page, { fromMs: 0, toMs: Math.max(nowMs, page.toMs) })
+  return wider === null ? {} : { range: { kind: 'absolute', ...wider } }
 }

@@ -29,7 +29,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   const most = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
   return (
     <Panel
-      title={named ? `What fills ${cluster}` : 'What fills the database'}
+      title={named ? `Database growth of ${cluster}` : 'Database growth'}
       note={
         data?.from.at == null ? undefined : (
           <>
@@ -41,12 +41,12 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
       className={className}
       actions={
         <a className="link text-xs" href={screenHref(cluster, 'revisions', {}, shared)}>
-          Who writes
+          Top writers
         </a>
       }
     >
       {queryState(query, {
-        failed: 'The growth could not be read',
+        failed: 'The growth could not be loaded',
         isEmpty: data?.items.length === 0,
         empty: { title: 'Nothing is recorded yet' },
       }) ?? (

@@ -12,6 +12,8 @@ type Shown = ComponentType<ScreenProps>
 const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
   '': async () => (await import('./overview/OverviewScreen')).OverviewScreen,
   'all/history': async () => (await import('./history/all/AllHistoryScreen')).AllHistoryScreen,
+  overview: async () => (await import('./overview/ClusterOverview')).ClusterOverview,
+  metrics: async () => (await import('./metrics/MetricsScreen')).MetricsScreen,
   members: async () => (await import('./members/MembersScreen')).MembersScreen,
   'members/incidents/*': async () => (await import('./members/incidents/IncidentScreen')).IncidentScreen,
   'members/leases': async () => (await import('./members/leases/LeasesScreen')).LeasesScreen,
@@ -51,6 +53,8 @@ export const loadScreen = (path: ScreenPath): void => void load(path).catch(() =
 // The first one comes while the frame is still being brought to life.
 const opened = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
 if (opened !== null) loadScreen(opened.path)
+// With one cluster, the landing page is its overview.
+if (opened?.path === '') loadScreen('overview')
 
 const noNews = () => () => undefined
 
@@ -103,7 +107,7 @@ function Stopped({ error }: { error: unknown }) {
   return (
     <section className="panel state" role="alert">
       <p>
-        <b>{isAway ? 'This screen opens when etcdscope answers again' : 'This screen stopped'}</b>
+        <b>{isAway ? 'This page will open when etcdscope responds again' : 'This page failed'}</b>
       </p>
       {!isAway && <p className="mid">{problemSentence(error)}</p>}
       <Button onClick={again}>Try again</Button>

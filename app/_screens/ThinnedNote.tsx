@@ -14,7 +14,7 @@ export function ThinnedNote({ cluster }: { cluster: string }) {
   const present = horizons.filter(({ epoch }) => epoch === newest)
   return (
     <span className="dim">
-      Not all kept:{' '}
+      Partly removed by retention:{' '}
       {present.map(({ class: name, at }, index) => (
         <span key={name}>
           {index > 0 && ', '}

@@ -1,11 +1,13 @@
 /** Screens of all clusters, by their whole address. */
-const ofAllClusters = { '/': '', '/history': 'all/history' } as const
+const ofAllClusters = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
 /**
  * Every other screen by its address below `/c/{cluster}/`; `*` stands for one part that the screen is given. Pure, so
  * that the server knows which addresses there are without loading a screen.
  */
 const ofOneCluster = [
+  'overview',
+  'metrics',
   'members',
   'members/incidents/*',
   'members/leases',
@@ -42,7 +44,7 @@ export interface ScreenProps {
 }
 
 export interface FoundScreen {
-  /** Empty: the overview. */
+  /** Empty: the table of all clusters. */
   readonly path: ScreenPath
   readonly cluster: string | null
   /** What stands for each `*`. */

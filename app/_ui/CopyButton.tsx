@@ -16,7 +16,7 @@ export function CopyButton({ label, text }: { label: string; text: () => string 
   const copy = () => {
     navigator.clipboard.writeText(text()).then(
       () => setSaid('Copied'),
-      () => setSaid('Not allowed'),
+      () => setSaid('Copy failed'),
     )
   }
   return (

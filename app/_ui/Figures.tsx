@@ -1,6 +1,6 @@
 'use client'
 
-import { Fragment, useSyncExternalStore } from 'react'
+import { Fragment } from 'react'
 import {
   digitGroups,
   exactBytes,
@@ -14,6 +14,7 @@ import {
   formatSecond,
   formatSpan,
 } from '../_client/format'
+import { useTimeZone } from '../_client/useTimeZone'
 
 /** Figures in running text and cells: people's units, the exact value on hover; unknown stays unknown. */
 
@@ -46,17 +47,6 @@ export function Revision({ value }: { value: string | null }) {
   )
 }
 
-const neverChanges = () => () => {}
-
-/** False on the server and in the first client render: the server's time zone is not the reader's. */
-function useInBrowser(): boolean {
-  return useSyncExternalStore(
-    neverChanges,
-    () => true,
-    () => false,
-  )
-}
-
 export interface TimeProps {
   /** RFC 3339. */
   readonly value: string | null
@@ -68,7 +58,7 @@ export interface TimeProps {
 
 /** Local time, UTC and milliseconds on hover. */
 export function Time({ value, as = 'moment', nowMs }: TimeProps) {
-  const inBrowser = useInBrowser()
+  const inBrowser = useTimeZone() !== null
   if (value === null) return <Unknown />
   const ms = Date.parse(value)
   const now = nowMs ?? (inBrowser ? Date.now() : ms)

@@ -8,7 +8,7 @@ interface SecretEntriesProps {
 export function SecretEntries({ entries }: SecretEntriesProps) {
   if (entries.length === 0) return <p className="mid">The Secret has no entries.</p>
   return (
-    <table className="plain-table" aria-label="Entries of the Secret">
+    <table className="plain-table" aria-label="Secret entries">
       <thead>
         <tr>
           <th>Entry</th>

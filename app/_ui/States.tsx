@@ -1,7 +1,7 @@
 'use client'
 
 import type { UseQueryResult } from '@tanstack/react-query'
-import { type ReactNode, useEffect, useState } from 'react'
+import type { ReactNode } from 'react'
 import { ApiProblem, problemSentence } from '../_client/apiProblem'
 import { Button } from './Button'
 import { StatusMark } from './StatusMark'
@@ -14,18 +14,11 @@ interface Placed {
   readonly plot?: boolean | undefined
 }
 
-const LOADING_DELAY_MS = 150
-
-/** A flat shape, and only when it takes long enough to be seen. */
+/** A skeleton of text lines, which cannot be mistaken for data. */
 export function LoadingState({ plot = false }: Placed) {
-  const [late, setLate] = useState(false)
-  useEffect(() => {
-    const timer = setTimeout(() => setLate(true), LOADING_DELAY_MS)
-    return () => clearTimeout(timer)
-  }, [])
   return (
     <div className="state" data-plot={plot} role="status" aria-label="Loading">
-      {late && <div className="state-shape" />}
+      <div className="state-shape" />
     </div>
   )
 }
@@ -118,7 +111,7 @@ export function queryState(query: UseQueryResult<unknown>, options: QueryStateOp
       }
       if (error instanceof ApiProblem && error.code === 'PERMISSION_DENIED') {
         return (
-          <UnknownState plot={plot} title="Not open to you">
+          <UnknownState plot={plot} title="Permission denied">
             {error.detail}
           </UnknownState>
         )

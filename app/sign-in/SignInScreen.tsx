@@ -30,11 +30,7 @@ export function SignInScreen() {
       <div className="sign-in-card">
         <p className="sign-in-name">etcdscope</p>
         {session.isError ? (
-          <FailedState
-            title="Signing in is not possible now"
-            error={session.error}
-            onRetry={() => void session.refetch()}
-          />
+          <FailedState title="Sign-in is unavailable" error={session.error} onRetry={() => void session.refetch()} />
         ) : address === null || session.data === undefined || isIn ? (
           <LoadingState />
         ) : address.link !== null ? (
@@ -62,9 +58,9 @@ function goTo(path: string): void {
 
 function AtProvider({ name, to, failed }: { name: string; to: string; failed: SignInAddress['failed'] }) {
   const sentences = {
-    provider: `Signing in at ${name} does not work at the moment; the log of etcdscope says why.`,
-    refused: `${name} knows you, but you are in no group that may use etcdscope: ask one of its admins.`,
-    late: 'That took too long, or ended in another browser: begin anew.',
+    provider: `Signing in at ${name} is unavailable. The etcdscope log has the cause.`,
+    refused: `${name} authenticated you, but none of your groups has access to etcdscope. Contact an admin.`,
+    late: 'The sign-in expired or was started in another browser. Try again.',
   }
   return (
     <>

@@ -86,6 +86,7 @@ export const alertRule = z.object({
   topic: z
     .enum(['leadership', 'members', 'database', 'recording', 'certificates', 'keys'])
     .describe('What the measure is about. It selects the context shown with an alert.'),
+  group: z.string().describe('The heading of a built-in rule in the reference, or "Custom".'),
   windowMs: z.number().describe('The longest period that the measure reads.'),
   runbook: runbook.nullable().describe('The runbook of a built-in rule.'),
   unit: z.string().describe('Unit of the value and thresholds, as in the metric catalogue.'),

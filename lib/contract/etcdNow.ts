@@ -75,5 +75,8 @@ export const connectionAnswer = z.object({
       ),
     }),
   ),
+  discovered: z
+    .array(z.string())
+    .describe('The advertised client URLs of the members that no tested endpoint belongs to.'),
 })
 export type ConnectionAnswer = z.infer<typeof connectionAnswer>

@@ -1,5 +1,5 @@
 import type { Metric } from './series'
-import { standstillMetric } from './words'
+import { activeStreamsMetric, revisionsMetric, standstillMetric } from './words'
 
 /**
  * What etcd's metrics mean, as data: the screens' labels, units and help. The unit is that of the default
@@ -40,6 +40,8 @@ const rows: readonly Row[] = [
     'gauge',
     'Raft entries that the most advanced member has and this member has not applied yet.',
   ],
+  [revisionsMetric, '1/s', 'counter', 'Revisions that the member has applied.'],
+  [activeStreamsMetric, 'count', 'gauge', 'Open watch and lease keep-alive streams, by gRPC service.'],
   ['etcdscope_revision', 'count', 'gauge', 'Latest revision reported by the Status call.'],
   [
     'etcdscope_alarm',

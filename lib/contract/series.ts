@@ -35,6 +35,16 @@ export const seriesQuery = z.object({
     .enum(['avg', 'min', 'max', 'last', 'sum', 'rate', 'p50', 'p90', 'p99'])
     .optional()
     .describe('Defaults to rate for counters, p99 for histograms and max for gauges.'),
+  match: z
+    .string()
+    .max(1000)
+    .regex(/^\w+=[^,]+(,\w+=[^,]+)*$/, 'a list such as grpc_type=unary,grpc_code=Internal|Unavailable')
+    .optional()
+    .describe('Label filters, separated by commas. A label must have one of the values that are separated by "|".'),
+  by: z
+    .enum(['member'])
+    .optional()
+    .describe('Adds up the series of each member. Histograms are merged before a quantile is taken.'),
 })
 
 export const activityBy = z.enum(['resource', 'namespace', 'manager', 'op', 'key', 'significance'])

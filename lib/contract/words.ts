@@ -51,3 +51,15 @@ export const wholeCluster = '0'
 
 /** For how long etcdscope itself stood still: the members were not observed meanwhile. */
 export const standstillMetric = 'etcdscope_standstill_seconds'
+
+/** Derived from each scrape: the revision as a counter, and gRPC streams that have started and not ended. */
+export const revisionsMetric = 'etcdscope_revisions_total'
+export const activeStreamsMetric = 'etcdscope_grpc_active_streams'
+
+/** The functions that each kind of metric supports. The first is the default. */
+export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', readonly Aggregation[]>> = {
+  gauge: ['max', 'avg', 'min', 'last', 'sum'],
+  counter: ['rate', 'sum'],
+  histogram: ['p99', 'p50', 'p90', 'rate', 'avg'],
+}
+type Aggregation = 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'

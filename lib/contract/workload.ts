@@ -424,6 +424,12 @@ export const workloadSummaryAnswer = z.object({
   at: time,
   derivedThrough,
   cluster: workloadGroup.omit({ label: true }),
+  replicas: z
+    .object({ desired: z.array(point), available: z.array(point) })
+    .describe(
+      'Replicas of all Deployments, StatefulSets and DaemonSets over time. Each counts at most its desired number as ' +
+        'available. Both lists are empty if there is no such workload.',
+    ),
   groups: z
     .array(workloadGroup)
     .describe('Sorted by the number of workloads that are not Current, highest first, then by label.'),

@@ -70,6 +70,22 @@ export function checkEndpoints(
   )
 }
 
+/** One advertised URL for each member that none of these endpoints belongs to. The URLs are not contacted. */
+export async function otherMembers(
+  endpoints: readonly string[],
+  settings: ClusterSettings,
+  clock: Clock,
+): Promise<string[]> {
+  const responses = await Promise.all(
+    endpoints.map((url) => withMember(url, settings, clock, (member) => member.memberList()).catch(() => null)),
+  )
+  const lists = responses.filter((response) => response !== null)
+  return (lists[0]?.members ?? [])
+    .filter(({ id }) => !lists.some(({ header }) => header.memberId === id))
+    .flatMap(({ clientUrls }) => clientUrls.slice(0, 1))
+    .filter((url) => !settings.endpoints.includes(url))
+}
+
 /** In a tie both sides fail, because nothing shows which cluster is meant. */
 function compareClusterIds(ids: readonly (string | null)[], index: number): Outcome {
   const own = ids[index]

@@ -1,7 +1,7 @@
 /** Transport to etcd: connections, the watch session, reads and metrics. Nothing here writes to the cluster. */
 export { foreignCluster, mostSpecific, RevisionCompactedError } from './callFailure'
 export { expiryMs, issuersOf, parseCertificates, readCertificateChain } from './certificates'
-export { checkEndpoints } from './checkConnection'
+export { checkEndpoints, otherMembers } from './checkConnection'
 export { mayContact, normalUrl, parseEndpoint } from './endpoint'
 export type { ClusterMember } from './etcd3Responses'
 export { findCompactRevision } from './findCompactRevision'

@@ -9,6 +9,7 @@ import {
   connectMember,
   foreignCluster,
   type MemberConnection,
+  otherMembers,
   surveyAccess,
   surveyLeases,
 } from '../etcd'
@@ -102,7 +103,16 @@ export function createEtcdNow(
         const sentence = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
         throw new ScopeError('BAD_REQUEST', sentence, { subject: 'cluster' })
       }
-      return { endpoints: await checkEndpoints(settings, clock) }
+      const endpoints = await checkEndpoints(settings, clock)
+      const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
+      return {
+        endpoints,
+        discovered: await otherMembers(
+          working.map(({ endpoint }) => endpoint),
+          settings,
+          clock,
+        ),
+      }
     },
   }
 }

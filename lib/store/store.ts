@@ -306,6 +306,9 @@ export interface RecordReader
       metric: string
       /** Only series that have all of these labels. */
       labels?: Readonly<Record<string, string>>
+      matches?: (labels: Readonly<Record<string, string>>) => boolean
+      /** One series per member. A counter is 0 wherever the metric was scraped and no series matches. */
+      byMember?: boolean
       fromMs: number
       toMs: number
       stepMs: number

@@ -246,6 +246,12 @@ export interface StatusLane {
   readonly namespace: string | null
   readonly name: string
   readonly steps: readonly StatusStepRow[]
+  /** A row for each change of these counts. They are null if the object does not state them. */
+  readonly replicas: readonly {
+    readonly atMs: number
+    readonly desired: number | null
+    readonly available: number | null
+  }[]
 }
 
 /** A tracked object at a revision: who it is and the step that holds. */

@@ -75,15 +75,15 @@ export function workloadWords({
 }: Pick<WorkloadsAnswer, 'counts'> & Partial<Pick<WorkloadsAnswer, 'withInsight'>>): WorkloadWords {
   if (counts.total === 0) return { tone: null, words: 'none', detail: '' }
   const bad = counts.total - counts.Current
-  const insights = withInsight === 0 ? '' : `${plural(withInsight, 'insight')}`
-  if (bad === 0) return { tone: 'ok', words: `All ${counts.total} Current`, detail: insights }
+  const insights = withInsight === 0 ? '' : `${withInsight} with findings`
+  if (bad === 0) return { tone: 'ok', words: `All ${counts.total} converged`, detail: insights }
   const parts = (['Failed', 'InProgress', 'Unknown', 'Terminating'] as const)
     .filter((status) => counts[status] > 0)
     .map((status) => `${counts[status]} ${status}`)
   const tone = counts.Failed > 0 ? 'critical' : counts.InProgress > 0 ? 'progress' : 'info'
   return {
     tone,
-    words: `${bad} of ${counts.total} not Current`,
+    words: `${bad} of ${counts.total} not converged`,
     detail: [...parts, insights].filter((part) => part !== '').join(', '),
   }
 }

@@ -142,44 +142,61 @@ export function digitGroups(revision: string): readonly string[] {
 
 const two = (n: number) => String(n).padStart(2, '0')
 
-/** 14:02:11, local. */
+let zone: 'local' | 'utc' = 'local'
+
+/** Sets the time zone of every time below. Only a browser calls it, because a server has many users. */
+export function setTimeZone(chosen: typeof zone): void {
+  zone = chosen
+}
+export const timeZone = () => zone
+
+export const zoneOffsetMs = (ms: number): number => (zone === 'utc' ? 0 : -new Date(ms).getTimezoneOffset() * MINUTE_MS)
+
+/** A date whose UTC fields are the time in the chosen zone. */
+const wallClock = (ms: number) => new Date(ms + zoneOffsetMs(ms))
+
+/** 14:02:11 */
 export function formatClock(ms: number): string {
-  const d = new Date(ms)
-  return `${two(d.getHours())}:${two(d.getMinutes())}:${two(d.getSeconds())}`
+  return `${formatClockShort(ms)}:${two(wallClock(ms).getUTCSeconds())}`
 }
 
-/** 14:02, local. */
+/** 14:02 */
 export function formatClockShort(ms: number): string {
-  const d = new Date(ms)
-  return `${two(d.getHours())}:${two(d.getMinutes())}`
+  const d = wallClock(ms)
+  return `${two(d.getUTCHours())}:${two(d.getUTCMinutes())}`
 }
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'] as const
 
-/** 22 Nov, local. */
+/** 22 Nov */
 export function formatDay(ms: number): string {
-  const d = new Date(ms)
-  return `${d.getDate()} ${months[d.getMonth()] ?? ''}`
+  const d = wallClock(ms)
+  return `${d.getUTCDate()} ${months[d.getUTCMonth()] ?? ''}`
 }
 
-/** The clock today, the day with it otherwise: 14:02:11 or 21 Nov 14:02. */
+const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
+
+/** 14:02:11 for today, and 21 Nov 14:02 for another day. */
 export function formatMoment(ms: number, nowMs: number): string {
-  const sameDay = new Date(ms).toDateString() === new Date(nowMs).toDateString()
-  return sameDay ? formatClock(ms) : `${formatDay(ms)} ${formatClockShort(ms)}`
+  return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClockShort(ms)}`
 }
 
-/** To the second, with the day when it is not today's: what tells the changes of one minute apart. */
+/** Like `formatMoment`, but always with seconds. */
 export function formatSecond(ms: number, nowMs: number): string {
-  const sameDay = new Date(ms).toDateString() === new Date(nowMs).toDateString()
-  return sameDay ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
+  return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 
-/** For hover: local with milliseconds, then UTC. */
+/** For hover text: the local time with milliseconds, then UTC. */
 export function exactMoment(ms: number): string {
-  const d = new Date(ms)
-  const local = `${d.getFullYear()}-${two(d.getMonth() + 1)}-${two(d.getDate())} ${formatClock(ms)}.${String(d.getMilliseconds()).padStart(3, '0')}`
-  return `${local} local, ${d.toISOString().replace('T', ' ').replace('Z', '')} UTC`
+  const text = (date: Date) => date.toISOString().replace('T', ' ').replace('Z', '')
+  return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
 }
+
+/** The value of a `datetime-local` input. */
+export const dateTimeField = (ms: number): string => wallClock(ms).toISOString().slice(0, 19)
+
+/** Reads the value of a `datetime-local` input. NaN if it is not a time. */
+export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
 /** How often a key was written since it was created; an apiserver does not tell it, which is 0. */
 export function versionWords(version: string): string {

@@ -36,7 +36,7 @@ export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number):
   )
   const [last] = [...lost].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
-    reasons.push({ tone: 'warn', text: `lost its leader at ${formatClockShort(Date.parse(last.at))}` })
+    reasons.push({ tone: 'warn', text: `had an unplanned leader change at ${formatClockShort(Date.parse(last.at))}` })
   const failed = facts.workloads?.counts.Failed ?? 0
   if (failed > 0) reasons.push({ tone: 'critical', text: `has ${plural(failed, 'failed workload')}` })
   const alert = alertReason(facts.alerts ?? [])

@@ -7,11 +7,11 @@ import path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { openReader, type RecordReader } from '../../lib/store'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { type PrometheusServer, startPrometheus } from '../support/prometheusServer'
 import { seededRandom } from '../support/seededRandom'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { quantile, report } from './measure'
-import { type PrometheusServer, startPrometheus } from './prometheusServer'
 
 /**
  * Fault injected → alert firing, beside Debian's Prometheus with the same scrape and evaluation intervals and an equal

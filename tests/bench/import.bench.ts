@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { metricCatalogue } from '../../lib/contract'
 import { median } from '../../lib/core/median'
 import { program as installed } from '../support/programs'
 import { report } from './measure'
+import { openMetrics } from './openMetrics'
 
 /**
  * `import-metrics` beside `promtool tsdb create-blocks-from openmetrics` on the same file: a day of three members.
@@ -21,35 +21,6 @@ const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-import-'))
 const file = path.join(folder, 'metrics.txt')
 const program = path.resolve(import.meta.dirname, '../../dist/etcdscope.js')
 
-function openMetrics(): { text: string; samples: number } {
-  const parts: string[] = []
-  let samples = 0
-  for (const { name, kind } of metricCatalogue.values()) {
-    if (!name.startsWith('etcd_')) continue
-    parts.push(`# TYPE ${name.replace(/_total$/, '')} ${kind}`)
-    for (const member of [1, 2, 3]) {
-      const labels = `instance="10.0.0.${member}:2379",job="etcd"`
-      const bounds = ['0.001', '0.002', '0.004', '0.008', '0.016', '0.032', '+Inf']
-      const series =
-        kind === 'histogram'
-          ? [
-              ...bounds.map((le) => `${name}_bucket{${labels},le="${le}"}`),
-              `${name}_sum{${labels}}`,
-              `${name}_count{${labels}}`,
-            ]
-          : [`${name}{${labels}}`]
-      for (const [at, one] of series.entries()) {
-        for (let i = 0; i < scrapes; i++) {
-          const value = kind === 'gauge' ? (i * 7_919) % 1_000 : i * Math.min(at + 1, bounds.length)
-          parts.push(`${one} ${value} ${fromSeconds + i * scrapeSeconds}`)
-        }
-        samples += scrapes
-      }
-    }
-  }
-  return { text: `${parts.join('\n')}\n# EOF\n`, samples }
-}
-
 function seconds(command: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): number {
   const fromMs = performance.now()
   execFileSync(command, args, { env, stdio: 'ignore' })
@@ -63,7 +34,13 @@ function bytesIn(directory: string): number {
 }
 
 try {
-  const { text, samples } = openMetrics()
+  const { text, samples } = openMetrics({
+    members: 3,
+    scrapes,
+    scrapeSeconds,
+    fromSeconds,
+    names: (name) => name.startsWith('etcd_'),
+  })
   writeFileSync(file, text)
   const promtool = installed('promtool')
   const took = Array.from({ length: rounds }, (_, round) => {

@@ -14,7 +14,9 @@ const themes = ['light', 'dark'] as const
 const failedRollout = 'workloads/Deployment/shop-prod/api?range=2026-11-22T11:53:00Z..2026-11-22T11:55:30Z'
 const flags = encodeURIComponent('/registry/configmaps/shop-prod/feature-flags')
 const screens: Readonly<Record<string, string>> = {
-  overview: '/',
+  clusters: '/',
+  overview: '/c/demo/overview',
+  metrics: '/c/demo/metrics',
   members: '/c/demo/members',
   leases: '/c/demo/members/leases',
   revisions: '/c/demo/revisions',

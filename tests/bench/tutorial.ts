@@ -41,7 +41,7 @@ async function followTutorial(page: Page): Promise<void> {
   const screenshot = async (name: string) => {
     await page.mouse.move(0, 0)
     await page.waitForTimeout(settleMs)
-    await page.screenshot({ path: join(docs, `images/tutorial-${name}.png`) })
+    await page.screenshot({ path: join(docs, `images/${name}.png`) })
   }
 
   await navigate('Main', 'Members')
@@ -53,10 +53,10 @@ async function followTutorial(page: Page): Promise<void> {
   // The rule preview includes this change only from its next evaluation step.
   await page.waitForTimeout(2 * backtestStepMs)
   await changes.getByText(label('unplanned')).first().click()
-  await select('The whole incident')
+  await select('Open incident')
   await page.waitForURL(/incidents/)
   await see('Likely causes')
-  await screenshot('incident')
+  await screenshot('tutorial-incident')
 
   await navigate('Main', 'Alerts')
   await navigate('Alerts', 'Rules')
@@ -68,7 +68,7 @@ async function followTutorial(page: Page): Promise<void> {
     .fill('1')
   await page.keyboard.press('Tab')
   await main.getByText(new RegExp(`^${label('Would have fired')}`)).waitFor()
-  await screenshot('rule')
+  await screenshot('tutorial-rule')
   await select('Save rule')
   await page.waitForURL(({ pathname }) => !pathname.endsWith('/new'))
   await navigate('Alerts', 'Firing')
@@ -87,11 +87,14 @@ async function followTutorial(page: Page): Promise<void> {
     .first()
     .click()
   await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
-  await screenshot('change')
+  await screenshot('tutorial-change')
   await select('Open diff')
   await page.waitForURL(/history\/object/)
 
   await navigate('Main', 'Workloads')
+  // The README's picture starts after the burst of writes that fills the demo.
+  await page.goto(`${product.address}/?range=2m`)
+  await screenshot('overview')
   if (unvisited.size > 0) throw new Error(`These tutorial labels were not visited: ${[...unvisited].join(', ')}.`)
 }
 

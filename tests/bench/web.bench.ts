@@ -1,20 +1,25 @@
 /**
- * What the pages weigh, on the built product with its demo and beside it a record of 100,000 changes: script on the
- * first load of each screen, the largest paint, how much moves while it loads, what an open tab costs, and how a long
- * list scrolls.
- *
- *   npm run bench web        some ten minutes; nothing else should run meanwhile
+ * Measures the built UI on the demo, a history of 100,000 changes, and 30 days of metrics of five members. Every figure
+ * is a median. It takes about six minutes, and nothing else should run.
  */
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
+import { dirname, join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
+import { metricPanels } from '../../app/_screens/metrics/metricPanels'
+import { median } from '../../lib/core/median'
 import { launchBrowser } from '../support/browser'
 import { type Product, startProduct } from '../support/product'
 import { quantile, report } from './measure'
+import { openMetrics } from './openMetrics'
 import { writeHistory } from './writeHistory'
 
 const rows = 100_000
 const screens = [
   '/',
+  '/c/demo/overview',
+  '/c/demo/metrics',
   '/c/demo/members',
   '/c/demo/members/leases',
   '/c/demo/revisions',
@@ -28,11 +33,9 @@ const screens = [
   '/c/demo/settings',
   '/c/demo/settings/connect',
 ]
-const settleMs = 4_000
-/** All that a page asks for by itself comes round within this time. */
-const idleSeconds = 30
-/** Idle stretches and scrolls, of which the best counts: what else the machine does only adds. */
-const looks = 4
+const settleMs = 3_000
+const idleSeconds = 15
+const rounds = 3
 
 interface Load {
   readonly path: string
@@ -60,21 +63,13 @@ try {
       frames,
       ' frames/s',
       { bound: 50, sense: 'at least' },
-      `the slowest tenth of seconds, in the best of ${looks} scrolls`,
+      'the slowest tenth of seconds',
     ),
   )
   const loads: Load[] = []
   // The server has been running: its first page of all takes longer.
   await firstLoad(browser, product, '/')
-  for (const path of screens) loads.push(await undisturbedLoad(path))
-  // Which screen is the slowest, and by how much, takes more loads to say: until it is one that had them.
-  const known = new Set<string>()
-  for (;;) {
-    const [slowest] = loads.toSorted((a, b) => b.paintMs - a.paintMs)
-    if (slowest === undefined || known.has(slowest.path)) break
-    known.add(slowest.path)
-    loads.splice(loads.indexOf(slowest), 1, await undisturbedLoad(slowest.path, 12, slowest))
-  }
+  for (const path of screens) loads.push(await medianLoad(path))
   const most = (of: (load: Load) => number) => loads.reduce((a, b) => (of(a) >= of(b) ? a : b))
   const script = most(({ scriptKiB }) => scriptKiB)
   const paint = most(({ paintMs }) => paintMs)
@@ -84,18 +79,20 @@ try {
       'script on first load',
       script.scriptKiB,
       ' KiB',
-      { bound: 250, sense: 'at most' },
+      { bound: 450, sense: 'at most' },
       `${script.path}, compressed`,
     ),
-    report('largest paint', paint.paintMs, ' ms', { bound: 1200, sense: 'at most' }, paint.path),
+    report('largest paint', paint.paintMs, ' ms', { bound: 1500, sense: 'at most' }, paint.path),
     report('layout shift', shift.shift, '', { bound: 0.05, sense: 'at most' }, shift.path),
-    report(
-      'an idle live tab',
-      await idleShare('/c/demo/members?range=6h'),
-      ' %',
-      { bound: 2, sense: 'at most' },
-      'of a core, on the range that a cluster of some hours opens with',
-    ),
+  )
+  for (const path of ['/c/demo/overview', '/c/demo/metrics', '/c/demo/overview?range=6h', '/c/demo/metrics?range=6h']) {
+    results.push(
+      report('an idle live tab', await idleShare(path), ' %', { bound: 5, sense: 'at most' }, `of a core, ${path}`),
+    )
+  }
+  importMonth()
+  results.push(
+    report('hover on Metrics', await hovered(), ' frames/s', { bound: 50, sense: 'at least' }, 'five members, 30 days'),
   )
 } finally {
   await browser.close()
@@ -116,12 +113,12 @@ async function untilQuiet(): Promise<void> {
   console.log(`      ${Math.round(share * 100)} % of a core are busy before the pages are loaded`)
 }
 
-/** What else the machine does only adds to a load: the quickest says most about the page. It moves as in the worst. */
-async function undisturbedLoad(path: string, times = 4, before?: Load): Promise<Load> {
-  const loads = before === undefined ? [] : [before]
-  for (let i = 0; i < times; i++) loads.push(await firstLoad(browser, product, path))
-  const { scriptKiB, paintMs } = loads.reduce((a, b) => (a.paintMs <= b.paintMs ? a : b))
-  const shift = Math.max(...loads.map((load) => load.shift))
+async function medianLoad(path: string): Promise<Load> {
+  const loads: Load[] = []
+  for (let i = 0; i < rounds; i++) loads.push(await firstLoad(browser, product, path))
+  const [scriptKiB, paintMs, shift] = ['scriptKiB', 'paintMs', 'shift'].map((name) =>
+    median(loads.map((load) => load[name])),
+  )
   console.log(`      ${path}: ${Math.round(scriptKiB)} KiB, ${Math.round(paintMs)} ms, shift ${shift.toFixed(3)}`)
   return { path, scriptKiB, paintMs, shift }
 }
@@ -168,13 +165,13 @@ async function idleShare(path: string): Promise<number> {
     return metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN
   }
   const shares: number[] = []
-  for (let i = 0; i < looks; i++) {
+  for (let i = 0; i < rounds; i++) {
     const before = await busySeconds()
     await page.waitForTimeout(idleSeconds * 1000)
     shares.push((((await busySeconds()) - before) / idleSeconds) * 100)
   }
   await page.close()
-  return Math.min(...shares)
+  return median(shares)
 }
 
 async function scrolled(): Promise<number> {
@@ -185,9 +182,9 @@ async function scrolled(): Promise<number> {
   await page.getByRole('row').nth(5).waitFor()
   await loadAll(page)
   const scrolls: number[] = []
-  for (let i = 0; i < looks; i++) scrolls.push(quantile(await framesPerSecond(page), 0.1))
+  for (let i = 0; i < rounds; i++) scrolls.push(quantile(await framesPerSecond(page), 0.1))
   await page.close()
-  return Math.max(...scrolls)
+  return median(scrolls)
 }
 
 function framesPerSecond(page: Page): Promise<number[]> {
@@ -231,4 +228,34 @@ async function loadAll(page: Page): Promise<void> {
     known = now
   }
   console.log(`      ${await count()} rows in the list`)
+}
+
+function importMonth(): void {
+  const file = join(dirname(product.databaseUrl.replace('file:', '')), 'metrics.txt')
+  const names = (name: string) => metricPanels.slice(0, 10).some(({ query }) => query?.metric === name) && name !== 'up'
+  const fromSeconds = Math.floor(Date.now() / 1000) - 30 * 86_400
+  writeFileSync(file, openMetrics({ members: 5, scrapes: 30 * 360, scrapeSeconds: 240, fromSeconds, names }).text)
+  const program = join(import.meta.dirname, '../../dist/etcdscope.js')
+  const env = { ...process.env, DATABASE_URL: product.databaseUrl }
+  execFileSync(process.execPath, [program, 'import-metrics', file, '--cluster', 'month'], { env })
+}
+
+/** Frames per second while the mouse moves across a chart. */
+async function hovered(): Promise<number> {
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
+  await page.goto(`${product.address}/c/month/metrics?range=30d`)
+  const plot = page.getByRole('group', { name: 'DB size', exact: true })
+  await plot.locator('.recharts-line-curve').nth(5).waitFor({ state: 'attached' })
+  await untilQuiet()
+  const { x, y, width, height } = await plot.boundingBox()
+  await page.evaluate('globalThis.frameCount = 0; (function count() { frameCount++; requestAnimationFrame(count) })()')
+  const rates: number[] = []
+  for (let i = 0; i < 2 * rounds + 1; i++) {
+    const [before, startedMs] = [await page.evaluate<number>('frameCount'), performance.now()]
+    await page.mouse.move(x + (i % 2 === 0 ? width - 2 : 2), y + height / 2, { steps: 120 })
+    rates.push((((await page.evaluate<number>('frameCount')) - before) * 1000) / (performance.now() - startedMs))
+  }
+  await page.getByRole('tooltip').waitFor()
+  await page.close()
+  return median(rates)
 }

@@ -134,10 +134,10 @@ describe('silences', () => {
     await form.getByLabel('Reason').fill('rack move')
     await form.getByLabel('Your name').fill('ann')
     await form.getByRole('button', { name: 'Silence' }).click()
-    await page.getByText('1 silence is in force').waitFor()
+    await page.getByText('1 silence is active').waitFor()
 
     await etcd.etcdctl('put', '/live/second', 'x')
-    await page.getByText('1 alert is held back').waitFor()
+    await page.getByText('1 alert is silenced').waitFor()
     await etcd.etcdctl('put', '/live/third', 'x')
     await until('a later one', () => firingKeys().includes('/live/third'))
     expect(firingKeys()).not.toContain('/live/second')

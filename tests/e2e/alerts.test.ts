@@ -60,7 +60,7 @@ async function openPage(path: string): Promise<{ page: Page; errors: string[] }>
 }
 
 const screens = [
-  { path: '/c/default/alerts', words: /alerts? fires? on default|No alert fires on default/ },
+  { path: '/c/default/alerts', words: /alerts? fires? on default|No alerts are firing on default/ },
   { path: '/c/default/alerts/rules', words: /etcdInsufficientMembers/ },
   { path: '/c/default/alerts/rules/new', words: /Would (not )?have fired/ },
   { path: '/c/default/alerts/silences', words: /silence/i },
@@ -132,7 +132,7 @@ describe('a rule of one’s own', () => {
     await page.goto(`${product.address}/c/default/alerts`)
     await page
       .locator('main')
-      .getByText(/fires? on default/)
+      .getByText(/(fires?|firing) on default/)
       .waitFor()
     await etcd.etcdctl('put', '/app/config/payments', 'pool=9')
     const alert = page.getByRole('listitem').filter({ hasText: 'Configuration touched' }).first()
@@ -175,7 +175,7 @@ describe('a rule of one’s own', () => {
     ].join('\r\n')
     const choose = (text: string) =>
       page
-        .getByLabel('File with rules')
+        .getByLabel('Rules file')
         .setInputFiles({ name: 'rules.yaml', mimeType: 'application/yaml', buffer: Buffer.from(text) })
     await choose(yaml.replace('state: alarm', 'state: alrm'))
     await page.getByRole('status').filter({ hasText: 'filledFromGit) is invalid at measure' }).waitFor()

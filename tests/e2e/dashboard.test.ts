@@ -51,16 +51,18 @@ async function openPage(path: string, scheme: 'dark' | 'light' = 'dark', width =
 
 const screens = [
   { path: '/', title: 'Overview', words: /3 of 3 members healthy/ },
+  { path: '/clusters', title: 'Overview', words: /3 of 3 members healthy/ },
+  { path: '/c/default/metrics', title: 'Metrics', words: /Disk sync duration/ },
   { path: '/c/default/members', title: 'Members', words: /3 of 3 members healthy, tolerates 1 failure/ },
   { path: '/c/default/revisions', title: 'Revisions', words: /changes\/s/ },
-  { path: '/c/default/workloads', title: 'Workloads', words: /No workloads at this moment/ },
+  { path: '/c/default/workloads', title: 'Workloads', words: /No workloads at this time/ },
   { path: '/c/default/history', title: 'History', words: /app\/items/ },
   { path: '/history', title: 'History', words: /app\/items/ },
   { path: '/c/default/history/requests', title: 'History', words: /No audit events have been received/ },
   { path: '/c/default/keys', title: 'Keys', words: /\d+ keys/ },
-  { path: '/c/default/compare?from=2', title: 'Compare', words: /created/ },
-  { path: '/c/default/record', title: 'Record', words: /Complete: no gap/ },
-  { path: '/c/default/members/leases', title: 'Members', words: /Nothing in etcd ends by itself/ },
+  { path: '/c/default/compare?from=2', title: 'History', words: /created/ },
+  { path: '/c/default/record', title: 'Settings', words: /Complete: no gap/ },
+  { path: '/c/default/members/leases', title: 'Members', words: /etcd has no leases/ },
   { path: '/c/default/settings', title: 'Settings', words: /Everything is kept/ },
   { path: '/c/default/settings/connect', title: 'Settings', words: /Connect your own cluster/ },
 ] as const
@@ -226,14 +228,14 @@ describe('what a value was', () => {
   it('proves the record on request, and finds a head of earlier again', async () => {
     const { page, errors } = await openPage('/c/default/record')
     await page.getByRole('button', { name: 'Verify' }).click()
-    await page.getByText(/Nothing altered, nothing taken away/).waitFor()
+    await page.getByText(/The history is intact/).waitFor()
     const head = await page.locator('.proof-value code').innerText()
-    await page.getByRole('textbox', { name: /written down earlier/ }).fill(head)
+    await page.getByRole('textbox', { name: /Previous head hash/ }).fill(head)
     await page.getByRole('button', { name: 'Verify' }).click()
-    await page.getByText(/still in the chain/).waitFor()
-    await page.getByRole('textbox', { name: /written down earlier/ }).fill('0'.repeat(64))
+    await page.getByText(/is in the chain/).waitFor()
+    await page.getByRole('textbox', { name: /Previous head hash/ }).fill('0'.repeat(64))
     await page.getByRole('button', { name: 'Verify' }).click()
-    await page.getByText(/does not hold the head/).waitFor()
+    await page.getByText(/does not contain the previous head/).waitFor()
     expect(errors).toEqual([])
     await page.close()
   })

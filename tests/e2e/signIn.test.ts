@@ -91,6 +91,6 @@ it('each sees and may do exactly what is theirs, until an admin signs them out',
   expect(new URL(bob.url()).searchParams.get('to')).toBe('/c/default/alerts/rules')
 
   await ada.goto(`${product.address}/c/default/settings/log`)
-  await ada.getByText('nobody has altered the log').waitFor()
+  await ada.getByText('The hash chain of the log is intact').waitFor()
   await ada.getByText('signed out everywhere').waitFor()
 })

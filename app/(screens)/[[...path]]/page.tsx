@@ -11,8 +11,7 @@ interface PageProps {
 export default async function ScreenPage({ params }: PageProps) {
   const { path = [] } = await params
   const pathname = `/${path.join('/')}`
-  // A cluster's first screen is its members.
-  if (path.length === 2 && path[0] === 'c') redirect(`${pathname}/members`)
+  if (path.length === 2 && path[0] === 'c') redirect(`${pathname}/overview`)
   if (findScreen(pathname) === null) notFound()
   // Every screen waits for the clusters: the browser asks for them while it still reads the page's code.
   preload(routes.clusters.path, { as: 'fetch', crossOrigin: 'anonymous' })

@@ -1,8 +1,8 @@
 'use client'
 
 import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { formatMetric, formatMoment } from '@/app/_client/format'
 import { useBacktest } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -22,7 +22,7 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
   return (
     <ChartScope cluster={alert.cluster} span={span}>
       <div className="alert-chart">
-        <TimeChart
+        <Chart
           label={`${alert.rule}, measured since ${formatMoment(span.fromMs, nowMs)}`}
           kind={series.length === 1 ? 'area' : 'line'}
           unit={alert.unit}
@@ -38,9 +38,9 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
           ]}
           state={queryState(query, {
             plot: true,
-            failed: 'What was measured could not be read',
+            failed: 'The measured values could not be loaded',
             isEmpty: series.every(({ points }) => points.every(([, value]) => value === null)),
-            empty: { title: 'Nothing was measured in this time' },
+            empty: { title: 'No data in this range' },
           })}
         />
       </div>

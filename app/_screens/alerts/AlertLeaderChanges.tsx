@@ -36,7 +36,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
       flush
     >
       {queryState(query, {
-        failed: 'Leader changes could not be read',
+        failed: 'Leader changes could not be loaded',
         isEmpty: changes.length === 0,
         empty: { title: 'No leader change was recorded in this period' },
       }) ?? (

@@ -18,7 +18,6 @@ import { severityTone } from '@/lib/words/severity'
 import { AlertActions } from './AlertActions'
 import { AlertChart } from './AlertChart'
 import { AlertEvidence } from './AlertEvidence'
-import { AlertTabs } from './AlertTabs'
 import { chartSpan } from './prepareAlertChart'
 import { subjectWords, summaryWords } from './prepareAlerts'
 import { RunbookPanel } from './RunbookPanel'
@@ -34,8 +33,8 @@ export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
   if (alert !== undefined) return <Shown alert={alert} />
   return (
     <div className="stack">
-      <Verdict sentence="Alert" actions={<AlertTabs cluster={cluster} tab="firing" />} />
-      <div className="panel">{queryState(query, { failed: 'The alert could not be read' })}</div>
+      <Verdict sentence="Alert" />
+      <div className="panel">{queryState(query, { failed: 'The alert could not be loaded' })}</div>
     </div>
   )
 }
@@ -61,7 +60,6 @@ function Shown({ alert }: { alert: Alert }) {
         tone={isOver ? 'ok' : severityTone[alert.severity]}
         sentence={summaryWords(alert)}
         reasons={`${alert.rule}: ${alert.state} ${isOver ? 'after' : 'for'} ${lasted}`}
-        actions={<AlertTabs cluster={alert.cluster} tab="firing" />}
       />
       <div className="panel alert-status">
         <CurrentHealth name={alert.cluster} nowMs={nowMs} />
@@ -140,7 +138,7 @@ function Steps({ alert }: { alert: Alert }) {
   const query = useAlertEvents({ alert: alert.id, cluster: alert.cluster, limit: 50 })
   return (
     <Panel title="Timeline" note={query.data?.nextCursor ? 'the newest 50 events' : undefined} flush>
-      {queryState(query, { failed: 'The timeline could not be read' }) ?? (
+      {queryState(query, { failed: 'The timeline could not be loaded' }) ?? (
         <ul className="alert-rows">
           {query.data?.items.map(({ id, at, kind, by, note, value }) => (
             <li key={id}>

@@ -4,7 +4,6 @@ import { useAlerts, useChannels, useFiringAlerts, useSilences } from '@/app/_cli
 import { useRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Verdict } from '@/app/_ui/Verdict'
-import { AlertTabs } from './AlertTabs'
 import { FiringPanel } from './FiringPanel'
 import { PendingPanel } from './PendingPanel'
 import { inOrder, prepareVerdict } from './prepareAlerts'
@@ -29,10 +28,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   })
   return (
     <div className="stack">
-      <Verdict
-        {...(firing.data === undefined ? { sentence: 'Alerts' } : verdict)}
-        actions={<AlertTabs cluster={cluster} tab="firing" />}
-      />
+      <Verdict {...(firing.data === undefined ? { sentence: 'Alerts' } : verdict)} />
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
         {/* One after the other: what is resolved stands below what is pending, and does not jump. */}

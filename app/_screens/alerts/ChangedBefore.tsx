@@ -8,6 +8,7 @@ import { queryState } from '@/app/_ui/States'
 import type { Alert } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { ChangeLine } from '../history/ChangeLine'
+import { configurationOf, withoutDerived } from '../overview/latelyChanged'
 
 const beforeMs = 30 * 60_000
 const shown = 6
@@ -23,9 +24,10 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
     ...(namespace === undefined ? {} : { namespace: [namespace] }),
     from: String(fromMs),
     to: String(toMs),
-    limit: shown,
+    resource: withoutDerived,
+    limit: 200,
   })
-  const changes = query.data?.items ?? []
+  const changes = configurationOf(query.data?.items ?? [], shown)
   const range = `${new Date(fromMs).toISOString()}..${new Date(toMs).toISOString()}`
   return (
     <Panel
@@ -38,7 +40,7 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
       }
     >
       {queryState(query, {
-        failed: 'The changes could not be read',
+        failed: 'The changes could not be loaded',
         isEmpty: changes.length === 0,
         empty: { title: 'No configuration changes in the preceding 30 minutes' },
       }) ?? (

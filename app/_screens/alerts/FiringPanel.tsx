@@ -29,14 +29,14 @@ interface FiringPanelProps {
 /** One entry a rule: one trouble may have many places. */
 export function FiringPanel({ query, alerts }: FiringPanelProps) {
   const blocked = queryState(query, {
-    failed: 'The alerts could not be read',
+    failed: 'The alerts could not be loaded',
     isEmpty: alerts.length === 0,
     empty: { title: 'No firing alerts', children: 'Alerts appear here when a rule fires.' },
   })
   const loud = heard(alerts)
   const groups = [...groupAlerts(loud), ...groupAlerts(alerts.filter((alert) => !loud.includes(alert)))]
   return (
-    <Panel title="Firing" note="most severe first" flush>
+    <Panel title="Firing" flush>
       {blocked ?? (
         <ul className="alert-list">
           {groups.map((group, index) => (

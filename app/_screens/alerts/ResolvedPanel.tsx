@@ -15,7 +15,7 @@ export function ResolvedPanel({ cluster }: { cluster: string }) {
   const query = useAlerts({ state: 'resolved', cluster, limit: SHOWN })
   const alerts = query.data?.items ?? []
   const blocked = queryState(query, {
-    failed: 'Resolved alerts could not be read',
+    failed: 'Resolved alerts could not be loaded',
     isEmpty: alerts.length === 0,
     empty: { title: 'No resolved alerts yet' },
   })

@@ -46,7 +46,7 @@ export function prepareVerdict(input: {
     tone: worst === null ? 'ok' : severityTone[worst],
     sentence:
       loud.length === 0
-        ? `No alert fires on ${cluster}`
+        ? `No alerts are firing on ${cluster}`
         : `${plural(loud.length, 'alert')} ${loud.length === 1 ? 'fires' : 'fire'} on ${cluster}`,
     reasons: notes.map((note) => `${note}. `).join(''),
   }

@@ -37,7 +37,7 @@ export function BetweenPanel({ cluster, other, item, between, onClose }: Between
             <dt>{name}</dt>
             <dd>
               {revision === null || (item.op === 'delete' && name === other) ? (
-                <span className="dim">does not have it</span>
+                <span className="dim">not present</span>
               ) : (
                 <a className="link" href={objectHref(name, item, { to: revision })}>
                   <Revision value={revision} />
@@ -48,7 +48,7 @@ export function BetweenPanel({ cluster, other, item, between, onClose }: Between
         ))}
       </dl>
       {answer === undefined ? (
-        queryState(diff, { failed: 'The two could not be compared' })
+        queryState(diff, { failed: 'The clusters could not be compared' })
       ) : (
         <FieldList answer={answer} moreHref={objectHref(cluster, item, {})} />
       )}

@@ -43,7 +43,7 @@ export function CompareEnds(props: CompareEndsProps) {
       </End>
       <IconButton
         icon="arrow"
-        label="Turn around: what leads back"
+        label="Swap the two sides"
         onClick={() => {
           const turned = { from: to.at, to: from.at }
           if (other === cluster) return writeParams(turned, 'push')

@@ -33,7 +33,7 @@ export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: Co
     <Chips>
       <FilterChip name="namespace" value={namespace} onRemove={() => onNamespace(null)} />
       <SearchField
-        label="Only this app of the namespace"
+        label="Filter by app"
         placeholder="App, release or label"
         value={app ?? ''}
         onChange={(text) => onApp(text === '' ? null : text, 'replace')}

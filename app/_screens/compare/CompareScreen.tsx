@@ -39,7 +39,11 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   })
   const onNoise = (on: boolean) => setNoise(on ? '1' : null)
   if (known.unknown) {
-    return <EmptyState title={`No cluster named ${cluster} is watched`}>The switcher lists those that are.</EmptyState>
+    return (
+      <EmptyState title={`No cluster named ${cluster} is watched`}>
+        Choose a cluster at the top of the sidebar.
+      </EmptyState>
+    )
   }
   return (
     <div className="stack history">

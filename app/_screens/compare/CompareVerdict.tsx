@@ -19,10 +19,10 @@ export function CompareVerdict({ cluster, other, comparison: { query, shown, mor
   if (query.isError) {
     const uncovered = query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED'
     return uncovered ? (
-      <Verdict tone="unknown" sentence="Not recorded at one of the two moments" />
+      <Verdict tone="unknown" sentence="One of the two times is not recorded" />
     ) : (
       <Verdict
-        sentence={other === null ? 'The two moments could not be compared' : 'The clusters could not be compared'}
+        sentence={other === null ? 'The two times could not be compared' : 'The clusters could not be compared'}
       />
     )
   }

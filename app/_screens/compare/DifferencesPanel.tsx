@@ -93,7 +93,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
           >
             {hidden === 0
               ? `${prefix === '' ? 'Every key' : `Every key under ${prefix}`} has equal content ${other === null ? 'at both, whatever happened in between' : 'in both, less what controllers make of it'}.`
-              : `${plural(hidden, 'difference')} without meaning for the configuration.`}
+              : `${plural(hidden, 'difference')} that do not affect configuration.`}
           </EmptyState>
         )}
       </Panel>
@@ -108,7 +108,7 @@ function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelP
   if (!query.isError) return null
   if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') {
     return (
-      <FailedState title="The two moments could not be compared" error={error} onRetry={() => void query.refetch()} />
+      <FailedState title="The two times could not be compared" error={error} onRetry={() => void query.refetch()} />
     )
   }
   const [end, word] = error.parameter === 'to' ? [to, 'To'] : [from, 'From']
@@ -120,7 +120,7 @@ function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelP
         ? {}
         : {
             action: {
-              label: `Use the nearest recorded moment: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Use the nearest recorded time: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
               onAct: () => end.set(nearest),
             },
           })}
@@ -142,13 +142,13 @@ function Foot({
   return (
     <>
       <span>
-        {more ? `${plural(items.length, 'difference')} read, more follow on scrolling` : 'All differences'}
+        {more ? `${plural(items.length, 'difference')} loaded, scroll for more` : 'All differences'}
         {hidden > 0 && `, ${formatCount(hidden)} heartbeat and status hidden`}
       </span>
       <ThinnedNote cluster={cluster} />
       {more && (
         <Button disabled={query.isFetching} onClick={() => void query.fetchNextPage()}>
-          Read on
+          Load more
         </Button>
       )}
     </>

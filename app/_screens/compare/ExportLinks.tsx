@@ -21,11 +21,11 @@ export function ExportLinks({ cluster, what, at, epoch, when }: ExportLinksProps
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
     <span className="export-links" role="group" aria-label="Export">
-      <a className="btn" href={href('yaml')} download title="For kubectl: without what the server keeps">
+      <a className="btn" href={href('yaml')} download title="For kubectl, without server-managed fields">
         <Icon name="download" size={14} />
         YAML{when !== undefined && ` ${when}`}
       </a>
-      <a className="btn" href={href('ndjson')} download title="Every key as recorded, one a line">
+      <a className="btn" href={href('ndjson')} download title="Every key as recorded, one per line">
         <Icon name="download" size={14} />
         NDJSON
       </a>

@@ -78,7 +78,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
 
 function Absent() {
   return (
-    <span className="dim" title="The key did not exist at this moment">
+    <span className="dim" title="The key did not exist at this time">
       absent
     </span>
   )

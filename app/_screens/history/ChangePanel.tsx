@@ -41,10 +41,10 @@ export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: Change
     <SidePanel label="Selected change" title={`Revision ${id?.revision ?? at}`} onClose={onClose}>
       {id === null || far.data !== undefined ? (
         <UnknownState title={`No change at ${id === null ? at : `revision ${id.revision}`}`}>
-          The record of this cluster does not hold it.
+          It is not in this cluster’s history.
         </UnknownState>
       ) : far.isError ? (
-        <FailedState title="The change could not be read" error={far.error} onRetry={() => void far.refetch()} />
+        <FailedState title="The change could not be loaded" error={far.error} onRetry={() => void far.refetch()} />
       ) : (
         <LoadingState />
       )}
@@ -125,7 +125,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         <dd>
           <ChangeTime change={change} />
           {change.origin === 'resync'
-            ? ', reconstructed at the edge of a gap'
+            ? ', reconstructed after a gap'
             : change.atSource === 'bound'
               ? ', not observed'
               : ', observed'}
@@ -153,7 +153,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
         <dt>Before</dt>
         <dd>
           {answer === undefined ? (
-            <span className="dim">{diff.isError ? 'not in the record' : ''}</span>
+            <span className="dim">{diff.isError ? 'not recorded' : ''}</span>
           ) : answer.from.exists ? (
             <>
               <Revision value={answer.from.revision} />, <Time value={answer.from.at} nowMs={nowMs} />
@@ -177,6 +177,6 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
 /** The version before may lie in a gap: a fact about the record, not a failure. */
 function notComparable(error: unknown, onRetry: () => void) {
   if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
-    return <UnknownState title="The version before is not recorded">{error.detail}</UnknownState>
+    return <UnknownState title="The previous version is not recorded">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }

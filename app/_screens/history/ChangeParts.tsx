@@ -43,7 +43,7 @@ export function ObjectName({
 /** A time that was not observed says so. */
 export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
   if (change.atSource === 'observed') return <Time value={change.at} as={as} />
-  const words = `About this time. etcd keeps no times, and this change was not seen by a clock that was surely right: it is the newest time known up to this revision. ${exactMoment(Date.parse(change.at))}`
+  const words = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactMoment(Date.parse(change.at))}`
   return (
     <span className="bound-time" title={words}>
       <span role="img" aria-label="about">
@@ -62,7 +62,7 @@ export function Manager({ change }: { change: Change }) {
   if (change.manager !== null) return <span title={change.manager}>{change.manager}</span>
   return (
     <span className="dim" title={managerUnknown(change)}>
-      not stored
+      unknown
     </span>
   )
 }
@@ -83,6 +83,6 @@ export function Writer({ change }: { change: Change }) {
 export function managerUnknown(change: Change): string {
   if (change.op === 'delete') return 'etcd does not store who deleted a key'
   return change.resource === null || change.name === null
-    ? 'A plain key carries no name of its writer'
-    : 'The object names no manager of its fields'
+    ? 'etcd does not store who wrote a key'
+    : 'The object has no field manager'
 }

@@ -1,9 +1,8 @@
 'use client'
 
 import { useMemo } from 'react'
-import { Bars } from '@/app/_charts/Bars'
+import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
-import { Swatch } from '@/app/_charts/Legend'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
@@ -20,7 +19,7 @@ import { changeColumns } from './changeColumns'
 import { isNamed, parseChangeId } from './changeId'
 import { EmptyLog } from './EmptyLog'
 import { hidesNoise } from './historyFilters'
-import { type Census, countWords, sortColors, sorts, totalWords } from './prepareCensus'
+import { type Census, totalWords } from './prepareCensus'
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
 import type { CensusAnswer } from './useCensus'
@@ -58,7 +57,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
     <Panel
       className="history-log"
       title={census === null ? 'Changes' : totalWords(census)}
-      note={<CensusWords census={census} stale={query.isError && query.data !== undefined} />}
+      note={query.isError && query.data !== undefined ? <StaleNote>Outdated: the refresh failed</StaleNote> : undefined}
       flush
       foot={
         query.data !== undefined && (
@@ -74,7 +73,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
       }
     >
       <CensusChart cluster={cluster} census={census} stepMs={stepMs} membersHref={membersHref} />
-      {queryState(query, { failed: 'The change log could not be read' }) ?? (
+      {queryState(query, { failed: 'The change log could not be loaded' }) ?? (
         <DataTable
           id="changes"
           label="Changes, newest first"
@@ -116,23 +115,6 @@ function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
   }, [items, more, leaders, edges, fromMs])
 }
 
-function CensusWords({ census, stale }: { census: Census | null; stale: boolean }) {
-  if (census === null) return null
-  return (
-    <span className="census-words">
-      {sorts
-        .filter((sort) => census.counts[sort] > 0)
-        .map((sort) => (
-          <span key={sort}>
-            <Swatch color={sortColors[sort]} box />
-            {countWords(sort, census.counts[sort])}
-          </span>
-        ))}
-      {stale && <StaleNote>old: the log could not be read again</StaleNote>}
-    </span>
-  )
-}
-
 interface CensusChartProps {
   readonly cluster: string
   readonly census: Census | null
@@ -141,6 +123,7 @@ interface CensusChartProps {
 }
 
 const CHART_PX = 52
+const noSeries: Census['series'] = []
 
 function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps) {
   const { gaps, marks } = useChartScope()
@@ -154,9 +137,11 @@ function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps)
   return (
     <div className="history-chart">
       <ChartScope cluster={cluster} marks={marks} gaps={shown}>
-        <Bars
+        <Chart
+          kind="bars"
+          unit="count"
           label="Changes over time by significance"
-          series={census?.series ?? []}
+          series={census?.series ?? noSeries}
           stepMs={stepMs}
           heightPx={CHART_PX}
           markTags
@@ -188,10 +173,10 @@ function Foot({ cluster, read, census, onRetry, hidden, onShow }: FootProps) {
           {formatCount(read)} of {formatCount(census.total)}
           {census.complete ? '' : '+'} read,{' '}
           {onRetry === null ? (
-            'older ones follow on scrolling'
+            'scroll for older changes'
           ) : (
             <>
-              older ones could not be read.{' '}
+              older ones could not be loaded.{' '}
               <button type="button" className="link" onClick={onRetry}>
                 Try again
               </button>
@@ -209,7 +194,7 @@ function Foot({ cluster, read, census, onRetry, hidden, onShow }: FootProps) {
           )}
         </span>
       )}
-      {hidden === null && census !== null && read >= census.total && <span>All of this range</span>}
+      {hidden === null && census !== null && read >= census.total && <span>All changes in this range are loaded</span>}
       <ThinnedNote cluster={cluster} />
     </>
   )

@@ -28,14 +28,14 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
       </p>
       {newestMs !== null && nearest !== undefined && (
         <p className="mid">
-          The newest that matches is from{' '}
+          The latest match is from{' '}
           <a className="link" href={aroundHref(newestMs)}>
             {formatMoment(newestMs, nowMs)}
           </a>
           .
         </p>
       )}
-      {nearest === undefined && narrowed && <p className="mid">The whole record holds none.</p>}
+      {nearest === undefined && narrowed && <p className="mid">No recorded change matches.</p>}
       {hidesNoise(filters) && hidden !== null && hidden > 0 && (
         <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
       )}

@@ -26,7 +26,9 @@ function Fields({ changes, moreHref }: { changes: DiffAnswer['changes']; moreHre
   return (
     <section aria-label="Fields changed">
       <h3>
-        {fields.length === 0 ? 'No field of meaning changed' : `${plural(fields.length + more, 'field')} changed`}
+        {fields.length === 0
+          ? 'Only server-managed fields changed'
+          : `${plural(fields.length + more, 'field')} changed`}
       </h3>
       {fields.length > 0 && (
         <div className="field-diff">
@@ -46,7 +48,7 @@ function Fields({ changes, moreHref }: { changes: DiffAnswer['changes']; moreHre
           </a>
         </p>
       )}
-      {unimportant > 0 && <p className="field-more dim">and {plural(unimportant, 'field')} of bookkeeping</p>}
+      {unimportant > 0 && <p className="field-more dim">and {plural(unimportant, 'field')} managed by the server</p>}
     </section>
   )
 }
@@ -112,8 +114,8 @@ function Life({ answer }: { answer: DiffAnswer }) {
   const text = created ? answer.after : answer.before
   const shown = text.slice(0, MOST_SHOWN_CHARS)
   return (
-    <section aria-label={created ? 'Value' : 'Value before'}>
-      <h3>{created ? 'Created with' : answer.from.exists ? 'Deleted; it was' : 'Deleted'}</h3>
+    <section aria-label={created ? 'Value' : 'Previous value'}>
+      <h3>{created ? 'Created with' : answer.from.exists ? 'Value before deletion' : 'Deleted'}</h3>
       {shown !== '' && (
         <div className="field-diff">
           <div>
@@ -149,7 +151,7 @@ function Redacted({ answer }: { answer: DiffAnswer }) {
         </div>
       </div>
       <p className="field-more dim">
-        Values of Secrets never enter the record: only lengths, and keyed fingerprints that tell equal from different.
+        Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.
       </p>
       {entries !== null && <RedactedEntries entries={entries.filter(({ state }) => state !== 'equal')} />}
     </section>

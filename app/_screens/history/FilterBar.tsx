@@ -65,7 +65,7 @@ export function FilterBar({
       )}
       {cluster !== null && (
         <LinkButton href={compareHref(cluster, { prefix: filters.texts.prefix }, shared)} icon="split">
-          Compare moments
+          Compare two times
         </LinkButton>
       )}
       {active.length + (filters.q === '' ? 0 : 1) > 1 && (
@@ -88,5 +88,5 @@ export function FilterBar({
 
 function noiseWords(hides: boolean, significances: readonly string[]): string {
   if (hides || significances.length > 0) return ''
-  return 'A search includes noise'
+  return 'Search includes status and heartbeat writes'
 }

@@ -11,7 +11,6 @@ import { ChangesPanel } from './ChangesPanel'
 import { changeIdText } from './changeId'
 import { ExportMenu } from './ExportMenu'
 import { FilterBar } from './FilterBar'
-import { HistoryTabs } from './HistoryTabs'
 import { type HistoryFilters, looksForSomething, requestParams } from './historyFilters'
 import { useCensus } from './useCensus'
 import { useChangeLog } from './useChangeLog'
@@ -36,7 +35,6 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   const newestEpoch = known?.epoch ?? 1
   return (
     <div className="stack history">
-      <HistoryTabs cluster={cluster} tab="history" />
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={census.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>

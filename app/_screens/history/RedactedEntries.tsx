@@ -6,7 +6,7 @@ const order = { replaced: 0, added: 1, removed: 2, equal: 3 } as const
 export function RedactedEntries({ entries }: { entries: readonly EntryChange[] }) {
   const sorted = [...entries].sort((a, b) => order[a.state] - order[b.state])
   return (
-    <ul className="redacted-entries" aria-label="Entries of the Secret">
+    <ul className="redacted-entries" aria-label="Secret entries">
       {sorted.map(({ name, before, after, state }) => (
         <li key={name} data-state={state}>
           <b className="mono">{name}</b>

@@ -60,10 +60,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
       <>
         <ObjectName change={change} />
         {change.origin === 'resync' && (
-          <small
-            className="resync-tag"
-            title="Reconstructed from the keyspace at the edge of a gap, not seen as it happened"
-          >
+          <small className="resync-tag" title="Reconstructed from the keyspace after a gap">
             resync
           </small>
         )}

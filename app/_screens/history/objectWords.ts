@@ -25,7 +25,7 @@ const irregular: Readonly<Record<string, string>> = {
   ipaddresses: 'IPAddress',
   leasecandidates: 'LeaseCandidate',
   limitranges: 'LimitRange',
-  masterleases: 'Apiserver lease',
+  masterleases: 'API server lease',
   mutatingwebhookconfigurations: 'MutatingWebhookConfiguration',
   networkpolicies: 'NetworkPolicy',
   persistentvolumeclaims: 'PersistentVolumeClaim',

@@ -82,7 +82,12 @@ function seriesOf(
 ): readonly ChartSeries[] {
   return sorts
     .filter((sort) => counts[sort] > 0)
-    .map((sort) => ({ id: sort, name: sort, color: sortColors[sort], points: pointsOf(sort) }))
+    .map((sort) => ({
+      id: sort,
+      name: countWords(sort, counts[sort]),
+      color: sortColors[sort],
+      points: pointsOf(sort),
+    }))
 }
 
 const sumOf = (points: readonly (readonly [number, number | null])[]) =>
@@ -109,7 +114,7 @@ const sortWords: Readonly<Record<Sort, string>> = {
   delete: 'deletes',
   status: 'status',
   heartbeat: 'heartbeat',
-  none: 'without a difference',
+  none: 'no change',
 }
 
 export function countWords(sort: Sort, count: number): string {

@@ -32,7 +32,7 @@ export function AbsentKey({ cluster, name, shown, sentence }: AbsentKeyProps) {
   const found = nearest.data ?? null
   return (
     <EmptyState
-      title="Not in the keyspace at this moment"
+      title="The key did not exist at this time"
       {...(found === null
         ? {}
         : { action: { label: found.label, onAct: () => shown.set({ kind: 'revision', revision: found.revision }) } })}

@@ -43,11 +43,11 @@ export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActi
         <span className="keys-actions">
           {branch !== prefix && (
             <button type="button" className="link" onClick={() => onPrefix(branch)}>
-              {node.kind === 'branch' ? 'Only this branch' : 'Only its branch'}
+              {node.kind === 'branch' ? 'Only this prefix' : 'Only its prefix'}
             </button>
           )}
           <ChangesLink cluster={cluster} prefix={branch}>
-            Changes under it
+            Changes under this prefix
           </ChangesLink>
           <ExportLinks cluster={cluster} what={node.kind === 'branch' ? { prefix: branch } : node.name} at={at} />
         </span>

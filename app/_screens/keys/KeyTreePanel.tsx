@@ -34,14 +34,14 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
   const state =
     useUncovered(cluster, shown, tree.root.error) ??
     queryState(tree.root, {
-      failed: 'The keys could not be read',
+      failed: 'The keys could not be loaded',
       isEmpty: tree.rows.length === 0,
       empty:
         prefix === ''
-          ? { title: 'No keys at this moment' }
+          ? { title: 'No keys at this time' }
           : {
               title: `No key starts with ${prefix}`,
-              children: 'The prefix counts from the first character of the key.',
+              children: 'A prefix must match from the first character of the key.',
               action: { label: 'Show all keys', onAct: () => onPrefix('') },
             },
     })
@@ -85,7 +85,7 @@ function useUncovered(cluster: string, shown: ShownMoment, error: unknown) {
         ? {}
         : {
             action: {
-              label: `Show the nearest recorded moment: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
+              label: `Show the nearest recorded time: ${momentLabel(nearest, Date.now()).toLowerCase()}`,
               onAct: () => shown.set(nearest),
             },
           })}

@@ -24,7 +24,11 @@ export function KeysScreen({ cluster }: { cluster: string }) {
   const sort = parseSort(sortText, sortable) ?? byName
   const tree = useTree({ cluster, at: shown.at, prefix: prefix ?? '', sort, selectedKey: selected?.key ?? null })
   if (known.unknown) {
-    return <EmptyState title={`No cluster named ${cluster} is watched`}>The switcher lists those that are.</EmptyState>
+    return (
+      <EmptyState title={`No cluster named ${cluster} is watched`}>
+        Choose a cluster at the top of the sidebar.
+      </EmptyState>
+    )
   }
   return (
     <div className="stack">

@@ -30,8 +30,8 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
       ? keysSentence(root.data, prefix)
       : root.isError
         ? uncovered
-          ? 'Not recorded at this moment'
-          : 'The keyspace could not be read'
+          ? 'Not recorded at this time'
+          : 'The keyspace could not be loaded'
         : 'Keys'
   return (
     <Verdict
@@ -40,7 +40,7 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
       reasons={
         <>
           <AsOf shown={shown} />
-          {gap !== null && ` Read whole after a gap: ${gap.fromRevision} to ${gap.toRevision} are not recorded.`}
+          {gap !== null && ` Re-read after a gap: ${gap.fromRevision} to ${gap.toRevision} are not recorded.`}
         </>
       }
       actions={

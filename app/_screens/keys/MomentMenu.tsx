@@ -74,9 +74,9 @@ export function MomentMenu({ cluster, shown, onChoose }: MomentMenuProps) {
 
 function readWords(read: Moment | null, typed: string, nowMs: number): string {
   if (typed.trim() === '') return 'Also: now, 2025-11-22 13:20'
-  if (read === null) return 'Neither a revision nor a time'
+  if (read === null) return 'Enter a revision or a time'
   if (read.kind === 'now') return 'Now'
-  return read.kind === 'revision' ? `Revision ${read.revision}` : `At ${formatMoment(read.ms, nowMs)}, local time`
+  return read.kind === 'revision' ? `Revision ${read.revision}` : `At ${formatMoment(read.ms, nowMs)}`
 }
 
 interface ChoiceProps {

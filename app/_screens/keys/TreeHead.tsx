@@ -9,7 +9,7 @@ const columns = [
   { id: 'name', head: 'Name', end: false },
   { id: 'keys', head: 'Keys', end: true },
   { id: 'bytes', head: 'Values', end: true },
-  { id: 'share', head: 'Share of branch', end: false },
+  { id: 'share', head: 'Share of prefix', end: false },
   { id: 'revision', head: 'Revision', end: true },
 ] as const
 
@@ -34,7 +34,7 @@ export function TreeHead({ sort }: { sort: Sort }) {
                 className="sort"
                 data-direction={direction}
                 aria-pressed={chosen}
-                title={chosen ? `${direction}, click to turn around` : undefined}
+                title={chosen ? `${direction}, click to reverse` : undefined}
                 onClick={() => setSort(isDefault ? null : sortText(next), 'replace')}
               >
                 {head}

@@ -51,7 +51,7 @@ type Indent = { readonly paddingLeft: string }
 
 function NodeCells({ row, indent }: { row: TreeRow & { kind: 'branch' | 'key' }; indent: Indent }) {
   const { node } = row
-  const share = `${formatShare(node.share)} of the values of its branch`
+  const share = `${formatShare(node.share)} of the size of its prefix`
   return (
     <>
       <span className="key-name" style={indent}>

@@ -31,7 +31,7 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
         <Time value={value.at} />
         {change !== null && (
           <span className="mid" title={sourceWords[change.atSource]}>
-            , {opWords[change.op]} by {change.manager ?? <span className="dim">a writer not stored</span>}
+            , {opWords[change.op]} by {change.manager ?? <span className="dim">an unknown author</span>}
           </span>
         )}
       </dd>
@@ -58,7 +58,7 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
           <dt>Lease</dt>
           <dd>
             <code title={`${value.leaseId} in decimal`}>{leaseHex(value.leaseId)}</code>
-            <span className="mid">, deleted when it ends</span>
+            <span className="mid">, deleted when it expires</span>
           </dd>
         </>
       )}
@@ -67,6 +67,6 @@ export function ValueFacts({ cluster, name, value }: { cluster: string; name: Ke
 }
 
 const sourceWords = {
-  observed: 'Seen as it happened',
-  bound: 'Not observed: the newest time known up to this revision',
+  observed: 'Observed live',
+  bound: 'Estimated: the latest known time up to this revision',
 } as const

@@ -62,7 +62,7 @@ function Content({ cluster, name, shown }: Omit<ValuePanelProps, 'onClose'>) {
   if (error instanceof ApiProblem && error.code === 'NOT_FOUND') {
     return <AbsentKey cluster={cluster} name={name} shown={shown} sentence={error.detail} />
   }
-  const state = queryState(value, { failed: 'The value could not be read' })
+  const state = queryState(value, { failed: 'The value could not be loaded' })
   if (state !== null || data === undefined) return state
   return (
     <>

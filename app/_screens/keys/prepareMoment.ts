@@ -1,4 +1,4 @@
-import { formatMoment } from '@/app/_client/format'
+import { formatMoment, timeZone } from '@/app/_client/format'
 import type { Cluster, Problem } from '@/lib/contract'
 import { readRevision, readTime } from '@/lib/core/typedTime'
 
@@ -40,7 +40,7 @@ export function readMoment(typed: string, nowMs: number): Moment | null {
   if (/^now$/i.test(text)) return now
   const revision = readRevision(text)
   if (revision !== null) return { kind: 'revision', revision }
-  const time = readTime(text, { nowMs, zone: 'local' })
+  const time = readTime(text, { nowMs, zone: timeZone() })
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 

@@ -74,7 +74,7 @@ export function useSteps(cluster: string, shown: ShownMoment, prefix: string) {
       if (typeof found === 'string') setNote(found)
       else shown.set(found)
     } catch {
-      setNote('The record does not answer')
+      setNote('The history could not be loaded')
     } finally {
       setBusy(false)
     }

@@ -17,7 +17,7 @@ export function BusiestSections({ cluster, around }: { cluster: string; around: 
   return (
     <>
       <Busiest title={`Busiest resources, ${times}`} rows={resources.data} none="plain keys" />
-      <Busiest title={`Busiest writers, ${times}`} rows={managers.data} none="manager not stored" />
+      <Busiest title={`Busiest writers, ${times}`} rows={managers.data} none="author unknown" />
     </>
   )
 }

@@ -1,4 +1,4 @@
-import { formatShare } from '@/app/_client/format'
+import { formatShare, plural } from '@/app/_client/format'
 import type { LeaderChange } from '@/lib/contract'
 
 const titles: Readonly<Record<string, string>> = {
@@ -22,19 +22,35 @@ export function causeWords(kind: string): string {
 /** Likely causes in order, each with its evidence; the bar shows its strength. */
 export function Causes({ causes }: { causes: LeaderChange['causes'] }) {
   if (causes.length === 0) return <p className="incident-none">This change was not analyzed</p>
+  const sorted = causes.toSorted((a, b) => b.score - a.score)
+  const weaker = sorted.slice(SHOWN)
+  return (
+    <>
+      <CauseList causes={sorted.slice(0, SHOWN)} />
+      {weaker.length > 0 && (
+        <details>
+          <summary className="link text-xs">{plural(weaker.length, 'weaker cause')}</summary>
+          <CauseList causes={weaker} />
+        </details>
+      )}
+    </>
+  )
+}
+
+const SHOWN = 2
+
+function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
   return (
     <ol className="incident-causes">
-      {[...causes]
-        .sort((a, b) => b.score - a.score)
-        .map((cause) => (
-          <li key={cause.kind}>
-            <span className="bar" role="img" aria-label={`Evidence strength: ${formatShare(cause.score)}`}>
-              <i style={{ width: `${Math.min(1, Math.max(0, cause.score)) * 100}%` }} />
-            </span>
-            <b>{causeWords(cause.kind)}</b>
-            <p>{cause.evidence}</p>
-          </li>
-        ))}
+      {causes.map((cause) => (
+        <li key={cause.kind}>
+          <span className="bar" role="img" aria-label={`Evidence strength: ${formatShare(cause.score)}`}>
+            <i style={{ width: `${Math.min(1, Math.max(0, cause.score)) * 100}%` }} />
+          </span>
+          <b>{causeWords(cause.kind)}</b>
+          <p>{cause.evidence}</p>
+        </li>
+      ))}
     </ol>
   )
 }

@@ -35,7 +35,7 @@ export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
             No such change was recorded for this cluster.
           </UnknownState>
         ) : selected.error !== null ? (
-          <FailedState title="Leader changes could not be read" error={selected.error} />
+          <FailedState title="Leader changes could not be loaded" error={selected.error} />
         ) : (
           <LoadingState />
         )}
@@ -65,7 +65,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
       onClose={onClose}
       foot={
         <>
-          <LinkButton href={incidentHref(cluster, change.term)}>The whole incident</LinkButton>
+          <LinkButton href={incidentHref(cluster, change.term)}>Open incident</LinkButton>
           <LinkButton href={screenHref(cluster, 'history', { range })}>
             All changes, {formatClock(around.fromMs)} to {formatClock(around.toMs)}
           </LinkButton>

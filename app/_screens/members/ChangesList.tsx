@@ -26,7 +26,7 @@ export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps)
   const rows = query.data ?? []
   const columns = useMemo(() => changeColumns(nowMs), [nowMs])
   const blocked = queryState(query, {
-    failed: 'Leader changes could not be read',
+    failed: 'Leader changes could not be loaded',
     isEmpty: rows.length === 0,
     empty: {
       title: `No leader change seen in ${formatDuration(span.toMs - span.fromMs)}`,

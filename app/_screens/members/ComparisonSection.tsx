@@ -38,8 +38,8 @@ export function ComparisonSection({ cluster, change }: { cluster: string; change
   )
   const loading = [fsync, roundTrip, pending, cpu, changes].some((query) => query.isPending)
   return (
-    <section aria-label="Usual, and the two minutes around">
-      <h3>Usual, and the two minutes around</h3>
+    <section aria-label="Baseline and the two minutes around the change">
+      <h3>Baseline and the two minutes around the change</h3>
       <table className="incident-comparison" data-loading={loading}>
         <thead>
           <tr>

@@ -1,10 +1,9 @@
 'use client'
 
 import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
-import { Legend } from '@/app/_charts/Legend'
 import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { formatBytes, formatShare, formatSpan } from '@/app/_client/format'
 import { type SteadyCluster, useCluster, useMemberStates, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -39,15 +38,9 @@ export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
     [quotaBytes],
   )
   return (
-    <Panel
-      title="Database"
-      note="largest member"
-      actions={<Legend series={series} unit="bytes" />}
-      foot={<Outlook cluster={cluster.name} />}
-      className="database-panel"
-    >
+    <Panel title="Database" note="largest member" foot={<Outlook cluster={cluster.name} />} className="database-panel">
       <ChartScope cluster={cluster.name} marks={marks} gaps={gaps}>
-        <TimeChart
+        <Chart
           label="Database size and the part in use, of the largest member"
           kind="line"
           unit="bytes"
@@ -56,9 +49,9 @@ export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
           thresholds={thresholds}
           state={queryState(size, {
             plot: true,
-            failed: 'The database size could not be read',
+            failed: 'The database size could not be loaded',
             isEmpty: isUnmeasured(series),
-            empty: { title: 'Not measured in this range' },
+            empty: { title: 'No data in this range' },
           })}
         />
       </ChartScope>
@@ -77,6 +70,8 @@ function Outlook({ cluster: name }: { cluster: string }) {
       : `${formatShare(dbSizeBytes / quotaBytes)} of the quota of ${formatBytes(quotaBytes)}`
   const full = quota.fullAt === null ? null : `full in ${formatSpan(Date.parse(quota.fullAt) - nowMs)} at this rate`
   const back =
-    quota.reclaimableBytes === null ? null : `${formatBytes(quota.reclaimableBytes)} would come back by defragmentation`
+    quota.reclaimableBytes === null
+      ? null
+      : `${formatBytes(quota.reclaimableBytes)} can be reclaimed by defragmentation`
   return <span>{[used, full, back].filter((part) => part !== null).join(', ')}</span>
 }

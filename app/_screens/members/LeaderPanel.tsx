@@ -3,13 +3,13 @@
 import { memo, useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
-import { laneWords } from '@/app/_charts/prepareLanes'
 import type { ChartMark } from '@/app/_charts/prepareMarks'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
 import { useMemberStates } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
+import { LinkButton } from '@/app/_ui/Button'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -61,9 +61,9 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
         <>
           <MarkKey />
           {mayAlert && (
-            <a className="link text-xs" href={screenHref(cluster, 'alerts/rules/new', { for: 'leader-changes' })}>
+            <LinkButton icon="alerts" href={screenHref(cluster, 'alerts/rules/new', { for: 'leader-changes' })}>
               Alert on this
-            </a>
+            </LinkButton>
           )}
         </>
       }
@@ -82,7 +82,6 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
               markTitle="Term"
               markWords={(mark) => `term ${termOf(mark) ?? ''}`}
               onOpenMark={open}
-              laneEnd={({ id, now }) => (!order.includes(id) ? 'removed' : now === 'down' ? 'down' : laneWords(now))}
               selectedMarkId={selected === null ? null : `${MARK}${selected.term}`}
             />
           )}

@@ -4,7 +4,6 @@ import { formatDuration } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Verdict } from '@/app/_ui/Verdict'
-import { MembersTabs } from './MembersTabs'
 import { prepareVerdict, type VerdictInput } from './prepareVerdict'
 
 /** A separate component because it reads the database size, which changes often and should not redraw the charts. */
@@ -22,7 +21,6 @@ export function MembersHeadline({
     <Verdict
       tone={tone}
       sentence={sentence}
-      actions={<MembersTabs cluster={name} tab="members" />}
       reasons={
         <>
           {leader !== null && (

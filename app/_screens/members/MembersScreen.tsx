@@ -37,7 +37,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const selected = useSelectedChange(name, term)
   const ordered = useMemo(() => inOrder(members.data ?? []), [members.data])
   const named = useSame(ordered.map(({ id, name: own }) => ({ id, name: own })))
-  const blocked = queryState(members, { failed: 'The members could not be read' })
+  const blocked = queryState(members, { failed: 'The members could not be loaded' })
   if (blocked !== null || cluster === undefined) return <div className="panel">{blocked}</div>
   const hasMembers = ordered.length > 0
   return (
@@ -55,6 +55,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             selected={selected.change}
             onSelect={setTerm}
           />
+          <ChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
           <MembersTable
             cluster={cluster}
             members={ordered}
@@ -66,14 +67,13 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
               <RoundTripPanel cluster={name} members={named} />
               <DatabasePanel cluster={cluster} />
             </div>
-            <ChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
           </Below>
         </WithSide>
       ) : (
         <div className="panel">
           <UnknownState title="No members to show">
             {cluster.source === 'apiserver'
-              ? 'An apiserver does not show the members behind it. Point etcdscope at etcd to see them.'
+              ? 'The API server does not expose etcd members. Connect etcdscope to etcd to see them.'
               : 'Members appear here as soon as one of them responds.'}
           </UnknownState>
         </div>

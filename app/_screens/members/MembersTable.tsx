@@ -3,13 +3,15 @@
 import { useMemo } from 'react'
 import { useIsolation } from '@/app/_charts/Legend'
 import { plural } from '@/app/_client/format'
+import { goTo } from '@/app/_client/navigation'
 import { type SteadyCluster, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useSharedSearch } from '@/app/_client/useUrlState'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { healthOf, type Member } from '@/lib/contract/plain'
+import { healthOf, type Member, screenHref } from '@/lib/contract/plain'
 import { memberColumns } from './memberColumns'
 import { memberMetrics, recently } from './memberMetrics'
 import { memberName } from './memberNames'
@@ -28,7 +30,8 @@ export interface MembersTableProps {
 /** The members as they are now, whatever range the page shows. */
 export function MembersTable({ cluster, members, leaderSince }: MembersTableProps) {
   const { nowMs } = useRange()
-  const { only } = useIsolation()
+  const { only } = useIsolation(members)
+  const shared = useSharedSearch()
   const p99 = (metric: string) => ({ metric, ...recently, stepMs: NOW_STEP_MS, agg: 'p99' as const })
   const fsync = useSeries(cluster.name, p99(memberMetrics.fsync)).data
   const commit = useSeries(cluster.name, p99(memberMetrics.commit)).data
@@ -59,6 +62,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
         rows={chosen.length > 0 ? chosen : rows}
         columns={columns}
         rowKey={({ member }) => member.id}
+        onOpen={({ member }) => goTo(screenHref(cluster.name, 'metrics', { only: member.id }, shared))}
         twoLines
       />
     </Panel>

@@ -2,9 +2,9 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import type { Band, Threshold } from '@/app/_charts/Overlays'
 import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { formatDuration } from '@/app/_client/format'
 import { useActivity, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -19,7 +19,7 @@ interface Bands {
 }
 
 const warnsAt = (seconds: number): readonly Threshold[] => [
-  { value: seconds, label: `warns at ${formatDuration(seconds * 1000)}`, severity: 'warn' },
+  { value: seconds, label: `Warning at ${formatDuration(seconds * 1000)}`, severity: 'warn' },
 ]
 const fsyncWarns = warnsAt(warnsFromSeconds.fsync)
 const commitWarns = warnsAt(warnsFromSeconds.commit)
@@ -72,9 +72,9 @@ function usePageSeries(cluster: string, metric: string, agg: 'p99' | 'max', ever
 function stateOf(query: UseQueryResult<SeriesAnswer>, series: readonly ChartSeries[], title: string) {
   return queryState(query, {
     plot: true,
-    failed: `${title} could not be read`,
+    failed: `${title} could not be loaded`,
     isEmpty: isUnmeasured(series),
-    empty: { title: 'Not measured in this range' },
+    empty: { title: 'No data in this range' },
   })
 }
 
@@ -106,7 +106,7 @@ function LatencyTrack({
   const query = usePageSeries(cluster, metric, 'p99', everyMs)
   const series = useMemo(() => memberSeries(query.data, members, reachMs), [query.data, members, reachMs])
   return (
-    <TimeChart
+    <Chart
       label={`${title} by member${log ? ', logarithmic' : ''}`}
       kind="line"
       unit="seconds"
@@ -126,7 +126,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   const series = useMemo(() => [worstSeries(query.data, 'cluster', 'highest', 'var(--text-2)')], [query.data])
   const title = 'Proposals pending'
   return (
-    <TimeChart
+    <Chart
       label="Proposals pending, the highest of all members"
       kind="area"
       unit="count"
@@ -155,7 +155,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     [query.data, askedMs],
   )
   return (
-    <TimeChart
+    <Chart
       label="Recorded changes per second"
       kind="area"
       unit="1/s"
@@ -165,7 +165,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
       track={{ title: 'Changes/s' }}
       state={queryState(query, {
         plot: true,
-        failed: 'Changes could not be read',
+        failed: 'Changes could not be loaded',
         isEmpty: isUnmeasured(series),
         empty: { title: 'No change in this range' },
       })}

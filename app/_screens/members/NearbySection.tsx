@@ -5,6 +5,7 @@ import { useChanges, useMemberStates, useSeries } from '@/app/_client/queries'
 import { LoadingState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { ChangeLine } from '../history/ChangeLine'
+import { configurationOf, withoutDerived } from '../overview/latelyChanged'
 import { memberMetrics } from './memberMetrics'
 import { windowsOf } from './prepareComparison'
 import { type Nearby, prepareNearby } from './prepareNearby'
@@ -20,23 +21,23 @@ const STEP_MS = 15_000
 export function NearbySection({ cluster, change }: { cluster: string; change: LeaderChange }) {
   const { around, atMs } = windowsOf(change)
   const wide = { from: String(atMs - MEMBER_REACH_MS), to: String(atMs + MEMBER_REACH_MS) }
-  const ask = { significance: ['spec', 'metadata'] } as const
+  const ask = { significance: ['spec', 'metadata'], resource: withoutDerived, limit: 200 } as const
   const before = useChanges(cluster, {
     ...ask,
     from: String(around.fromMs),
     to: String(atMs),
     order: 'desc',
-    limit: ROWS_BEFORE,
   })
   const after = useChanges(cluster, {
     ...ask,
     from: String(atMs + 1),
     to: String(around.toMs),
     order: 'asc',
-    limit: ROWS_AFTER,
   })
-  const changes = [...(before.data?.items ?? []), ...(after.data?.items ?? [])]
-  const hasMore = [before, after].some((query) => (query.data?.nextCursor ?? null) !== null)
+  const earlier = configurationOf(before.data?.items ?? [])
+  const later = configurationOf(after.data?.items.toReversed() ?? [])
+  const changes = [...earlier.slice(0, ROWS_BEFORE), ...later.slice(-ROWS_AFTER)]
+  const hasMore = changes.length < earlier.length + later.length || [before, after].some(({ data }) => data?.nextCursor)
   const states = useMemberStates(cluster, wide)
   const defrag = useSeries(cluster, { metric: memberMetrics.defrag, ...wide, stepMs: STEP_MS, agg: 'rate' })
   const loading = before.data === undefined || after.data === undefined || states.data === undefined

@@ -1,9 +1,8 @@
 'use client'
 
 import { useMemo } from 'react'
-import { Legend } from '@/app/_charts/Legend'
+import { Chart } from '@/app/_charts/Chart'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { memberMetrics } from './memberMetrics'
@@ -22,8 +21,8 @@ export function ProcessorChart({ cluster }: { cluster: string }) {
   if (isUnmeasured(series)) return null
   return (
     <>
-      <Legend title="etcd, of one core" series={series} unit="ratio" bare />
-      <TimeChart label="Processor time of etcd by member" kind="line" unit="ratio" series={series} heightPx={64} />
+      <h3>etcd CPU usage, percent of one core</h3>
+      <Chart label="CPU usage of etcd by member" kind="line" unit="ratio" series={series} heightPx={64} />
     </>
   )
 }

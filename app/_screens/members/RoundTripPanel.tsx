@@ -20,7 +20,7 @@ export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }:
   const query = useSeries(cluster, { metric: memberMetrics.roundTrip, ...recently, stepMs: STEP_MS, agg: 'p99' })
   const rows = useMemo(() => prepareMatrix(query.data, members), [query.data, members])
   const shorts = shortNames(members.map(memberName))
-  const blocked = queryState(query, { failed: 'Round trips could not be read' })
+  const blocked = queryState(query, { failed: 'Round trips could not be loaded' })
   return (
     <Panel title="Peer round trip" note="p99, worst of the last 5 min" flush className="matrix-panel">
       {blocked ??

@@ -17,7 +17,7 @@ export function VersionCell({ member }: { member: Member }) {
     return (
       <span title={version}>
         simulated
-        <small>no real etcd</small>
+        <small>simulated</small>
       </span>
     )
   }

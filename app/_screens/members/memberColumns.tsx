@@ -93,7 +93,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
     latencyColumn('rtt', 'RTT p99', warnsFromSeconds.roundTrip, (row) => row.roundTripSeconds),
     {
       id: 'db',
-      head: 'Database, of quota',
+      head: 'Database / quota',
       width: 'minmax(172px, 1.5fr)',
       sort: ({ member }) => member.dbSizeBytes,
       cell: ({ member }) => <Database member={member} />,

@@ -18,6 +18,16 @@ export function largest(lists: readonly (readonly Point[])[]): readonly Point[] 
   return [...byMoment].sort(([a], [b]) => a - b)
 }
 
+/** The lower median of the known values at each time. */
+export function median(lists: readonly (readonly Point[])[]): readonly Point[] {
+  const byTime = new Map<number, number[]>()
+  for (const [ms, value] of lists.flat())
+    byTime.set(ms, [...(byTime.get(ms) ?? []), ...(value === null ? [] : [value])])
+  return [...byTime]
+    .sort(([a], [b]) => a - b)
+    .map(([ms, values]) => [ms, values.sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? null])
+}
+
 /** The sum of each moment: a series without a value there adds nothing, and where none has one it is unknown. */
 export function summed(lists: readonly (readonly Point[])[]): readonly Point[] {
   const byMoment = new Map<number, number | null>()

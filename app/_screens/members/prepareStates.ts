@@ -38,7 +38,7 @@ export function unobserved(
     const within = standstills.filter((one) => one.fromMs <= toMs + STANDSTILL_MS && one.toMs > fromMs)
     const isOurs = within.some((one) => one.forMs >= (toMs - fromMs) * STANDSTILL_SHARE)
     if (toMs - fromMs <= (isOurs ? STANDSTILL_MS : QUIET_MS)) return
-    const reason = isOurs ? 'not observed: etcdscope stood still' : 'members not observed'
+    const reason = isOurs ? 'not observed: etcdscope was stalled' : 'members not observed'
     gaps.push({ fromMs, toMs, reason })
   }
   let coveredMs = span.fromMs
@@ -49,6 +49,12 @@ export function unobserved(
   }
   add(coveredMs, Math.min(span.toMs, askedMs))
   return gaps
+}
+
+/** The time before etcdscope first connected is not a gap in recording, so it is not hatched. */
+export function withStart(gaps: readonly ChartGap[], connected: string | undefined): readonly ChartGap[] {
+  const startMs = Date.parse(connected ?? '') + QUIET_MS
+  return gaps.map((gap) => (gap.toMs <= startMs ? { ...gap, kind: 'before', reason: 'Recording starts here' } : gap))
 }
 
 export function standstillsOf(answer: SeriesAnswer | undefined): readonly Standstill[] {

@@ -5,6 +5,7 @@ import { recordGaps } from '@/app/_charts/prepareGaps'
 import { Spark } from '@/app/_charts/Spark'
 import { formatCount, formatNumber, formatSpan, plural, splitBytes } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useRefusal } from '@/app/_client/session'
 import { sourceWords } from '@/app/_client/sourceWords'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { CoverageBar } from '@/app/_ui/CoverageBar'
@@ -37,12 +38,12 @@ export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
           <tr>
             <th>Cluster</th>
             <th>Health</th>
-            <th>Leader, since</th>
+            <th>Leader</th>
             <th>Changes/s</th>
-            <th>Database, quota</th>
+            <th>Database / quota</th>
             <th>Workloads</th>
             <th>Alerts</th>
-            <th>Record</th>
+            <th>Recording</th>
           </tr>
         </thead>
         {groupClusters(clusters, group).map(({ title, clusters: inside }) => (
@@ -67,6 +68,7 @@ export function ClusterTable({ clusters, factsOf }: ClusterTableProps) {
 function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts }) {
   const search = useSharedSearch()
   const { nowMs, outer } = useRange()
+  const mayVerify = useRefusal('verify') === null
   const health = clusterHealth(cluster, nowMs)
   const gaps = useMemo(() => recordGaps(cluster, outer), [cluster, outer])
   const held = gaps.filter((gap) => gap.kind !== 'before')
@@ -75,7 +77,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
   return (
     <tr>
       <td>
-        <a className="cluster-name" href={screenHref(cluster.name, 'members', {}, search)}>
+        <a className="cluster-name" href={screenHref(cluster.name, 'overview', {}, search)}>
           <b>{cluster.name}</b>
           <small>
             {[sourceWords(cluster), cluster.demo ? 'demo' : '', ...labelWords(cluster.labels)]
@@ -117,11 +119,13 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
       <td data-label="Alerts">
         <Alerts cluster={cluster.name} alerts={facts.alerts} />
       </td>
-      <td data-label="Record" className="clusters-record">
-        <CoverageBar span={outer} gaps={gaps} label={`Record: ${record}`} />
-        <small className={away ? 'tone-critical' : undefined} title={record}>
-          {record}
-        </small>
+      <td data-label="Recording" className="clusters-record">
+        <a className="clusters-way" href={mayVerify ? screenHref(cluster.name, 'record') : undefined}>
+          <CoverageBar span={outer} gaps={gaps} label={`Recording: ${record}`} />
+          <small className={away ? 'tone-critical' : undefined} title={record}>
+            {record}
+          </small>
+        </a>
       </td>
     </tr>
   )
@@ -141,7 +145,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFa
       title={isWell ? words : undefined}
     >
       {isWell ? (
-        <span className="dim">{formatCount(workloads.counts.total)} Current</span>
+        <span className="dim">{formatCount(workloads.counts.total)} converged</span>
       ) : (
         <>
           <Status tone={tone}>{words}</Status>

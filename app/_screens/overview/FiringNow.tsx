@@ -26,7 +26,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
   const [first] = groups
   return (
     <Panel
-      title="Firing now"
+      title="Firing alerts"
       flush
       actions={
         first !== undefined && (
@@ -36,9 +36,9 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
         )
       }
     >
-      {queryState(query, { failed: 'The alerts could not be read' }) ??
+      {queryState(query, { failed: 'The alerts could not be loaded' }) ??
         (groups.length === 0 ? (
-          <EmptyState title="Nothing fires" />
+          <EmptyState title="No firing alerts" />
         ) : (
           <ul className="firing-now">
             {groups.slice(0, SHOWN).map((group) => (

@@ -60,14 +60,13 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
   const several = clusters.length > 1
   return (
     <Panel
-      title="What changed lately"
-      note={several && isWhole ? 'Configuration only, all clusters' : 'Configuration only'}
+      title="Recent configuration changes"
       flush
       className="lately-panel"
       actions={
         held.waiting > 0 ? (
           <button type="button" className="new-rows" onClick={held.release}>
-            {formatCount(held.waiting)} new, show
+            {formatCount(held.waiting)} new: show
           </button>
         ) : (
           first !== undefined && (
@@ -91,8 +90,8 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
           <ChangeList changes={held.shown} several={several} />
         </div>
       ) : (
-        (queryState(list, { failed: 'The change log could not be read' }) ?? (
-          <EmptyState title="No configuration change in this range">A wider range is at the top right.</EmptyState>
+        (queryState(list, { failed: 'The change log could not be loaded' }) ?? (
+          <EmptyState title="No configuration change in this range">Try a longer time range.</EmptyState>
         ))
       )}
     </Panel>

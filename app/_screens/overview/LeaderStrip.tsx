@@ -51,7 +51,7 @@ export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
     <Panel title="Leader changes" note={'24 h'}>
       <MomentStrip rows={rows} span={{ fromMs: nowMs - DAY_MS, toMs: nowMs }} isLive />
       {still > 0 && (
-        <p className="dim text-xs">None known of {plural(still, rows.length === 0 ? 'cluster' : 'other cluster')}</p>
+        <p className="dim text-xs">No data for {plural(still, rows.length === 0 ? 'cluster' : 'other cluster')}</p>
       )}
     </Panel>
   )

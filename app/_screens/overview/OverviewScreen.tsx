@@ -6,7 +6,7 @@ import { useRefusal } from '@/app/_client/session'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { Below } from '@/app/_ui/Below'
-import { TourLink } from '@/app/_ui/frame/Tour'
+import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Cluster } from '@/lib/contract'
@@ -17,7 +17,6 @@ import { withLabels } from './chooseClusters'
 import { FiringNow } from './FiringNow'
 import { LatelyChanged } from './LatelyChanged'
 import { LeaderStrip } from './LeaderStrip'
-import { RecordPanel } from './RecordPanel'
 import { type KnownFacts, useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
@@ -33,7 +32,7 @@ export function OverviewScreen() {
   const clusters = need === '1' ? worried : labelled
   const seesLeaders = useRefusal('leaderChanges') === null
   const seesGrowth = useRefusal('growth') === null
-  const state = queryState(query, { failed: 'The clusters could not be read' })
+  const state = queryState(query, { failed: 'The clusters could not be loaded' })
   if (state !== null) return <section className="panel">{state}</section>
   if (query.data?.length === 0) {
     return (
@@ -45,15 +44,12 @@ export function OverviewScreen() {
     )
   }
   const { tone, sentence, reasons } = overviewVerdict(labelled, factsOf, nowMs)
+  const demo = clusters.find((cluster) => cluster.demo)
   const fullest = fullestOf(clusters)
   return (
     <>
-      <Verdict
-        tone={tone}
-        sentence={sentence}
-        reasons={reasons === '' ? undefined : reasons}
-        actions={clusters.some(({ demo }) => demo) ? <TourLink /> : undefined}
-      />
+      {demo !== undefined && <DemoBanner cluster={demo.name} />}
+      <Verdict tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <ClusterBar clusters={query.data ?? []} worried={worried.length} />
       <ClusterTable clusters={clusters} factsOf={factsOf} />
       <Below>
@@ -75,7 +71,6 @@ export function OverviewScreen() {
                 nowMs={nowMs}
               />
             )}
-            <RecordPanel clusters={clusters} />
           </div>
         </div>
       </Below>

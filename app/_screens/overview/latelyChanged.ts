@@ -76,3 +76,7 @@ function oncePerKey(cluster: string, changes: readonly Change[]): readonly Latel
   }
   return [...byKey.values()]
 }
+
+/** The same filter for the changes of one cluster, which must be newest first. */
+export const configurationOf = (changes: readonly Change[], count = changes.length): readonly Change[] =>
+  latelyChanged([{ cluster: '', changes }], count).map(({ change }) => change)

@@ -17,7 +17,7 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
     <div className="grid-12">
       <Panel
         title="Epochs"
-        note="a restored or replaced cluster begins a new one"
+        note="a restore or replacement starts a new epoch"
         flush
         className="col-span-12 lg:col-span-5"
       >
@@ -40,7 +40,7 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
             <tbody>
               {epochs.map(({ epoch, fromRevision, toRevision, startedAt, reason }) => (
                 <tr key={epoch}>
-                  <td>{epoch === cluster.epoch ? `${epoch}, the present one` : epoch}</td>
+                  <td>{epoch === cluster.epoch ? `${epoch}, current` : epoch}</td>
                   <td className="num">
                     <Revision value={fromRevision} />
                   </td>

@@ -17,13 +17,13 @@ export function NothingYet({ cluster }: { cluster: Cluster }) {
         action={
           mayTry
             ? {
-                label: 'Try the connection step by step',
+                label: 'Test the connection',
                 onAct: () => goTo(screenHref(cluster.name, 'settings/connect')),
               }
             : undefined
         }
       >
-        {cluster.error ?? 'The record begins with the first answer of the cluster.'}
+        {cluster.error ?? 'Recording starts when the cluster first responds.'}
       </EmptyState>
     </Panel>
   )

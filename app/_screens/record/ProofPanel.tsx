@@ -1,6 +1,7 @@
 'use client'
 
 import { useState } from 'react'
+import { readDateTimeField } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
@@ -23,13 +24,13 @@ export function ProofPanel({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const [span, setSpan] = useState<ProofSpan>('all')
   const [typed, setTyped] = useState('')
-  const start = span === 'from' ? new Date(typed) : startOfSpan(span, nowMs)
+  const start = span === 'from' ? new Date(readDateTimeField(typed)) : startOfSpan(span, nowMs)
   const from = start === null ? 'start' : Number.isNaN(start.getTime()) ? '' : start.toISOString()
   const [head, setHead] = useState('')
   const asked = head.trim()
   const bad = asked !== '' && !isHead(asked)
   return (
-    <Panel title="Proof" note="the hash chain over every stored change, recomputed from the rows">
+    <Panel title="Verification" note="recomputes the hash chain over every stored change">
       <form
         className="proof-ask"
         onSubmit={(event) => {
@@ -38,19 +39,19 @@ export function ProofPanel({ cluster }: { cluster: string }) {
         }}
       >
         <div className="proof-since">
-          <span>Nothing missing</span>
-          <Select label="Since when" value={span} options={proofSpans} onChange={setSpan} />
+          <span>Check for gaps</span>
+          <Select label="Start of the check" value={span} options={proofSpans} onChange={setSpan} />
           {span === 'from' && (
             <input
               type="datetime-local"
-              aria-label="Since this moment"
+              aria-label="Start time"
               value={typed}
               onChange={(event) => setTyped(event.target.value)}
             />
           )}
         </div>
         <label className="proof-head">
-          <span>A head that was written down earlier, if there is one</span>
+          <span>Previous head hash (optional)</span>
           <span className="field">
             <input
               value={head}
@@ -85,12 +86,12 @@ function Outcome({ cluster, check }: { cluster: string; check: Check }) {
   if (check.state === 'running') {
     return (
       <p className="proof-outcome" role="status">
-        <StatusMark tone="progress" /> Reading every change, for <Duration ms={check.elapsedMs} /> so far. The pages
-        stay usable meanwhile.
+        <StatusMark tone="progress" /> Reading every change, for <Duration ms={check.elapsedMs} /> so far. You can keep
+        using other pages.
       </p>
     )
   }
-  if (check.state === 'failed') return <FailedState title="The record could not be checked" error={check.error} />
+  if (check.state === 'failed') return <FailedState title="Verification failed to run" error={check.error} />
   if (check.state !== 'done') return null
   return <Answer cluster={cluster} answer={check.answer} head={check.head} />
 }
@@ -134,7 +135,7 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyAnsw
       )}
       <p className="proof-files">
         <SaveButton name={`${name}.txt`} tone="ink" content={() => proofText(answer, cluster, head)}>
-          Save the proof
+          Download report
         </SaveButton>
         <SaveButton name={`${name}.json`} content={() => JSON.stringify({ cluster, ...answer }, null, 2)}>
           As JSON
@@ -159,8 +160,8 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyAnsw
         </dd>
       </dl>
       <p className="mid">
-        Written down somewhere else, the head proves later that nothing up to here was changed or taken away. The
-        command <code>etcdscope verify</code> compares the newest state with etcd&apos;s own as well.
+        Keep the head hash in another place. It proves later that nothing up to here was changed or removed. The command{' '}
+        <code>etcdscope verify</code> compares the newest state with etcd&apos;s own as well.
       </p>
     </>
   )

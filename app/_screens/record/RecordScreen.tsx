@@ -14,7 +14,9 @@ import './record.css'
 export function RecordScreen({ cluster: name }: { cluster: string }) {
   const { data: cluster, unknown } = useCluster(name)
   if (unknown) {
-    return <EmptyState title={`No cluster named ${name} is watched`}>The switcher lists those that are.</EmptyState>
+    return (
+      <EmptyState title={`No cluster named ${name} is watched`}>Choose a cluster at the top of the sidebar.</EmptyState>
+    )
   }
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence } = recordSentence(cluster)

@@ -34,17 +34,18 @@ export function proofSentence(answer: VerifyAnswer, asked: boolean): Sentence {
     }
   }
   if (audit !== undefined && audit.firstBad !== null) {
-    return { tone: 'critical', sentence: `The audit log was altered by hand, from its page ${audit.firstBad} on` }
+    return { tone: 'critical', sentence: `The audit log was modified, from its page ${audit.firstBad} on` }
   }
   if (asked && chain.holdsHead === false) {
     return {
       tone: 'critical',
-      sentence: 'The chain fits in itself, but does not hold the head that was written down: it was made anew since.',
+      sentence:
+        'The chain is consistent, but does not contain the previous head hash. It was rebuilt after that hash was saved.',
     }
   }
   const checked = `${exactNumber(answer.checkedChanges)} changes and ${exactNumber(answer.checkedValues)} values`
-  const head = asked ? ', and the head written down earlier is still in the chain' : ''
-  return { tone: 'ok', sentence: `Nothing altered, nothing taken away: ${checked} follow from each other${head}` }
+  const head = asked ? ', and the previous head hash is in the chain' : ''
+  return { tone: 'ok', sentence: `The history is intact: ${checked} match the hash chain${head}` }
 }
 
 export interface EpochLine {

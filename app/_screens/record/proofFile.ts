@@ -1,3 +1,4 @@
+import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { VerifyAnswer } from '@/lib/contract'
 import { proofSentence } from './prepareRecord'
 
@@ -28,7 +29,7 @@ export function proofText(answer: VerifyAnswer, cluster: string, askedHead: stri
       ? []
       : [`Earlier head:    ${askedHead}, ${chain.holdsHead ? 'still in the chain' : 'NOT in the chain'}`]),
     '',
-    'To prove later that nothing up to here was changed or taken away, keep this file elsewhere and run:',
+    'To prove later that nothing up to here was changed or removed, keep this file elsewhere and run:',
     `  etcdscope verify --head=${chain.head}`,
     '',
   )
@@ -45,7 +46,7 @@ export function rangeSentence(range: Range): string {
   if (isWhole(range)) return 'Nothing is missing: every change of this time is recorded.'
   if (range.missing.length === 0) return 'Every change was recorded; retention has removed some since.'
   const count = range.missing.length
-  return `${count === 1 ? 'One stretch' : `${count} stretches`} of this time ${count === 1 ? 'is' : 'are'} not recorded.`
+  return `${count === 1 ? 'One interval' : `${count} stretches`} of this time ${count === 1 ? 'is' : 'are'} not recorded.`
 }
 
 export const proofSpans = [
@@ -56,11 +57,10 @@ export const proofSpans = [
 ] as const
 export type ProofSpan = (typeof proofSpans)[number]['value']
 
-/** The local start of this week or month; null where the reader names the moment, or it is the record's own. */
+/** The start of this week or month; null where the reader names the moment, or it is the record's own. */
 export function startOfSpan(span: ProofSpan, nowMs: number): Date | null {
   if (span !== 'monday' && span !== 'month') return null
-  const day = new Date(nowMs)
-  day.setHours(0, 0, 0, 0)
-  day.setDate(span === 'month' ? 1 : day.getDate() - ((day.getDay() + 6) % 7))
-  return day
+  const day = new Date(`${dateTimeField(nowMs)}Z`)
+  day.setUTCDate(span === 'month' ? 1 : day.getUTCDate() - ((day.getUTCDay() + 6) % 7))
+  return new Date(readDateTimeField(`${day.toISOString().slice(0, 10)}T00:00:00`))
 }

@@ -1,8 +1,8 @@
 'use client'
 
 import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -24,25 +24,26 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
     <section className="panel" aria-label="Writes over time">
       <div className="activity-controls">
         <Segmented label="Measure" value={metric} options={metricOptions} onChange={setMetric} />
-        <Segmented label="Stacked by" value={by} options={byOptions} onChange={setBy} />
+        <Segmented label="Group by" value={by} options={byOptions} onChange={setBy} />
         <span className="activity-shown">
           {shownWords(series, query.data)}
-          <Select label="How many" value={top} options={topOptions} onChange={setTop} />
+          <Select label="Number of series" value={top} options={topOptions} onChange={setTop} />
         </span>
       </div>
       <div className="activity-body">
         <div className="activity-chart">
-          <TimeChart
+          <Chart
             label={`${metric === 'bytes' ? 'Bytes' : 'Changes'} per second by ${byOptions.find(({ value }) => value === by)?.label.toLowerCase()}`}
             kind="stacked"
             unit={unit}
             series={series}
             heightPx={236}
             markTags
+            legend={false}
             stale={query.isError && query.data !== undefined}
             state={queryState(query, {
               plot: true,
-              failed: 'The activity could not be read',
+              failed: 'The activity could not be loaded',
               isEmpty: series.every((one) => one.total === 0),
               empty: { title: 'Nothing was written in this range' },
             })}

@@ -10,7 +10,7 @@ export function ActivityTable({ series, unit }: { series: readonly ActivitySerie
   const cursorMs = useCursor()
   const total = useTotal(series)
   return (
-    <table className="plain-table activity-table" aria-label="Rate and share of each">
+    <table className="plain-table activity-table" aria-label="Rate and share by series">
       <thead>
         <tr>
           <th scope="col">{cursorMs === null ? 'Now' : `At ${formatClock(cursorMs)}`}</th>
@@ -24,7 +24,7 @@ export function ActivityTable({ series, unit }: { series: readonly ActivitySerie
       </thead>
       <tbody>
         {series.toReversed().map((one) => (
-          <Row key={one.id} series={one} unit={unit} total={total} />
+          <Row key={one.id} series={one} all={series} unit={unit} total={total} />
         ))}
       </tbody>
       <tfoot>
@@ -38,8 +38,15 @@ export function ActivityTable({ series, unit }: { series: readonly ActivitySerie
   )
 }
 
-function Row({ series, unit, total }: { series: ActivitySeries; unit: string; total: number | null }) {
-  const { isFaded, toggle, only } = useIsolation()
+interface RowProps {
+  readonly series: ActivitySeries
+  readonly all: readonly ActivitySeries[]
+  readonly unit: string
+  readonly total: number | null
+}
+
+function Row({ series, all, unit, total }: RowProps) {
+  const { isFaded, toggle, only } = useIsolation(all)
   const value = useReading(series)
   return (
     <tr data-faded={isFaded(series.id)} data-selected={only.includes(series.id)}>

@@ -28,7 +28,7 @@ export function FightsPanel({ cluster }: { cluster: string }) {
   }
   return (
     <Panel
-      title="Writers that fight"
+      title="Field manager conflicts"
       note={data.truncated ? `in ${examined}` : 'each reverts what the other set'}
       flush
     >

@@ -29,12 +29,12 @@ export function KeysHeatPanel({ cluster }: { cluster: string }) {
   )
   return (
     <Panel
-      title="Keys by time"
+      title="Busiest keys"
       note={`changes per ${formatSpan(query.data?.stepMs ?? stepMs)}, the busiest ${rows.length}${query.data?.total === undefined ? '' : ` of ${query.data.total}`}`}
       actions={<HeatScale rows={rows} />}
     >
       {queryState(query, {
-        failed: 'The keys could not be read',
+        failed: 'The keys could not be loaded',
         isEmpty: rows.length === 0,
         empty: { title: 'Nothing was written in this range' },
       }) ?? (

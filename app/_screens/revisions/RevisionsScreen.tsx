@@ -28,7 +28,11 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
   const verdict = revisionsVerdict({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
   if (known.unknown) {
-    return <EmptyState title={`No cluster named ${cluster} is watched`}>The switcher lists those that are.</EmptyState>
+    return (
+      <EmptyState title={`No cluster named ${cluster} is watched`}>
+        Choose a cluster at the top of the sidebar.
+      </EmptyState>
+    )
   }
   return (
     <div className="stack">

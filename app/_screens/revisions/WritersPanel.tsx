@@ -14,7 +14,7 @@ import { useActivityChoice } from './useActivityChoice'
 
 const heads = { resource: 'Resource', namespace: 'Namespace', manager: 'Manager', key: 'Key' } as const
 
-/** Who writes most, and what it costs a day. Follows what the chart above is stacked by. */
+/** Top writers most, and what it costs a day. Follows what the chart above is stacked by. */
 export function WritersPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const choice = useActivityChoice()
@@ -25,7 +25,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   return (
     <Panel title="Who writes" note={`by ${by}, per day at the rate of this range`} flush>
       {queryState(query, {
-        failed: 'The ledger could not be read',
+        failed: 'The writers could not be loaded',
         isEmpty: query.data?.length === 0,
         empty: { title: 'Nothing was written in this range' },
       }) ?? (

@@ -13,7 +13,7 @@ export interface ActivitySeries extends ChartSeries {
 const unnamed: Readonly<Record<string, string>> = {
   resource: 'no resource',
   namespace: 'no namespace',
-  manager: 'manager not stored',
+  manager: 'author unknown',
 }
 
 /** Counts per bucket as rates per second. The newest bucket is still filling, so it has no rate yet. */

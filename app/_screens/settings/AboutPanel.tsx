@@ -15,7 +15,7 @@ export function AboutPanel() {
     <Panel title="About" className="col-span-12 lg:col-span-7">
       {about.data === undefined ? (
         about.isError ? (
-          <FailedState title="Not known at the moment" error={about.error} onRetry={about.refetch} />
+          <FailedState title="Unknown" error={about.error} onRetry={about.refetch} />
         ) : (
           <LoadingState />
         )
@@ -37,11 +37,11 @@ export function AboutPanel() {
           <dd>
             <code>{about.data.store.location.replace(/^file:/, '')}</code>
           </dd>
-          <dt>Its own metrics</dt>
+          <dt>Metrics endpoint</dt>
           <dd>
             <code>/metrics</code>, with a{' '}
             <a className="link" href={endpointHref('grafanaDashboard', {})} download>
-              dashboard for Grafana
+              Grafana dashboard
             </a>
           </dd>
           {about.data.clusters.map(({ name, endpoints, tls }) => (
@@ -49,7 +49,7 @@ export function AboutPanel() {
               <dt>Cluster {name}</dt>
               <dd>
                 {endpoints.length === 0 ? (
-                  <span className="dim">its own etcd, or an apiserver: no endpoint is set</span>
+                  <span className="dim">No endpoint is configured</span>
                 ) : (
                   <>
                     <code>{endpoints.join(', ')}</code>

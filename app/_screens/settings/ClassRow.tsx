@@ -56,13 +56,13 @@ export function ClassRow({ words, answer, totalBytes, keptMs, freed, onChange }:
       <td className="num" data-label="Changes">
         <Count value={cost?.changes ?? null} />
       </td>
-      <td className="num" data-label="Size, about">
+      <td className="num" data-label="Estimated size">
         <Bytes value={cost?.bytes ?? null} />
         <span className="retention-share">
           <ShareBar share={totalBytes === 0 ? 0 : (cost?.bytes ?? 0) / totalBytes} />
         </span>
       </td>
-      <td className="retention-since" data-label="Whole since">
+      <td className="retention-since" data-label="Complete since">
         {since !== null ? (
           <Time value={since} as="moment" />
         ) : cost?.oldest == null ? (

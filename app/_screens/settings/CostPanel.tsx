@@ -23,22 +23,26 @@ export function CostPanel({ cluster }: { cluster: string }) {
   const most = Math.max(1, own?.resources[0]?.bytesPerDay ?? 0)
   return (
     <Panel
-      title="What the record grows by"
+      title="Storage growth"
       note={
-        own === undefined ? undefined : own.overMs < DAY_MS ? `a day, from the last ${formatSpan(own.overMs)}` : 'a day'
+        own === undefined
+          ? undefined
+          : own.overMs < DAY_MS
+            ? `per day, based on the last ${formatSpan(own.overMs)}`
+            : 'a day'
       }
       flush
     >
-      {queryState(query, { failed: 'What the record costs could not be read' }) ?? (
+      {queryState(query, { failed: 'The storage growth could not be loaded' }) ?? (
         <table className="plain-table growth">
           <thead>
             <tr>
               <th scope="col">Resource</th>
               <th scope="col" className="num">
-                Changes a day
+                Changes per day
               </th>
               <th scope="col" className="num">
-                Size a day, about
+                Estimated size per day
               </th>
             </tr>
           </thead>

@@ -10,9 +10,9 @@ import type { RetentionAnswer } from '@/lib/contract'
 export function LastRunPanel({ answer }: { answer: RetentionAnswer }) {
   const run = answer.lastRun
   return (
-    <Panel title="Last run" note="each hour, and soon after a change here" className="col-span-12 lg:col-span-5">
+    <Panel title="Last run" note="runs hourly and after the policy changes" className="col-span-12 lg:col-span-5">
       {run === null ? (
-        <EmptyState title="It has not run yet">Without a policy there is nothing to do.</EmptyState>
+        <EmptyState title="It has not run yet">No retention policy is set.</EmptyState>
       ) : (
         <>
           {run.problem !== null && (
@@ -29,13 +29,13 @@ export function LastRunPanel({ answer }: { answer: RetentionAnswer }) {
             <dd>
               <Count value={run.removedChanges} />
             </dd>
-            <dt>Keys gone whole</dt>
+            <dt>Keys removed</dt>
             <dd>
               <Count value={run.removedKeys} />
             </dd>
             <dt>Freed</dt>
             <dd>
-              <Bytes value={run.freedBytes} />, which the database file takes for what comes next
+              <Bytes value={run.freedBytes} />, which the database reuses
             </dd>
           </dl>
         </>

@@ -27,7 +27,7 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
     >
       {data === undefined ? (
         isError ? (
-          <FailedState title="The rules could not be read" error={error} onRetry={refetch} />
+          <FailedState title="The rules could not be loaded" error={error} onRetry={refetch} />
         ) : (
           <LoadingState />
         )

@@ -31,7 +31,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
       }
       foot={
         fixed ? (
-          <p>{refusal ?? 'The configuration file says so, and only there it can be changed.'}</p>
+          <p>{refusal ?? 'This policy is set in the configuration file.'}</p>
         ) : (
           <SaveRetention
             cluster={cluster}
@@ -55,10 +55,10 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
               Changes
             </th>
             <th scope="col" className="num">
-              Size, about
+              Estimated size
             </th>
             <th scope="col" className="retention-since">
-              Whole since
+              Complete since
             </th>
           </tr>
         </thead>
@@ -77,7 +77,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
           <tr>
             <th scope="row">
               Database
-              <small>beyond it the oldest goes first, class by class from the top</small>
+              <small>above this size, the oldest changes are removed first, by class from the top</small>
             </th>
             <td data-label="At most">
               {fixed ? (
@@ -85,7 +85,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
                   ?.label ?? 'no limit')
               ) : (
                 <Select
-                  label="Size of the database at most"
+                  label="Maximum database size"
                   value={choiceOf(draft.maxDatabaseBytes)}
                   options={sizeOptions(answer.policy.maxDatabaseBytes)}
                   onChange={(value) => setDraft({ ...draft, maxDatabaseBytes: limitOf(value) })}
@@ -110,7 +110,7 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
 }
 
 function noteOf({ source, archived }: RetentionAnswer): string {
-  if (archived) return 'an archived cluster: only what is set here applies'
+  if (archived) return 'archived cluster: only this policy applies'
   if (source === 'file') return 'set in the configuration file'
-  return source === 'screen' ? 'set here' : 'nothing is set: everything is kept'
+  return source === 'screen' ? 'set here' : 'no policy: everything is kept'
 }

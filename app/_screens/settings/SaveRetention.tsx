@@ -24,8 +24,7 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
     mutationFn: () => ask('setRetention', { cluster, body: draft }),
     onSuccess: (answer) => client.setQueryData(['retention', cluster], answer),
   })
-  if (!changed)
-    return <p className="mid">Another time for a class shows what it would free, before anything is saved.</p>
+  if (!changed) return <p className="mid">Change a retention period to preview how much space it frees.</p>
   const told = preview.isPlaceholderData ? undefined : preview.data
   const removes = told !== undefined && told.changes > 0
   const confirming = asked === draft && removes
@@ -35,15 +34,15 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
         {told === undefined
           ? preview.isError
             ? problemSentence(preview.error)
-            : 'Counting what it would free …'
+            : 'Estimating the space to free …'
           : `${previewSentence(told)}${told.note === null ? '' : ` ${told.note}`}`}
-        {confirming && ' It cannot be brought back.'}
+        {confirming && ' This cannot be undone.'}
       </p>
       <div className="retention-buttons">
         <Button onClick={onDiscard}>Discard</Button>
         {confirming ? (
           <Button tone="danger" disabled={save.isPending} onClick={() => save.mutate()}>
-            Save and remove it
+            Save and remove
           </Button>
         ) : (
           <Button

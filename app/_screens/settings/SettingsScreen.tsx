@@ -10,7 +10,6 @@ import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionSentence } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
-import { SettingsTabs } from './SettingsTabs'
 import './settings.css'
 
 /** How long what is kept, what that costs, and what runs here. */
@@ -18,11 +17,13 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useRetention(name)
   if (unknown) {
-    return <EmptyState title={`No cluster named ${name} is watched`}>The switcher lists those that are.</EmptyState>
+    return (
+      <EmptyState title={`No cluster named ${name} is watched`}>Choose a cluster at the top of the sidebar.</EmptyState>
+    )
   }
   if (retention.data === undefined) {
     if (!retention.isError) return <LoadingState />
-    return <FailedState title="The settings could not be read" error={retention.error} onRetry={retention.refetch} />
+    return <FailedState title="The settings could not be loaded" error={retention.error} onRetry={retention.refetch} />
   }
   const answer = retention.data
   const { tone, sentence } = retentionSentence(answer)
@@ -31,8 +32,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       <Verdict
         tone={tone}
         sentence={sentence}
-        actions={<SettingsTabs cluster={name} tab="" />}
-        reasons="The newest version of a live key is never removed, and what is removed is written down in the record."
+        reasons="The current version of a key is never removed. Every removal is logged in the hash chain."
       />
       {/* Made anew when the policy changes elsewhere: a draft starts from what is in force. */}
       <RetentionPanel key={JSON.stringify(answer.policy)} cluster={name} answer={answer} />

@@ -27,7 +27,7 @@ export const classWords: readonly ClassWords[] = [
     what: 'leases, endpoints, and rewrites that changed nothing',
   },
   { class: 'events', field: 'eventsMs', title: 'Events', what: 'Kubernetes Events' },
-  { class: 'status', field: 'statusMs', title: 'Status', what: 'what controllers observe and derive' },
+  { class: 'status', field: 'statusMs', title: 'Status', what: 'status written by controllers' },
   {
     class: 'configuration',
     field: 'configurationMs',
@@ -50,7 +50,7 @@ const ages: readonly { readonly ms: number | null; readonly label: string }[] = 
   { ms: 365 * dayMs, label: '1 year' },
   { ms: 2 * 365 * dayMs, label: '2 years' },
   { ms: 7 * 365 * dayMs, label: '7 years' },
-  { ms: null, label: 'for ever' },
+  { ms: null, label: 'forever' },
 ]
 
 const gib = 2 ** 30
@@ -96,7 +96,7 @@ export function limitOf(value: string): number | null {
 export function ageWords(ms: number | null): string {
   const known = ages.find((age) => age.ms === ms)
   if (known !== undefined) return known.label
-  if (ms === null) return 'for ever'
+  if (ms === null) return 'forever'
   const days = ms / dayMs
   if (days >= 1 && Number.isInteger(days)) return `${formatCount(days)} days`
   return `${formatCount(Math.round((ms / hourMs) * 10) / 10)} hours`
@@ -121,20 +121,20 @@ export const keepsAll = (policy: RetentionPolicy): boolean => Object.values(poli
 export function retentionSentence(answer: RetentionAnswer): { tone: StatusTone; sentence: string } {
   const { policy, lastRun, usedBytes } = answer
   const size = `the database uses ${formatBytes(usedBytes)}`
-  if (lastRun?.problem != null) return { tone: 'warn', sentence: `Retention could not do all it should; ${size}` }
+  if (lastRun?.problem != null) return { tone: 'warn', sentence: `Retention is incomplete; ${size}` }
   if (keepsAll(policy)) return { tone: 'ok', sentence: `Everything is kept; ${size}` }
   const limited = classWords.filter(({ field }) => policy[field] !== null)
   const parts = limited.map(({ title, field }) => `${title.toLowerCase()} ${ageWords(policy[field])}`)
-  const ageSentence = parts.length === 0 ? 'Everything fits a size' : `Kept: ${parts.join(', ')}`
-  const rest = limited.length > 0 && limited.length < classWords.length ? ', the rest for ever' : ''
+  const ageSentence = parts.length === 0 ? 'The database is limited by size' : `Kept: ${parts.join(', ')}`
+  const rest = limited.length > 0 && limited.length < classWords.length ? ', the rest forever' : ''
   return { tone: 'ok', sentence: `${ageSentence}${rest}; ${size}` }
 }
 
 /** "About 312,400 changes, 24.1 MiB, would go." */
 export function previewSentence(preview: RetentionPreview): string {
-  if (preview.changes === 0) return 'Nothing that is recorded now would go.'
+  if (preview.changes === 0) return 'Nothing would be removed now.'
   const changes = preview.changes === 1 ? '1 change' : `${formatCount(preview.changes)} changes`
-  return `${changes}, about ${formatBytes(preview.bytes)}, would go.`
+  return `${changes}, about ${formatBytes(preview.bytes)}, would be removed.`
 }
 
 /** From when on every change of a class is there: newer epochs hide older ones. */

@@ -63,7 +63,7 @@ export function ValueView(props: ValueViewProps) {
     )
   }
   if (value.valueBytes === 0) {
-    return <EmptyState title="The value is empty">The key exists, with a value of no bytes.</EmptyState>
+    return <EmptyState title="The value is empty">The value is empty.</EmptyState>
   }
   return <Tabs {...props} />
 }
@@ -105,7 +105,7 @@ function Tabs({ cluster, name, at, epoch, param, value }: ValueViewProps) {
       {value.note !== null && <p className="mid value-note">{value.note}</p>}
       {shown?.truncated === true && <p className="mid value-note">{truncatedSentence(shown)}</p>}
       {asksRaw && shown === undefined ? (
-        queryState(raw, { failed: 'The stored bytes could not be read' })
+        queryState(raw, { failed: 'The stored bytes could not be loaded' })
       ) : shown === undefined ? null : tab === 'hex' ? (
         <Hex value={shown} />
       ) : (

@@ -24,7 +24,7 @@ export function DeletionsPanel({ cluster }: { cluster: string }) {
   const hanging = (data ?? []).filter(({ since }) => nowMs - Date.parse(since) > HANGS_MS)
   if (hanging.length === 0) return null
   return (
-    <Panel title="Hangs in deletion" note="asked for, and still there" flush>
+    <Panel title="Stuck in deletion" flush>
       <table className="plain-table deletions">
         <thead>
           <tr>

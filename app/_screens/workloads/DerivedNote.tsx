@@ -9,8 +9,8 @@ export function DerivedNote({ through, revision }: { through: string; revision: 
   if (BigInt(through) + LIVE_LAG >= BigInt(revision)) return null
   return (
     <StaleNote>
-      worked out up to revision <Revision value={through} /> of <Revision value={revision} />: an older database is
-      being read again
+      computed up to revision <Revision value={through} /> of <Revision value={revision} />: older history is being
+      processed
     </StaleNote>
   )
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { StepChart } from '@/app/_charts/StepChart'
+import { Chart } from '@/app/_charts/Chart'
 import { StepSpark } from '@/app/_charts/StepSpark'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
@@ -34,16 +34,23 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: F
   const series = useMemo(() => notCurrentSeries(whole?.notCurrent ?? []), [whole?.notCurrent])
   const columns = useMemo(() => groupColumns(by), [by])
   return (
-    <Panel className="summary-panel" title="Not Current over time" note="click a moment: the list as it was then" flush>
+    <Panel
+      className="summary-panel"
+      title="Not converged over time"
+      note="click the chart to see the list at that time"
+      flush
+    >
       <div className="summary-chart">
-        <StepChart
-          label="Workloads that were not Current, over time"
+        <Chart
+          kind="step"
+          unit="count"
+          label="Workloads that had not converged, over time"
           series={series}
           filled="notCurrent"
           endMs={endMs}
           heightPx={84}
           onPick={(ms) => zoomTo({ fromMs: span.fromMs, toMs: ms })}
-          state={queryState(query, { plot: true, failed: 'The summary could not be read' })}
+          state={queryState(query, { plot: true, failed: 'The summary could not be loaded' })}
         />
       </div>
       <div className="summary-by">
@@ -67,7 +74,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: F
           onOpen={({ label }) => {
             if (label !== null) actions.setList(by, [label])
           }}
-          empty={<p className="summary-none">No workload lived in this range.</p>}
+          empty={<p className="summary-none">No workloads in this range.</p>}
         />
       )}
     </Panel>
@@ -91,7 +98,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
     {
       id: 'notCurrent',
       narrow: 'side',
-      head: 'Not Current',
+      head: 'Not converged',
       cell: ({ counts }) => (
         <span
           title={Object.entries(counts)
@@ -120,7 +127,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
     ...(['p50Ms', 'p90Ms', 'p99Ms'] as const).map(
       (part): Column<WorkloadGroup> => ({
         id: part,
-        head: { p50Ms: 'Half within', p90Ms: '90% within', p99Ms: '99% within' }[part],
+        head: { p50Ms: 'Median', p90Ms: 'p90', p99Ms: 'p99' }[part],
         cell: ({ converge }) => {
           const ms = converge[part]
           return ms === null ? (
@@ -153,7 +160,7 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   const { endMs } = useEnd()
   return (
     <StepSpark
-      label={`Not Current in ${labelOf(group)}: ${notCurrent(group.counts)} at the end`}
+      label={`Not converged in ${labelOf(group)}: ${notCurrent(group.counts)} at the end`}
       actual={group.notCurrent}
       endMs={endMs}
       heightPx={20}

@@ -26,8 +26,8 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const bad = list === undefined ? undefined : list.counts.total - list.counts.Current
   const views: readonly { readonly value: View; readonly label: string }[] = [
     { value: 'all', label: `All${count(list?.counts.total)}` },
-    { value: 'notCurrent', label: `Not Current${count(bad)}` },
-    { value: 'insight', label: `With insight${count(list?.withInsight)}` },
+    { value: 'notCurrent', label: `Not converged${count(bad)}` },
+    { value: 'insight', label: `With findings${count(list?.withInsight)}` },
   ]
   return (
     <Chips>

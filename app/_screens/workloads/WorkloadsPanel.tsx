@@ -36,7 +36,7 @@ export function WorkloadsPanel({ cluster, query, listed, onClear }: WorkloadsPan
   return (
     <Panel
       className="workloads-panel"
-      title="Desired against actual"
+      title="Desired versus actual"
       note={`over ${formatDuration(span.toMs - span.fromMs)}`}
       flush
       foot={
@@ -47,20 +47,20 @@ export function WorkloadsPanel({ cluster, query, listed, onClear }: WorkloadsPan
               {data.more ? ', the first of those that match' : shown === 1 ? ' workload listed' : ' workloads listed'}
             </span>
             <DerivedNote through={data.derivedThrough} revision={data.revision} />
-            {query.isError && <StaleNote>old: the list could not be read again</StaleNote>}
+            {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}
           </>
         )
       }
     >
       {(data === undefined && isNotCovered(query.error) ? <NotCovered problem={query.error} /> : null) ??
         queryState(query, {
-          failed: 'The workloads could not be read',
+          failed: 'The workloads could not be loaded',
           isEmpty: shown === 0,
           empty:
             onClear === undefined
               ? {
-                  title: 'No workloads at this moment',
-                  children: 'Deployments, Jobs and the like appear as soon as they are recorded.',
+                  title: 'No workloads at this time',
+                  children: 'Deployments, Jobs and other workloads appear as soon as they are recorded.',
                 }
               : { title: 'No workload matches', action: { label: 'Clear the filters', onAct: onClear } },
         }) ?? (

@@ -38,7 +38,7 @@ export function WorkloadsScreen({ cluster }: { cluster: string }) {
   const narrowed = narrows(filters) || viewOf(filters) !== 'all'
   return (
     <div className="stack workloads">
-      {uncovered && <Verdict keepsLine tone="unknown" sentence="Not recorded at this moment" />}
+      {uncovered && <Verdict keepsLine tone="unknown" sentence="Not recorded at this time" />}
       {verdict !== null ? (
         <Verdict
           keepsLine

@@ -10,9 +10,9 @@ export const groups = ['notCurrent', 'insight', 'current'] as const
 export type Group = (typeof groups)[number]
 
 export const groupWords: Readonly<Record<Group, string>> = {
-  notCurrent: 'Not Current',
-  insight: 'Current, with an insight',
-  current: 'Current',
+  notCurrent: 'Not converged',
+  insight: 'Converged, with findings',
+  current: 'Converged',
 }
 
 export type ListRow =
@@ -74,18 +74,18 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
       counts.total === 1
         ? `The one workload${match} ${when === '' ? 'is' : 'was'}`
         : `All ${plural(counts.total, 'workload')}${match} ${are}`
-    const reasons = withInsight === 0 ? '' : `${plural(withInsight, 'carries', 'carry')} an insight.`
-    return { tone: 'ok', sentence: `${all} Current${then}`, reasons }
+    const reasons = withInsight === 0 ? '' : `${plural(withInsight, 'has', 'have')} findings.`
+    return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
   const worst = [...list.items].filter((item) => item.status !== 'Current').sort((a, b) => byWorst(a, b, endMs))
   const named = worst.slice(0, NAMED).map((item) => standing(item, endMs))
   const rest = bad - named.length
   const more = rest > 0 && named.length > 0 ? ` ${plural(rest, 'more', 'more')}.` : ''
-  const insights = calm === 0 ? '' : ` ${calm} more ${calm === 1 ? 'carries' : 'carry'} an insight.`
+  const insights = calm === 0 ? '' : ` ${calm} ${calm === 1 ? 'other has' : 'others have'} findings.`
   const shared = sharedInsight(list.items)
   return {
     tone: worstTone(worst.map((item) => statusTone(item, endMs))),
-    sentence: `${bad} of ${plural(counts.total, 'workload')}${match} ${bad === 1 ? (when === '' ? 'is' : 'was') : are} not Current${then}`,
+    sentence: `${bad} of ${plural(counts.total, 'workload')}${match} ${bad === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
     reasons: `${shared}${named.length === 0 ? '' : `${named.join('; ')}.`}${more}${insights}`.trim(),
   }
 }

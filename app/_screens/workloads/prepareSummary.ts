@@ -34,10 +34,10 @@ export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly Outc
 export function convergeWords({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
   if (count === 0 || p50Ms === null) return 'No pod template converged in this range'
   if (count === 1) return `1 pod template converged, in ${formatDuration(p50Ms)}`
-  const most = p90Ms === null || count < 10 ? '' : `, 9 of 10 within ${formatDuration(p90Ms)}`
-  return `${plural(count, 'pod template')} converged, half of them within ${formatDuration(p50Ms)}${most}`
+  const most = p90Ms === null || count < 10 ? '' : `, p90 ${formatDuration(p90Ms)}`
+  return `${plural(count, 'pod template')} converged, median ${formatDuration(p50Ms)}${most}`
 }
 
 export function notCurrentSeries(points: WorkloadGroup['notCurrent']): readonly ChartSeries[] {
-  return [{ id: 'notCurrent', name: 'not Current', points, color: 'var(--chart-1)', holds: true }]
+  return [{ id: 'notCurrent', name: 'not converged', points, color: 'var(--chart-1)', holds: true }]
 }

@@ -59,7 +59,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <NameCell item={item} />,
     text: (item) => `${item.kind} ${item.name}`,
     sort: (item) => item.name,
-    rest: { narrow: 'title', width: 'minmax(126px, 1.1fr)' },
+    rest: { narrow: 'title', width: 'minmax(150px, 1.2fr)' },
   }),
   of({
     id: 'namespace',
@@ -69,7 +69,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     ),
     text: (item) => item.namespace ?? '',
     sort: (item) => item.namespace,
-    rest: { width: 'minmax(96px, 0.7fr)' },
+    rest: { width: 'minmax(116px, 0.8fr)' },
   }),
   of({
     id: 'actual',
@@ -84,26 +84,29 @@ export const workloadColumns: readonly Column<ListRow>[] = [
   }),
   of({
     id: 'steps',
-    head: 'Desired, actual',
+    head: 'Replicas',
     cell: (item) => <StepsCell item={item} />,
     text: () => '',
-    rest: { width: 'minmax(100px, 1.2fr)', narrow: 'off' },
+    rest: { width: 'minmax(100px, 0.8fr)', narrow: 'off' },
   }),
   of({
     id: 'reason',
-    head: 'Reason',
+    head: 'Reason and findings',
     cell: (item) => <ReasonCell item={item} />,
-    text: (item) => [item.reason, item.message].filter((part) => part !== null).join(': '),
+    text: (item) =>
+      [item.reason, item.message, ...item.insights.map(({ message }) => message)]
+        .filter((part) => part !== null)
+        .join(': '),
     sort: (item) => item.reason,
-    rest: { narrow: 'line', width: 'minmax(110px, 1.15fr)' },
+    rest: { narrow: 'line', width: 'minmax(220px, 2.6fr)' },
   }),
   of({
     id: 'insights',
-    head: 'Insights, ours',
+    head: 'Findings',
     cell: (item) => <InsightsCell item={item} />,
     text: (item) => item.insights.map(({ message }) => message).join(' '),
     sort: (item) => (item.insights.length === 0 ? null : -item.insights.length),
-    rest: { narrow: 'line', width: 'minmax(130px, 1.6fr)' },
+    rest: { narrow: 'line', width: 'minmax(130px, 1.6fr)', optional: true },
   }),
   of({
     id: 'since',
@@ -111,11 +114,11 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <SinceCell item={item} />,
     text: (item) => item.since,
     sort: (item) => -Date.parse(item.since),
-    rest: { width: '80px' },
+    rest: { width: '100px' },
   }),
   of({
     id: 'usual',
-    head: 'Usual time',
+    head: 'Usual duration',
     cell: (item) => <UsualCell item={item} />,
     text: (item) => digits(item.usualConvergeMs),
     sort: (item) => item.usualConvergeMs,
@@ -127,7 +130,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <RolloutCell item={item} />,
     text: (item) => (item.lastRollout === null ? '' : `${item.lastRollout.startedAt} ${item.lastRollout.outcome}`),
     sort: (item) => (item.lastRollout === null ? null : -Date.parse(item.lastRollout.startedAt)),
-    rest: { narrow: 'off', width: 'minmax(136px, 0.8fr)' },
+    rest: { narrow: 'off', width: '124px' },
   }),
   of({
     id: 'generation',
@@ -205,17 +208,16 @@ function StepsCell({ item }: CellProps) {
   )
 }
 
-/** Of a workload that is Current, only a stated reason is worth the eye; what it says of itself is on hover. */
+/** Kubernetes' reason, then the most severe finding or else Kubernetes' message. */
 function ReasonCell({ item }: CellProps) {
-  const { status, reason, message } = item
-  if (reason === null && (status === 'Current' || message === null)) return null
+  const { status, reason, message, insights } = item
+  if (reason === null && (status === 'Current' || message === null)) return <InsightsCell item={item} />
+  const finding = insights.find(({ severity }) => severity === 'warning') ?? insights[0]
+  const all = [message, ...insights.map((one) => one.message)].filter((text) => text !== null)
   return (
-    <>
-      <span className={status === 'Current' ? 'mid' : undefined} title={reason ?? undefined}>
-        {reason ?? message}
-      </span>
-      {reason !== null && message !== null && <small title={message}>{message}</small>}
-    </>
+    <div className="workload-reason" title={all.join('\n')}>
+      {reason !== null && <b>{reason}</b>} <span className="mid">{finding?.message ?? message}</span>
+    </div>
   )
 }
 
@@ -256,14 +258,15 @@ function RolloutCell({ item }: CellProps) {
   if (rollout === null) return <span className="dim">none</span>
   const { tone, words } = outcomeWords[rollout.outcome]
   const took = rollout.convergedMs === null ? words : formatDuration(rollout.convergedMs)
-  const usual = item.usualConvergeMs === null ? 'no usual time yet' : `usually ${formatDuration(item.usualConvergeMs)}`
+  const usual = item.usualConvergeMs === null ? undefined : `Usually ${formatDuration(item.usualConvergeMs)}`
   return (
     <>
-      <span className="mid" title={took}>
-        <Time value={rollout.startedAt} nowMs={endMs} />,{' '}
-        <span className={tone === 'critical' ? 'tone-critical' : undefined}>{took}</span>
+      <span className={tone === 'critical' ? 'tone-critical' : 'mid'} title={usual}>
+        {took}
       </span>
-      <small>{usual}</small>
+      <small>
+        <Time value={rollout.startedAt} nowMs={endMs} />
+      </small>
     </>
   )
 }

@@ -77,7 +77,7 @@ export function activeFilters(filters: WorkloadFilters): readonly ActiveFilter[]
 }
 
 function valueWords(value: string): string {
-  if (value === NOT_CURRENT) return 'not Current'
+  if (value === NOT_CURRENT) return 'not converged'
   return value.startsWith('-') ? `not ${value.slice(1)}` : value
 }
 

@@ -41,11 +41,11 @@ export const worstTone = (tones: readonly StatusTone[]): StatusTone =>
   tones.reduce<StatusTone>((worst, tone) => (ranks[tone] < ranks[worst] ? tone : worst), 'ok')
 
 export const insightWords: Readonly<Record<InsightKind, string>> = {
-  PodsImage: 'Image not pulled',
-  PodsCrashing: 'Pods crash',
+  PodsImage: 'Image pull failed',
+  PodsCrashing: 'Pods crashing',
   PodsUnschedulable: 'Pods not scheduled',
-  PodsRefused: 'Pods refused',
-  PodsGated: 'Pods held by a gate',
+  PodsRefused: 'Pod creation denied',
+  PodsGated: 'Pods scheduling-gated',
   PodsNotReady: 'Pods not ready',
   PodsFailed: 'Pods failed',
   NodeNotReady: 'Node not ready',
@@ -56,10 +56,10 @@ export const insightWords: Readonly<Record<InsightKind, string>> = {
   VolumePending: 'Volume not bound',
   RolloutPaused: 'Rollout paused',
   CronJobMissed: 'Schedule missed',
-  CronJobFailing: 'Runs fail',
-  JobLong: 'Runs longer than before',
+  CronJobFailing: 'Jobs failing',
+  JobLong: 'Running longer than usual',
   Flapping: 'Flapping',
-  StaleConfig: 'Runs an old configuration',
+  StaleConfig: 'Outdated configuration',
 }
 
 export const outcomeWords: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {

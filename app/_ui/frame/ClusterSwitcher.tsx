@@ -3,9 +3,11 @@
 import { plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useOfClusters } from '@/app/_client/queries'
+import { useRefusal } from '@/app/_client/session'
 import { sourceWords } from '@/app/_client/sourceWords'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import type { Cluster } from '@/lib/contract'
+import { screenHref } from '@/lib/contract/plain'
 import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 import { type Place, placePath, places } from './places'
@@ -25,15 +27,17 @@ export function ClusterSwitcher({ cluster, place }: { cluster: string | null; pl
   const data = useOfClusters(shownOf)
   const clusters = data ?? []
   const chosen = clusters.find((one) => one.name === cluster)
+  const mayConnect = useRefusal('checkConnection') === null
+  const first = cluster ?? clusters[0]?.name
   const title = cluster ?? 'All clusters'
   const note = cluster === null ? (data === undefined ? ' ' : plural(data.length, 'cluster')) : (chosen?.words ?? ' ')
-  const target = place?.ofCluster === true ? place : places[1]
+  const target = place ?? places[0]
   return (
     <Menu
       label="Clusters"
       align="start"
       trigger={
-        <button type="button" className="switcher" title="Switch the cluster">
+        <button type="button" className="switcher" title="Switch cluster">
           <span className="glyph" aria-hidden="true">
             {clusterGlyph(cluster)}
           </span>
@@ -46,7 +50,7 @@ export function ClusterSwitcher({ cluster, place }: { cluster: string | null; pl
       }
     >
       <MenuLabel>Clusters</MenuLabel>
-      <MenuItem onSelect={() => goTo(`${place?.ofAllPath ?? '/'}${search}`)}>All clusters</MenuItem>
+      <MenuItem onSelect={() => goTo(`${place?.ofAllPath ?? '/clusters'}${search}`)}>All clusters</MenuItem>
       {clusters.map((one) => (
         <MenuItem
           key={one.name}
@@ -56,6 +60,9 @@ export function ClusterSwitcher({ cluster, place }: { cluster: string | null; pl
           {one.name}
         </MenuItem>
       ))}
+      {mayConnect && first !== undefined && (
+        <MenuItem onSelect={() => goTo(screenHref(first, 'settings/connect'))}>Connect a cluster…</MenuItem>
+      )}
     </Menu>
   )
 }

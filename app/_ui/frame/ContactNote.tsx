@@ -14,13 +14,13 @@ export function ContactNote() {
   return (
     <div className="contact-note" role="status">
       <StatusMark tone="warn" />
-      <b>etcdscope does not answer.</b>
+      <b>etcdscope is not responding.</b>
       <span>
-        {asOfMs === 0 ? 'Nothing was read yet' : `What is shown is as of ${formatClock(asOfMs)}`}
-        {leftS === null ? ', trying again' : `, trying again in ${leftS} s`}
+        {asOfMs === 0 ? 'No data was loaded yet' : `Showing data as of ${formatClock(asOfMs)}`}
+        {leftS === null ? ', retrying' : `, retrying in ${leftS} s`}
       </span>
       <button type="button" className="link" onClick={retryNow}>
-        Try now
+        Retry now
       </button>
     </div>
   )

@@ -1,45 +1,50 @@
 'use client'
 
-import dynamic from 'next/dynamic'
 import { usePathname } from 'next/navigation'
-import { type ReactNode, useEffect, useMemo, useState } from 'react'
+import { Fragment, type ReactNode, useEffect, useMemo, useState } from 'react'
+import { flushSync } from 'react-dom'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { CursorProvider } from '@/app/_charts/cursor'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
 import { useContact } from '@/app/_client/live/contact'
 import { followLinks } from '@/app/_client/navigation'
-import { useLeaderChanges, useOfClusters } from '@/app/_client/queries'
+import { useLeaderChanges, useOfClusters, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
+import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
 import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
+import { CommandPalette } from './CommandPalette'
 import { ContactNote } from './ContactNote'
 import { Header } from './Header'
-import { type Place, placeOf } from './places'
+import { PlaceTabs } from './PlaceTabs'
+import { hasRange, type Place, placeOf } from './places'
 import { Rail } from './Rail'
-import { Ruler } from './Ruler'
 import { Tour } from './Tour'
 
-/** Loaded while the reader's hand is on its way to it: see Header. */
-const loadPalette = async () => (await import('./CommandPalette')).CommandPalette
-const CommandPalette = dynamic(loadPalette, { ssr: false })
+/** These screens chart what is measured at the members, so their automatic range starts when that began. */
+const measuredPlaces = ['overview', 'members', 'metrics']
 
-/** Rail, header and ruler around every screen; one range, one x scale and one cursor for all that stands inside. */
+/** The sidebar and header around every screen. All charts inside share one range and one cursor. */
 export function Frame() {
   const pathname = usePathname()
-  const found = useMemo(() => findScreen(pathname), [pathname])
+  const only = useOnlyCluster()
+  const landing = pathname === '/' ? only : null
+  const found = useMemo(
+    (): FoundScreen | null => (landing ? { path: 'overview', cluster: landing, parts: [] } : findScreen(pathname)),
+    [pathname, landing],
+  )
   const cluster = found?.cluster ?? null
   const place = placeOf(found)
   const { asOfMs } = useContact()
   const [finding, setFinding] = useState(false)
-  const [wasFinding, setWasFinding] = useState(false)
-  if (finding && !wasFinding) setWasFinding(true)
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (event.key.toLowerCase() !== 'k' || !(event.ctrlKey || event.metaKey)) return
       event.preventDefault()
-      setFinding((open) => !open)
+      // The input must have the focus before the next keystroke.
+      flushSync(() => setFinding((open) => !open))
     }
     document.addEventListener('keydown', onKey)
     return () => document.removeEventListener('keydown', onKey)
@@ -49,10 +54,10 @@ export function Frame() {
   useEffect(() => {
     if (path !== undefined) loadScreen(path)
   }, [path])
-  // An address without a screen is answered by the server, with a page of its own.
+  // The server responds to an unknown address with a page of its own.
   if (found === null) return null
   return (
-    <RangeProvider key={cluster} cluster={cluster}>
+    <RangeProvider cluster={cluster} fits={measuredPlaces.includes(place?.id ?? '') ? 'members' : 'history'}>
       <CursorProvider>
         <a className="skip" href="#main">
           Skip to content
@@ -62,38 +67,50 @@ export function Frame() {
             <Rail cluster={cluster} place={place} />
           </nav>
           <div className="app-body">
-            <Header
-              title={place?.title ?? 'Not found'}
-              cluster={cluster}
-              place={place}
-              onFind={() => setFinding(true)}
-              onNearFind={() => void loadPalette()}
-            />
-            <Title cluster={cluster} place={place} />
-            <ContactNote />
-            {cluster === null ? (
+            <PageScope cluster={cluster}>
+              <Header
+                title={place?.title ?? 'Not found'}
+                cluster={cluster}
+                place={place}
+                hasRange={hasRange(found.path)}
+                onFind={() => setFinding(true)}
+              />
+              <Title cluster={cluster} place={place} />
+              <ContactNote />
               <main id="main">
-                <Settled found={found} />
+                {landing === undefined ? <LoadingState /> : <Content found={found} place={place} />}
               </main>
-            ) : (
-              <OfCluster key={cluster} cluster={cluster}>
-                <Settled found={found} />
-              </OfCluster>
-            )}
+            </PageScope>
           </div>
         </div>
-        {wasFinding && <CommandPalette open={finding} onOpenChange={setFinding} cluster={cluster} />}
+        <CommandPalette open={finding} onOpenChange={setFinding} cluster={cluster} />
       </CursorProvider>
     </RangeProvider>
   )
 }
 
-function Settled({ found }: { found: FoundScreen }) {
-  if (!useRange().isSettled) return <LoadingState />
+function Content({ found, place }: { found: FoundScreen; place: Place | null }) {
+  const { cluster, path } = found
+  const { isSettled } = useRange()
+  const zone = useTimeZone()
+  const isKnown = useOfClusters((clusters) => clusters.some(({ name }) => name === cluster))
+  if (cluster !== null && isKnown === false) {
+    return (
+      <UnknownState title={`No cluster is named ${cluster}`}>Choose a cluster at the top of the sidebar.</UnknownState>
+    )
+  }
   return (
     <>
-      <Tour cluster={found.cluster} />
-      <Screen found={found} />
+      {cluster !== null && place !== null && <PlaceTabs cluster={cluster} place={place} path={path} />}
+      {isSettled ? (
+        // The key formats every time again when the zone changes.
+        <Fragment key={zone}>
+          <Tour cluster={cluster} />
+          <Screen found={found} />
+        </Fragment>
+      ) : (
+        <LoadingState />
+      )}
     </>
   )
 }
@@ -103,28 +120,16 @@ function Title({ cluster, place }: { cluster: string | null; place: Place | null
   return <title>{parts.join(' · ')}</title>
 }
 
-function OfCluster({ cluster, children }: { cluster: string; children: ReactNode }) {
-  const range = useRange()
-  const isKnown = useOfClusters((clusters) => clusters.some(({ name }) => name === cluster))
-  const changes = useLeaderChanges(cluster, range.outerParams, {
-    enabled: useRefusal('leaderChanges') === null && range.isSettled,
-  })
-  const marks = useMemo(() => leaderMarks(changes.data ?? []), [changes.data])
-  if (isKnown === false) {
-    return (
-      <main id="main">
-        <UnknownState title={`No cluster is named ${cluster}`}>
-          The switcher at the top left lists those that are watched.
-        </UnknownState>
-      </main>
-    )
-  }
+/** Marks the leader changes on every chart of the page. */
+function PageScope({ cluster, children }: { cluster: string | null; children: ReactNode }) {
+  const { params, isSettled } = useRange()
+  const zone = useTimeZone()
+  const enabled = useRefusal('leaderChanges') === null && isSettled && cluster !== null
+  const changes = useLeaderChanges(cluster ?? '', params, { enabled }).data
+  const marks = useMemo(() => leaderMarks(changes ?? []), [changes, zone])
   return (
-    <>
-      {range.isSettled ? <Ruler cluster={cluster} marks={marks} /> : <div className="ruler" />}
-      <ChartScope cluster={cluster} marks={marks}>
-        <main id="main">{children}</main>
-      </ChartScope>
-    </>
+    <ChartScope cluster={cluster} marks={marks}>
+      {children}
+    </ChartScope>
   )
 }

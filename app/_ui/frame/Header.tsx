@@ -2,6 +2,10 @@
 
 import { Dialog } from 'radix-ui'
 import { useState } from 'react'
+import { ZoomButtons } from '@/app/_charts/ZoomButtons'
+import { useRange } from '@/app/_client/range'
+import { useSession } from '@/app/_client/session'
+import { useTimeZone } from '@/app/_client/useTimeZone'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { IconButton } from '../Button'
 import { Icon } from '../Icon'
@@ -16,8 +20,7 @@ interface HeaderProps {
   readonly cluster: string | null
   readonly place: Place | null
   readonly onFind: () => void
-  /** The pointer or the focus is on the search. */
-  readonly onNearFind: () => void
+  readonly hasRange: boolean
 }
 
 const axes = [
@@ -26,31 +29,36 @@ const axes = [
 ] as const
 
 /** Where you are, search, axis, range, live: in the same place on every screen. */
-export function Header({ title, cluster, place, onFind, onNearFind }: HeaderProps) {
+export function Header({ title, cluster, place, onFind, hasRange }: HeaderProps) {
   const [state, update] = useUrlState()
+  const zone = useTimeZone()
+  const { isSettled } = useRange()
+  const namespaces = useSession().data?.user?.namespaces?.join(', ')
   return (
     <header className="header">
       <NarrowMenu cluster={cluster} place={place} />
       <h1>{title}</h1>
-      <div className="header-controls">
-        <button
-          type="button"
-          className="find"
-          aria-keyshortcuts="Control+K"
-          onClick={onFind}
-          onPointerEnter={onNearFind}
-          onFocus={onNearFind}
-        >
-          <Icon name="search" size={14} />
-          <span>Search or jump to</span>
-          <kbd>Ctrl K</kbd>
-        </button>
-        {cluster !== null && (
-          <Segmented label="X axis" value={state.axis} options={axes} onChange={(axis) => update({ axis })} />
-        )}
-        <RangePicker />
-        <LiveSwitch />
-      </div>
+      {namespaces !== undefined && (
+        <small className="header-scope" title={`You can see only these namespaces: ${namespaces}`}>
+          Namespaces: {namespaces}
+        </small>
+      )}
+      {/* The controls appear together, because they show times and their widths depend on the range. */}
+      {zone !== null && isSettled && (
+        <div className="header-controls">
+          <button type="button" className="find" aria-keyshortcuts="Control+K" onClick={onFind}>
+            <Icon name="search" size={14} />
+            <span>Search or jump to</span>
+            <kbd>Ctrl K</kbd>
+          </button>
+          {cluster !== null && hasRange && (
+            <Segmented label="X axis" value={state.axis} options={axes} onChange={(axis) => update({ axis })} />
+          )}
+          {hasRange && <ZoomButtons />}
+          {hasRange && <RangePicker zone={zone} />}
+          <LiveSwitch hasRange={hasRange} />
+        </div>
+      )}
     </header>
   )
 }

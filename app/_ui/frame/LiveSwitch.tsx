@@ -3,43 +3,42 @@
 import { formatClock } from '@/app/_client/format'
 import { useContact } from '@/app/_client/live/contact'
 import { useStreamState } from '@/app/_client/live/LiveProvider'
+import { useRange } from '@/app/_client/range'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Icon } from '../Icon'
 
-/** "Live", "As of 13:58:40" or "Paused at 14:02:11"; pausing is part of the link. */
-export function LiveSwitch() {
+/** Says whether the page follows the clock. Pausing is part of the URL. */
+export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
   const [{ pausedAtMs }, update] = useUrlState()
+  const { following, state } = useRange()
   const stream = useStreamState()
   const { asOfMs } = useContact()
-  const paused = pausedAtMs !== null
-  const toggle = () => update({ pausedAtMs: paused ? null : Math.floor(Date.now() / 1000) * 1000 })
-  const words = paused
-    ? `Paused at ${formatClock(pausedAtMs)}`
-    : asOfMs !== null
-      ? asOfMs === 0
-        ? 'Not connected'
-        : `As of ${formatClock(asOfMs)}`
-      : stream === 'polling'
-        ? 'Every 10 s'
-        : 'Live'
+  const isStopped = pausedAtMs !== null || (hasRange && !following)
+  const toggle = () => {
+    if (!isStopped) return update({ pausedAtMs: Math.floor(Date.now() / 1000) * 1000 })
+    update({ pausedAtMs: null, zoom: null, ...(state.range.kind === 'absolute' && { range: lastHour }) })
+  }
+  const words = () => {
+    if (pausedAtMs !== null) return `Paused at ${formatClock(pausedAtMs)}`
+    if (asOfMs !== null) return asOfMs === 0 ? 'Not connected' : `As of ${formatClock(asOfMs)}`
+    if (isStopped) return 'Fixed range'
+    return stream === 'polling' ? 'Every 10 s' : 'Live'
+  }
+  const hint = stream === 'polling' ? 'A proxy blocks live updates, so the page polls' : 'Pause live updates'
   return (
     <button
       type="button"
       className="btn live-btn"
       data-tone="plain"
       data-stream={stream}
-      aria-pressed={!paused}
-      title={
-        paused
-          ? 'Go on live'
-          : stream === 'polling'
-            ? 'Something on the way to etcdscope breaks live answers'
-            : 'Pause here'
-      }
+      aria-pressed={!isStopped}
+      title={isStopped ? 'Resume live updates' : hint}
       onClick={toggle}
     >
-      {paused ? <Icon name="pause" size={14} /> : <i className="live-dot" />}
-      <span suppressHydrationWarning>{words}</span>
+      {isStopped ? <Icon name="pause" size={14} /> : <i className="live-dot" />}
+      <span>{words()}</span>
     </button>
   )
 }
+
+const lastHour = { kind: 'relative', duration: '1h' } as const

@@ -37,19 +37,19 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
               {one.id === 'alerts' && <AlertCount cluster={target} />}
             </>
           )
-          if (one.ofCluster && target === null) {
+          if (target === null && one.id !== 'overview') {
             return clusters === undefined || clusters.length === 0 ? null : (
               <Menu
                 key={one.id}
                 label={one.title}
                 align="start"
                 trigger={
-                  <button type="button" title={`${one.title} of which cluster?`}>
+                  <button type="button" title={`${one.title}: choose a cluster`}>
                     {inside}
                   </button>
                 }
               >
-                <MenuLabel>{one.title} of</MenuLabel>
+                <MenuLabel>Cluster</MenuLabel>
                 {one.ofAllPath !== undefined && (
                   <MenuItem
                     onSelect={() => {
@@ -98,8 +98,8 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
 
 const namesOf = (clusters: readonly Cluster[]) => clusters.map(({ name }) => name)
 
-const away = { tone: 'critical', title: 'Not connected', detail: 'etcdscope does not answer' } as const
-const asking = { tone: 'unknown', title: 'Recorder', detail: 'asking' } as const
+const away = { tone: 'critical', title: 'Not connected', detail: 'etcdscope is not responding' } as const
+const asking = { tone: 'unknown', title: 'Collector', detail: 'loading' } as const
 
 function Recorder({ cluster }: { readonly cluster: string | null }) {
   const { asOfMs } = useContact()

@@ -18,7 +18,7 @@ export function AlertCount({ cluster }: CountProps) {
   const worst = gravest(alerts)
   if (worst === null) return null
   return (
-    <span className="rail-count" title={`${plural(alerts.length, 'alert')} firing, the gravest ${worst}`}>
+    <span className="rail-count" title={`${plural(alerts.length, 'alert')} firing, highest severity ${worst}`}>
       <StatusMark tone={severityTone[worst]} />
       {formatCount(alerts.length)}
       <span className="visually-hidden"> firing</span>
@@ -48,7 +48,7 @@ function NotCurrent({ counts }: { readonly counts: readonly StatusCounts[] }) {
   return (
     <span
       className="rail-count"
-      title={`${formatCount(bad)} of ${formatCount(sum('total'))} workloads are not Current`}
+      title={`${formatCount(bad)} of ${formatCount(sum('total'))} workloads have not converged`}
     >
       <StatusMark tone={sum('Failed') > 0 ? 'critical' : 'progress'} />
       {formatCount(bad)}

@@ -1,13 +1,15 @@
 'use client'
 
 import { Popover } from 'radix-ui'
-import { type FormEvent, useState } from 'react'
-import { formatMoment } from '@/app/_client/format'
+import { type FormEvent, useMemo, useState } from 'react'
+import { dateTimeField, formatMoment, readDateTimeField } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { durationLabel, MIN_SPAN_MS, offeredDurations, type RangeState, type UrlState } from '@/app/_client/urlState'
+import { chooseTimeZone, type TimeZone, zoneName } from '@/app/_client/useTimeZone'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Button } from '../Button'
 import { Icon } from '../Icon'
+import { Segmented } from '../Segmented'
 
 export function rangeLabel(state: RangeState, nowMs: number): string {
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
@@ -16,11 +18,19 @@ export function rangeLabel(state: RangeState, nowMs: number): string {
   return `${short(span.fromMs)} to ${short(span.toMs)}`
 }
 
-/** Relative ranges by a click, absolute ones by two fields; a zoom can be left here too. */
-export function RangePicker() {
+const HOUR_MS = 3_600_000
+
+/** The time range and the time zone. */
+export function RangePicker({ zone }: { zone: TimeZone }) {
   const [, update] = useUrlState()
   const range = useRange()
   const { state } = range
+  const hour = Math.floor(range.span.toMs / HOUR_MS)
+  const localName = useMemo(() => zoneName('local', hour * HOUR_MS), [hour])
+  const zones = [
+    { value: 'local', label: `Local (${localName})` },
+    { value: 'utc', label: 'UTC' },
+  ] as const
   const [open, setOpen] = useState(false)
   const choose = (change: Partial<UrlState>) => {
     update({ zoom: null, ...change })
@@ -29,38 +39,45 @@ export function RangePicker() {
   return (
     <Popover.Root open={open} onOpenChange={setOpen}>
       <Popover.Trigger asChild>
-        <button type="button" className="btn range-btn" data-tone="plain" suppressHydrationWarning>
+        <button type="button" className="btn range-btn" data-tone="plain">
           <Icon name="clock" size={14} />
-          <span className="range-long" suppressHydrationWarning>
-            {rangeLabel(state, range.nowMs)}
-          </span>
-          <span className="range-short" aria-hidden="true" suppressHydrationWarning>
+          {!range.isChosen && <span className="dim range-auto">Auto</span>}
+          <span className="range-long">{rangeLabel(state, range.nowMs)}</span>
+          <span className="range-short" aria-hidden="true">
             {state.zoom === null && state.range.kind === 'relative'
               ? state.range.duration
               : rangeLabel(state, range.nowMs)}
           </span>
+          <span className="dim">{zone === 'utc' ? 'UTC' : localName}</span>
           <Icon name="down" size={14} />
         </button>
       </Popover.Trigger>
       <Popover.Portal>
         <Popover.Content className="menu range-menu" align="end" sideOffset={4} collisionPadding={8} aria-label="Range">
-          {state.zoom !== null && (
-            <button type="button" className="menu-item" onClick={() => choose({})}>
-              Leave the zoom
-            </button>
-          )}
+          <button
+            type="button"
+            className="menu-item"
+            aria-pressed={!range.isChosen}
+            onClick={() => choose({ range: null })}
+          >
+            Auto: fit the data
+          </button>
           {offeredDurations.map((duration) => (
             <button
               key={duration}
               type="button"
               className="menu-item"
-              aria-pressed={state.range.kind === 'relative' && state.range.duration === duration}
+              aria-pressed={range.isChosen && state.range.kind === 'relative' && state.range.duration === duration}
               onClick={() => choose({ range: { kind: 'relative', duration } })}
             >
               {durationLabel(duration)}
             </button>
           ))}
+          <div className="range-form">
+            <Segmented label="Time zone" value={zone} options={zones} onChange={chooseTimeZone} />
+          </div>
           <AbsoluteRange
+            key={zone}
             span={range.span}
             onChoose={(fromMs, toMs) => choose({ range: { kind: 'absolute', fromMs, toMs }, pausedAtMs: null })}
           />
@@ -70,22 +87,16 @@ export function RangePicker() {
   )
 }
 
-/** What `<input type="datetime-local">` takes: local time, to the second. */
-function fieldText(ms: number): string {
-  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000)
-  return local.toISOString().slice(0, 19)
-}
-
 interface AbsoluteProps {
   readonly span: { readonly fromMs: number; readonly toMs: number }
   readonly onChoose: (fromMs: number, toMs: number) => void
 }
 
 function AbsoluteRange({ span, onChoose }: AbsoluteProps) {
-  const [from, setFrom] = useState(() => fieldText(span.fromMs))
-  const [to, setTo] = useState(() => fieldText(span.toMs))
-  const fromMs = Date.parse(from)
-  const toMs = Date.parse(to)
+  const [from, setFrom] = useState(() => dateTimeField(span.fromMs))
+  const [to, setTo] = useState(() => dateTimeField(span.toMs))
+  const fromMs = readDateTimeField(from)
+  const toMs = readDateTimeField(to)
   const valid = toMs - fromMs >= MIN_SPAN_MS
   const submit = (event: FormEvent) => {
     event.preventDefault()
@@ -102,7 +113,7 @@ function AbsoluteRange({ span, onChoose }: AbsoluteProps) {
         <input type="datetime-local" step="1" value={to} onChange={(event) => setTo(event.target.value)} />
       </label>
       <Button type="submit" tone="ink" disabled={!valid}>
-        Show
+        Apply
       </Button>
       {!valid && <p className="dim">The end must be after the start.</p>}
     </form>

@@ -1,10 +1,9 @@
 'use client'
 
 import dynamic from 'next/dynamic'
-import { useClusters } from '@/app/_client/queries'
+import { useRefusal } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
-import { LinkButton } from '../Button'
 
 const TourStop = dynamic(async () => (await import('./TourStop')).TourStop, { ssr: false })
 
@@ -16,10 +15,17 @@ export function Tour({ cluster }: { cluster: string | null }) {
   )
 }
 
-/** Where a demo runs, the way into the tour; else nothing. */
-export function TourLink() {
-  const demo = useClusters().data?.find((cluster) => cluster.demo)
-  return demo === undefined ? null : (
-    <LinkButton href={screenHref(demo.name, 'revisions', { tour: 'revision' })}>Show me around</LinkButton>
+/** Says that a cluster is the demo. */
+export function DemoBanner({ cluster }: { cluster: string }) {
+  return (
+    <aside className="demo-banner" aria-label="Demo">
+      <span>
+        <b>{cluster}</b> is a demo cluster with generated data and failures.
+      </span>
+      {useRefusal('checkConnection') === null && (
+        <a href={screenHref(cluster, 'settings/connect')}>Connect your own cluster</a>
+      )}
+      <a href={screenHref(cluster, 'revisions', { tour: 'revision' })}>Take the tour</a>
+    </aside>
   )
 }

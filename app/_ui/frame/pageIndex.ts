@@ -1,3 +1,4 @@
+import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { type Grant, type RouteName, refusalOf, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 import { placePath, placesOf } from './places'
@@ -23,6 +24,17 @@ interface Part {
 }
 
 const parts: readonly Part[] = [
+  { title: 'Compare', icon: 'split', screen: 'compare', words: 'diff rollback restore', asks: 'compare' },
+  ...metricPanels.map(
+    ({ id, title, group }): Part => ({
+      title,
+      icon: 'metrics',
+      screen: 'metrics',
+      params: { panel: id },
+      words: `${group} metrics chart`,
+      asks: 'series',
+    }),
+  ),
   {
     title: 'Pods on old configuration',
     icon: 'workloads',
@@ -60,17 +72,17 @@ const parts: readonly Part[] = [
   },
   { title: 'Redaction', icon: 'settings', screen: 'settings', words: 'secrets hide mask', asks: 'redaction' },
   {
-    title: 'People and tokens',
+    title: 'Users and tokens',
     icon: 'user',
     screen: 'settings/people',
-    words: 'users access sign in password api token',
+    words: 'people access sign in password api token',
     asks: 'users',
   },
   {
-    title: 'Who changed what in etcdscope',
+    title: 'Operator log',
     icon: 'settings',
     screen: 'settings/log',
-    words: 'operator log audit',
+    words: 'who changed what audit',
     asks: 'operatorLog',
   },
   { title: 'Alert rules', icon: 'alerts', screen: 'alerts/rules', words: 'thresholds conditions', asks: 'alertRules' },
@@ -90,17 +102,17 @@ const parts: readonly Part[] = [
     asks: 'channels',
   },
   {
-    title: 'Prove that nothing is missing',
+    title: 'Integrity',
     icon: 'check',
     screen: 'record',
-    words: 'proof verify hash chain audit gaps complete',
+    words: 'record missing proof prove verify hash chain audit gaps complete',
     asks: 'verify',
   },
   {
-    title: 'What fills the database',
+    title: 'Database growth',
     icon: 'revisions',
     screen: 'revisions',
-    words: 'growth quota space size full',
+    words: 'fills quota space size full',
     asks: 'growth',
   },
 ]
@@ -116,16 +128,16 @@ export function findPages(given: {
   const words = text.split(/\s+/).filter((word) => word !== '')
   const fits = (said: string) => words.every((word) => said.toLowerCase().includes(word))
   const places = placesOf(who)
-    .filter(({ ofCluster, title }) => (!ofCluster || cluster !== null) && fits(title))
+    .filter(({ id, title }) => (id === 'overview' || cluster !== null) && fits(title))
     .map((place) => ({
       title: place.title,
-      note: place.ofCluster ? (cluster ?? '') : 'all clusters',
+      note: cluster ?? 'all clusters',
       icon: place.icon,
       href: placePath(place, cluster),
     }))
   const named = clusters
     .filter((name) => words.length > 0 && fits(name))
-    .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'members') }))
+    .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
   const found = parts
     .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && fits(`${part.title} ${part.words}`))

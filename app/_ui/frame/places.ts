@@ -1,32 +1,78 @@
-import type { FoundScreen } from '@/app/_screens/screenPaths'
+import type { FoundScreen, ScreenPath } from '@/app/_screens/screenPaths'
 import { allHistoryPath, type EndpointName, type Grant, refusalOf, routes } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
-/** Where one can go. Only screens that exist stand here: the rail has no dead links. */
+/** An entry of the sidebar. */
 export interface Place {
   readonly id: string
   readonly title: string
   readonly icon: IconName
-  /** Overview is of all clusters; the others are of one. */
-  readonly ofCluster: boolean
-  /** The same of all clusters. */
+  /** The path of the same page for all clusters. */
   readonly ofAllPath?: string
-  /** What it shows: who may not ask that has no way there. */
+  /** The place is hidden from users who may not call this endpoint. */
   readonly asks: EndpointName
+  readonly tabs?: readonly (readonly [screen: ScreenPath, title: string, asks: EndpointName])[]
 }
 
 export const places: readonly Place[] = [
-  { id: 'overview', title: 'Overview', icon: 'overview', ofCluster: false, asks: 'clusters' },
-  { id: 'members', title: 'Members', icon: 'members', ofCluster: true, asks: 'members' },
-  { id: 'revisions', title: 'Revisions', icon: 'revisions', ofCluster: true, asks: 'activity' },
-  { id: 'workloads', title: 'Workloads', icon: 'workloads', ofCluster: true, asks: 'workloads' },
-  { id: 'history', title: 'History', icon: 'history', ofCluster: true, ofAllPath: allHistoryPath, asks: 'changes' },
-  { id: 'keys', title: 'Keys', icon: 'keys', ofCluster: true, asks: 'keys' },
-  { id: 'compare', title: 'Compare', icon: 'split', ofCluster: true, asks: 'compare' },
-  { id: 'alerts', title: 'Alerts', icon: 'alerts', ofCluster: true, asks: 'alerts' },
-  { id: 'record', title: 'Record', icon: 'check', ofCluster: true, asks: 'verify' },
-  { id: 'settings', title: 'Settings', icon: 'settings', ofCluster: true, asks: 'retention' },
+  { id: 'overview', title: 'Overview', icon: 'overview', ofAllPath: '/clusters', asks: 'clusters' },
+  {
+    id: 'members',
+    title: 'Members',
+    icon: 'members',
+    asks: 'members',
+    tabs: [
+      ['members', 'Members', 'members'],
+      ['members/leases', 'Leases and access', 'leases'],
+    ],
+  },
+  { id: 'metrics', title: 'Metrics', icon: 'metrics', asks: 'series' },
+  { id: 'revisions', title: 'Revisions', icon: 'revisions', asks: 'activity' },
+  { id: 'workloads', title: 'Workloads', icon: 'workloads', asks: 'workloads' },
+  {
+    id: 'history',
+    title: 'History',
+    icon: 'history',
+    ofAllPath: allHistoryPath,
+    asks: 'changes',
+    tabs: [
+      ['history', 'Changes', 'changes'],
+      ['compare', 'Compare', 'compare'],
+      ['history/requests', 'Requests', 'requests'],
+    ],
+  },
+  { id: 'keys', title: 'Keys', icon: 'keys', asks: 'keys' },
+  {
+    id: 'alerts',
+    title: 'Alerts',
+    icon: 'alerts',
+    asks: 'alerts',
+    tabs: [
+      ['alerts', 'Firing', 'alerts'],
+      ['alerts/rules', 'Rules', 'alertRules'],
+      ['alerts/silences', 'Silences', 'silences'],
+      ['alerts/channels', 'Channels', 'channels'],
+      ['alerts/history', 'History', 'alertHistory'],
+    ],
+  },
+  {
+    id: 'settings',
+    title: 'Settings',
+    icon: 'settings',
+    asks: 'retention',
+    tabs: [
+      ['settings', 'Storage', 'retention'],
+      ['record', 'Integrity', 'verify'],
+      ['settings/connect', 'Connection', 'checkConnection'],
+      ['settings/people', 'Users and tokens', 'users'],
+      ['settings/log', 'Operator log', 'operatorLog'],
+    ],
+  },
 ]
+
+/** Screens that show the same for every time range. */
+export const hasRange = (path: ScreenPath): boolean =>
+  !/^(settings|record|alerts\/(rules|silences|channels))/.test(path)
 
 /** `who`: undefined or null while nobody is known to look. */
 export function placesOf(who: Grant | null | undefined): readonly Place[] {
@@ -35,14 +81,12 @@ export function placesOf(who: Grant | null | undefined): readonly Place[] {
 
 /** The address of a place, without parameters. A place of one cluster needs one. */
 export function placePath(place: Place, cluster: string | null): string {
-  return place.ofCluster && cluster !== null
-    ? `/c/${encodeURIComponent(cluster)}/${place.id}`
-    : (place.ofAllPath ?? '/')
+  return cluster !== null ? `/c/${encodeURIComponent(cluster)}/${place.id}` : (place.ofAllPath ?? '/')
 }
 
 /** The place that a screen belongs to. */
 export function placeOf(found: FoundScreen | null): Place | null {
   if (found === null) return null
   const [id] = found.path.replace(/^all\//, '').split('/')
-  return places.find((place) => place.id === (id || 'overview')) ?? null
+  return places.find((place) => place.id === (id || 'overview') || place.tabs?.some(([path]) => path === id)) ?? null
 }

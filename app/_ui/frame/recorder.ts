@@ -34,7 +34,7 @@ function ofOne(cluster: Cluster): RecorderWords {
   const behind = (state === 'backfilling' ? backfillProgress(cluster) : null) ?? lag
   return {
     tone: toneOf[state],
-    title: backfill?.heldBack ? 'Holding back' : titleOf[state],
+    title: backfill?.heldBack ? 'Throttled' : titleOf[state],
     detail: state === 'live' || state === 'backfilling' ? behind : (error ?? 'no reason given'),
   }
 }

@@ -18,29 +18,29 @@ export const tourStops: readonly TourStop[] = [
     id: 'revision',
     name: 'revisions',
     screen: 'revisions',
-    title: 'Every write gives the whole database a new number, its revision.',
-    meaning: 'So a revision names one moment, of which etcdscope keeps every key.',
+    title: 'Every write increases the revision of the database.',
+    meaning: 'etcdscope can show every key as it was at any recorded revision.',
   },
   {
     id: 'leader',
     name: 'the leader',
     screen: 'members',
-    title: 'One member leads, and puts all writes in order.',
-    meaning: 'When it is lost, nothing can be written until the others have elected another.',
+    title: 'One member is the leader and orders all writes.',
+    meaning: 'If it fails, writes stop until the other members elect a new leader.',
   },
   {
     id: 'drift',
     name: 'drift',
     screen: 'workloads',
-    title: 'Kubernetes keeps here what should run and what does run.',
-    meaning: 'Where the two differ, that is drift: controllers work on it until it is gone.',
+    title: 'Kubernetes stores desired and actual state in etcd.',
+    meaning: 'A difference between them is drift, and controllers work to remove it.',
   },
   {
     id: 'connect',
     name: 'your own cluster',
     screen: 'settings/connect',
-    title: 'All of this was made up.',
-    meaning: 'Connect your own cluster: what etcdctl needs is enough, and each step is tried here first.',
+    title: 'The demo data is generated.',
+    meaning: 'To connect your own cluster, use the same settings as for etcdctl. You can test them here first.',
   },
 ]
 
@@ -53,19 +53,21 @@ interface Known {
 /** What the cluster does just now, in a sentence; empty while that is not known. */
 export function tourWords(stop: TourStop['id'], { cluster, changes, workloads }: Known): string {
   if (stop === 'revision') {
-    return cluster.storedRevision === null ? '' : `Just now it is at ${formatCount(Number(cluster.storedRevision))}.`
+    return cluster.storedRevision === null
+      ? ''
+      : `The current revision is ${formatCount(Number(cluster.storedRevision))}.`
   }
   if (stop === 'leader') {
     const lost = changes?.find(({ classification }) => classification === 'unplanned')
-    const now = cluster.leader === null ? 'Nobody leads at the moment.' : `${cluster.leader.name} leads now.`
+    const now = cluster.leader === null ? 'There is no leader now.' : `${cluster.leader.name} is the leader.`
     if (lost === undefined) return now
     const gap = formatDuration(lost.leaderlessMs)
-    return `${now} The last one was lost at ${formatClockShort(Date.parse(lost.at))}, and for up to ${gap} nobody led.`
+    return `${now} The previous leader failed at ${formatClockShort(Date.parse(lost.at))}, with no leader for up to ${gap}.`
   }
   if (stop === 'drift' && workloads !== undefined) {
     const all = Object.values(workloads).reduce((sum, count) => sum + count, 0)
     const off = all - (workloads.Current ?? 0)
-    return off === 0 ? `All ${all} workloads are as they should be now.` : `${off} of ${all} workloads drift now.`
+    return off === 0 ? `All ${all} workloads have converged.` : `${off} of ${all} workloads have not converged.`
   }
   return ''
 }

@@ -59,7 +59,7 @@ export function useFound(
     },
     gone,
     {
-      heading: 'Everywhere in history',
+      heading: 'Search history',
       items: [
         {
           id: 'everywhere',

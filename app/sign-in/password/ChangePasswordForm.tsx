@@ -23,7 +23,7 @@ export function ChangePasswordForm() {
   return (
     <form className="form" onSubmit={submit}>
       <h1>Change your password</h1>
-      <FormField label="Present password" wrong={wrong('current')}>
+      <FormField label="Current password" wrong={wrong('current')}>
         <input
           className="text-field"
           type="password"
@@ -49,7 +49,7 @@ export function ChangePasswordForm() {
         <Wrong>{problemSentence(change.error)}</Wrong>
       )}
       <Button tone="ink" type="submit" disabled={change.isPending || change.isSuccess}>
-        Change it, and sign out elsewhere
+        Change password and end other sessions
       </Button>
       <a className="link" href="/">
         Back

@@ -3,7 +3,7 @@ import type { AlertRule, AlertRuleInput, AnswerOf, InputOf } from '../../contrac
 import { ScopeError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
-import { builtInRules, runbookOf } from '../builtin'
+import { builtInRules, groupOf, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleBook'
 import { checkRule } from '../rules/checkRule'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
@@ -140,6 +140,7 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       readOnly: effective.source === 'settings',
       modified: effective.modified,
       topic: topicOf(rule.measure),
+      group: groupOf(rule.name),
       windowMs: windowMsOf(rule.measure),
       runbook: runbookOf(rule.name),
       unit: unitOf(expressionOf(rule.measure)),

@@ -26,6 +26,12 @@ const definitions = Object.values(builtInTopics).flat()
 /** The rules that every installation has. Users can edit them, or replace them in the configuration file. */
 export const builtInRules: readonly AlertRuleInput[] = definitions.map(({ rule }) => rule)
 
+export function groupOf(ruleName: string): string {
+  return (
+    Object.entries(builtInTopics).find(([, rules]) => rules.some(({ rule }) => rule.name === ruleName))?.[0] ?? 'Custom'
+  )
+}
+
 /** Looks up by name, so that an edited or replaced built-in rule keeps its runbook. */
 export function runbookOf(ruleName: string): Runbook | null {
   return definitions.find(({ rule }) => rule.name === ruleName)?.runbook ?? null

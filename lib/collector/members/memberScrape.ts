@@ -1,4 +1,5 @@
 import { type MemberAlarm, scrapedAlarms } from './alarms'
+import { derivedSeries } from './derivedSeries'
 import type { ScrapedFamily, ScrapedPoint } from './memberTransport'
 import type { IndexLook } from './revisionCheck'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
@@ -42,6 +43,10 @@ export function memberScrape(
   atMs: number,
 ): MemberScrape {
   const series = new Map<string, ScrapedSeries>()
+  for (const derived of derivedSeries(families)) {
+    const labels = sortedLabels({ ...derived.labels, member: member.name, member_id: member.id })
+    series.set(seriesKey(derived.metric, labels), { ...derived, labels })
+  }
   let overLimit = 0
   for (const family of families) {
     const wanted = wantedMetric(family.name)

@@ -72,6 +72,7 @@ const table: Readonly<Record<string, WantedMetric>> = {
   etcd_debugging_lease_revoked_total: counter,
   etcd_debugging_server_alarms: gauge,
   etcd_server_feature_enabled: gauge,
+  grpc_server_started_total: sparseCounter,
   grpc_server_handled_total: sparseCounter,
   grpc_server_handling_seconds: sparseHistogram,
   process_cpu_seconds_total: counter,

@@ -41,15 +41,16 @@ export function createApplicationKeys(options: {
   for (const name of flags) putFlag(name)
   writer.put('/app/motd', 'Welcome to the demo shop.\nEverything here is made up.\n')
   writer.put('/app/counters/orders', String(orders))
+  for (let number = 0; number < 5; number++) writer.put(`/reports/000${number}`, reportOf(orders))
 
   return {
     step() {
-      if (timers.due('app/order', 900)) {
+      if (timers.due('app/order', 15_000)) {
         orders += random.whole(1, 4)
         writer.put('/app/counters/orders', String(orders))
       }
-      if (timers.due('app/report', 2_000)) {
-        const number = Math.floor(nowMs() / 2_000) % reportsKept
+      if (timers.due('app/report', 10_000)) {
+        const number = Math.floor(nowMs() / 10_000) % reportsKept
         writer.put(`/reports/${String(number).padStart(4, '0')}`, reportOf(orders))
       }
       if (timers.due('app/config', 11_000)) {
@@ -64,12 +65,12 @@ export function createApplicationKeys(options: {
       }
       // A program that saves the same settings over and over: the hot loop that a ledger should find.
       if (timers.due('app/hot-loop', 2_500)) putConfig('search')
-      if (timers.due('app/session', 1_500)) {
+      if (timers.due('app/session', 12_000)) {
         const id = random.uuid()
         const session = { user: `shopper-${random.whole(1, 400)}`, since: new Date(nowMs()).toISOString() }
         putLeased(`/app/sessions/${id}`, JSON.stringify(session), 20)
       }
-      if (timers.due('app/lock', 6_000)) {
+      if (timers.due('app/lock', 12_000)) {
         const name = random.pick(lockNames)
         const holder = `worker-${random.whole(1, 4)}`
         putLeased(`/locks/${name}`, JSON.stringify({ holder, token: random.suffix(8) }), 10)
@@ -85,9 +86,9 @@ export function createApplicationKeys(options: {
   }
 }
 
-/** With 16 KiB each they take two thirds of the demo's quota. */
-const reportsKept = 2_700
-const reportLines = 330
+/** With 80 KiB each they take two thirds of the demo's quota. */
+const reportsKept = 540
+const reportLines = 1_650
 
 function reportOf(orders: number): string {
   const lines = Array.from({ length: reportLines }, (_, i) => `order ${orders + i}, shipped from warehouse ${i % 7}`)

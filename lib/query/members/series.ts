@@ -1,5 +1,5 @@
 import type { AnswerOf, InputOf, Metric, SeriesAnswer } from '../../contract'
-import { describeMetric, metricCatalogue } from '../../contract'
+import { aggregationsOf, describeMetric, metricCatalogue } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { SeriesPoints } from '../../store/store'
 import { parseRange } from '../common/instant'
@@ -9,12 +9,6 @@ import { recordedMetrics } from './metrics'
 import { upSeries } from './upSeries'
 
 type Agg = NonNullable<InputOf<'series'>['agg']>
-
-const aggsOf: Readonly<Record<Metric['kind'], readonly Agg[]>> = {
-  gauge: ['max', 'avg', 'min', 'last', 'sum'],
-  counter: ['rate', 'sum'],
-  histogram: ['p99', 'p50', 'p90', 'rate', 'avg'],
-}
 
 /** /metrics is read each 5 s unless configured otherwise: finer buckets would be mostly empty. */
 const scrapeMs = 5_000
@@ -30,16 +24,26 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<An
   const grid = timeGrid(range, input.step, { points: pointsByDefault, minStepMs: up ? 1_000 : scrapeMs })
   if (up) {
     const stretches = await scope.reader.memberStates(cluster, grid.fromMs, grid.toMs)
-    return { metric: 'up', unit: 'ratio', stepMs: grid.stepMs, series: upSeries(stretches, grid, input.agg ?? 'min') }
+    return {
+      metric: 'up',
+      unit: 'ratio',
+      stepMs: grid.stepMs,
+      series: upSeries(stretches, grid, input.agg ?? 'min').filter(({ labels }) => matcherOf(input.match)(labels)),
+    }
   }
   const metric = await metricOf(scope, cluster, input.metric)
-  const agg = input.agg ?? aggsOf[metric.kind][0] ?? 'last'
-  if (metric.known && !aggsOf[metric.kind].includes(agg)) {
-    throw new ScopeError('BAD_REQUEST', `agg of a ${metric.kind} must be one of ${aggsOf[metric.kind].join(', ')}.`, {
-      subject: 'agg',
-    })
+  const agg = input.agg ?? aggregationsOf[metric.kind][0] ?? 'last'
+  if (metric.known && !aggregationsOf[metric.kind].includes(agg)) {
+    throw new ScopeError(
+      'BAD_REQUEST',
+      `agg of a ${metric.kind} must be one of ${aggregationsOf[metric.kind].join(', ')}.`,
+      {
+        subject: 'agg',
+      },
+    )
   }
-  const found = metric.known ? await scope.reader.series(cluster, { metric: input.metric, agg, ...grid }) : []
+  const query = { metric: input.metric, agg, matches: matcherOf(input.match), byMember: input.by === 'member', ...grid }
+  const found = metric.known ? await scope.reader.series(cluster, query) : []
   return {
     metric: input.metric,
     unit: unitOf(metric, agg),
@@ -61,6 +65,15 @@ async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof cluster
       subject: 'metric',
     },
   )
+}
+
+function matcherOf(match: string | undefined) {
+  const filters = (match?.split(',') ?? []).map((filter) => {
+    const at = filter.indexOf('=')
+    return { name: filter.slice(0, at), values: filter.slice(at + 1).split('|') }
+  })
+  return (labels: Readonly<Record<string, string>>) =>
+    filters.every(({ name, values }) => values.includes(labels[name] ?? ''))
 }
 
 function unitOf(metric: Metric, agg: Agg): string {

@@ -4,13 +4,12 @@ import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
 import { countsOf } from './list'
+import { replicaTotals } from './replicaTotals'
 import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
 import { type Span, spanOf } from './span'
+import { steppedPoints } from './steppedPoints'
 
 /** Roll-ups by namespace or kind: how many workloads are not Current, over time, and how long rollouts take. */
-
-const pointsShown = 2_000
-type Points = WorkloadGroup['notCurrent']
 
 interface Tally {
   readonly label: string | null
@@ -52,6 +51,7 @@ export async function workloadSummary(
     at: timeOf(span.toMs),
     derivedThrough: String((await reader.derivedThrough(cluster, span.epoch)) ?? 0n),
     cluster: whole,
+    replicas: replicaTotals(lanes, span),
     groups: [...groups.values()]
       .map((tally) => groupOf(tally, span))
       .sort((a, b) => notCurrent(b) - notCurrent(a) || order(a.label ?? '', b.label ?? '')),
@@ -85,33 +85,8 @@ function groupOf({ label, statuses, moves, rollouts }: Tally, span: Span): Workl
   return {
     label,
     counts: countsOf(statuses),
-    notCurrent: steppedPoints(moves, span),
+    notCurrent: steppedPoints(moves, span, Math.max),
     converge: percentilesOf(convergedBy(rollouts, span.to)),
     outcomes,
   }
-}
-
-function steppedPoints(moves: readonly [number, 1 | -1][], { fromMs, toMs }: Span): Points {
-  const points: [number, number][] = [[fromMs, 0]]
-  let value = 0
-  for (const [atMs, by] of [...moves].sort((a, b) => a[0] - b[0])) {
-    value += by
-    const last = points.at(-1)
-    if (last !== undefined && last[0] === atMs) last[1] = value
-    else points.push([atMs, value])
-  }
-  return points.length <= pointsShown ? points : maximaOf(points, fromMs, toMs)
-}
-
-/** One point a bucket, its maximum, so that no peak is lost. */
-function maximaOf(points: readonly [number, number][], fromMs: number, toMs: number): Points {
-  const widthMs = Math.max(1, Math.ceil((toMs - fromMs + 1) / pointsShown))
-  const maxima = new Map<number, number>()
-  let value = 0
-  for (const [atMs, now] of points) {
-    const bucket = Math.floor((atMs - fromMs) / widthMs)
-    maxima.set(bucket, Math.max(maxima.get(bucket) ?? value, now))
-    value = now
-  }
-  return [...maxima].map(([bucket, most]) => [fromMs + bucket * widthMs, most])
 }

@@ -38,7 +38,7 @@ async function visit() {
   await page.goto(product.address)
   // The frame answers from then on.
   await page
-    .getByRole('link', { name: /not Current/ })
+    .getByRole('link', { name: /not converged/ })
     .first()
     .waitFor()
   let clicks = 0
@@ -61,7 +61,7 @@ const notCurrent = (page: Page, cluster: string) =>
   page
     .getByRole('row')
     .filter({ hasText: cluster })
-    .getByRole('link', { name: /of \d+ not Current/ })
+    .getByRole('link', { name: /of \d+ not converged/ })
 
 const main = (page: Page) => page.locator('main')
 const shows = (page: Page, words: RegExp | string) => main(page).getByText(words).first().waitFor()
@@ -89,7 +89,7 @@ describe('somebody who asks', () => {
       .getByRole('row')
       .filter({ hasText: /unplanned/i })
     await click(lost)
-    await click(page.getByRole('link', { name: 'The whole incident' }))
+    await click(page.getByRole('link', { name: 'Open incident' }))
     await page.waitForURL(/incidents/)
     await shows(page, /stopped answering|was stopped|restarted|killed|process/i)
     await done()
@@ -104,7 +104,7 @@ describe('somebody who asks', () => {
 
   it('whether the database fills, and who fills it', async () => {
     const { page, done } = await visit()
-    await page.getByRole('region', { name: 'What fills demo' }).getByText('/reports').waitFor()
+    await page.getByRole('region', { name: 'Database growth of demo' }).getByText('/reports').waitFor()
     await shows(page, /of 64 MiB/)
     await done()
   })
@@ -122,12 +122,17 @@ describe('somebody who asks', () => {
 
   it.each(clusters)('for a proof that nothing of %s is missing, to keep', async (cluster) => {
     const { page, click, done } = await visit()
-    await click(page.getByRole('region', { name: 'Record' }).getByRole('link', { name: cluster }))
+    await click(
+      page
+        .getByRole('row')
+        .filter({ hasText: cluster })
+        .getByRole('link', { name: /^Recording/ }),
+    )
     await click(page.getByRole('button', { name: 'Verify' }))
-    await shows(page, /Nothing altered, nothing taken away/)
+    await shows(page, /The history is intact/)
     await shows(page, /Nothing is missing/)
     const saved = page.waitForEvent('download')
-    await click(page.getByRole('button', { name: 'Save the proof' }))
+    await click(page.getByRole('button', { name: 'Download report' }))
     const text = await (await saved).createReadStream().then(async (stream) => {
       const parts: Buffer[] = []
       for await (const part of stream) parts.push(part as Buffer)
@@ -210,7 +215,7 @@ describe('somebody who asks', () => {
     await click(notCurrent(page, cluster))
     await click(page.getByRole('link', { name: 'Old configuration' }))
     await page.waitForURL(/workloads\/configuration/)
-    await shows(page, /started with|Started with|No Pod/)
+    await shows(page, /started with|At start|No Pod/)
     await done()
   })
 })

@@ -33,7 +33,7 @@ describe('the verdict', () => {
     // The demo loses its leader within its first minute, with all members healthy again soon after.
     const tone = page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])')
     await tone.waitFor({ timeout: 90_000 })
-    await page.getByText(/demo .*lost its leader/).waitFor()
+    await page.getByText(/demo .*had an unplanned leader change/).waitFor()
   })
 })
 
@@ -45,7 +45,7 @@ describe('a chart', () => {
     for (const by of ['Manager', 'Namespace', 'Operation', 'Key', 'Namespace']) {
       await page.getByRole('radio', { name: by, exact: true }).click()
       await page.getByRole('group', { name: new RegExp(`^Changes per second by ${by}`, 'i') }).waitFor()
-      await page.locator('.plot-data[data-stale="false"]').first().waitFor()
+      await page.locator('.plot-area > [data-stale="false"]').first().waitFor()
       await page.waitForTimeout(500)
       asked.push(await names())
     }
@@ -83,7 +83,7 @@ describe('a list', () => {
     const first = (await grid.getByRole('row').allInnerTexts()).join()
     await until('the oldest recorded change', async () => {
       await page.keyboard.press('End')
-      return /begins here|record begins/i.test((await grid.getByRole('row').allInnerTexts()).join())
+      return /Recording starts here/.test((await grid.getByRole('row').allInnerTexts()).join())
     })
     expect((await grid.getByRole('row').allInnerTexts()).join()).not.toBe(first)
     expect(errors).toEqual([])
@@ -111,7 +111,7 @@ describe('a list', () => {
     await rows.nth(6).waitFor()
     await rows.nth(4).hover()
     const before = await rows.nth(2).innerText()
-    await page.getByRole('button', { name: /^\d+ new, show$/ }).waitFor()
+    await page.getByRole('button', { name: /^\d+ new: show$/ }).waitFor()
     expect(await rows.nth(2).innerText()).toBe(before)
     // They come when the reader has gone.
     await page.mouse.move(5, 5)
@@ -159,7 +159,7 @@ describe('a difference', () => {
     // Without scrolling.
     expect((await changed.first().boundingBox())?.y).toBeLessThan(900)
     await page
-      .getByText(/last-applied.*folded|folded as unimportant/)
+      .getByText(/last-applied.*folded|server-managed/)
       .first()
       .waitFor()
   })
@@ -182,9 +182,9 @@ describe('a cluster that was never reached', () => {
       await page.goto(`${lonely.address}/c/default/record`)
       await page.getByText('Nothing is stored yet').waitFor()
       expect(await page.locator('main').innerText()).not.toMatch(/Every revision|Complete/)
-      await page.getByRole('button', { name: 'Try the connection step by step' }).click()
-      await page.getByRole('button', { name: 'Try default' }).click()
-      await page.getByText('It cannot be recorded yet').waitFor()
+      await page.getByRole('button', { name: 'Test the connection' }).click()
+      await page.getByRole('button', { name: 'Test default' }).click()
+      await page.getByText('This cluster cannot be recorded yet').waitFor()
       await page.getByText(/--listen-client-urls/).waitFor()
     } finally {
       await lonely.dispose()
@@ -196,7 +196,7 @@ describe('the search', () => {
   it('opens its first result with Enter', async () => {
     const { page, errors } = await openPage('/')
     await page
-      .getByRole('link', { name: /not Current/ })
+      .getByRole('link', { name: /not converged/ })
       .first()
       .waitFor()
     await page.keyboard.press('Control+k')
@@ -234,18 +234,18 @@ describe('the live connection', () => {
     await until('one stream for six tabs', async () => (await subscribers()) === '1')
 
     await product.stop()
-    await first.getByText('etcdscope does not answer.').waitFor()
-    await first.getByText(/What is shown is as of \d\d:\d\d:\d\d/).waitFor()
+    await first.getByText('etcdscope is not responding.').waitFor()
+    await first.getByText(/Showing data as of \d\d:\d\d:\d\d/).waitFor()
     // The verdict of then is not the verdict of now.
     await first.locator('.verdict .status-mark[data-tone="unknown"]').waitFor()
     // Another screen opens in the same frame, and says so too.
     const [members] = others
     await members?.getByRole('link', { name: /^History/ }).click()
     await members?.waitForURL(/history/)
-    await members?.getByText('etcdscope does not answer.').waitFor()
+    await members?.getByText('etcdscope is not responding.').waitFor()
 
     await product.start()
-    await Promise.all(tabs.map((page) => page.getByText('etcdscope does not answer.').waitFor({ state: 'detached' })))
+    await Promise.all(tabs.map((page) => page.getByText('etcdscope is not responding.').waitFor({ state: 'detached' })))
     await Promise.all(others.map(live))
   })
 })

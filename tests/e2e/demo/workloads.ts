@@ -35,9 +35,9 @@ const rowOf = (page: Page, table: string, text: RegExp) =>
 describe('the list of the recorded cluster', () => {
   it('says what is not as it should be, since when and why, worst first', async () => {
     const { page, errors } = await openPage(list)
-    await page.getByRole('heading', { name: /6 of 30 workloads were not Current at/ }).waitFor()
+    await page.getByRole('heading', { name: /6 of 30 workloads were not converged at/ }).waitFor()
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
-    await rows.filter({ hasText: 'Not Current 6' }).waitFor()
+    await rows.filter({ hasText: 'Not converged 6' }).waitFor()
     await rowOf(page, 'Workloads', /shop-staging.*ProgressDeadlineExceeded/).waitFor()
     expect(errors).toEqual([])
     await page.close()
@@ -62,7 +62,7 @@ describe('the list of the recorded cluster', () => {
     await page.getByRole('heading', { name: /6 of 30/ }).waitFor()
     await page.getByRole('radio', { name: 'All 30' }).focus()
     await page.keyboard.press('ArrowRight')
-    await page.locator(':focus', { hasText: 'Not Current 6' }).waitFor()
+    await page.locator(':focus', { hasText: 'Not converged 6' }).waitFor()
     await page.keyboard.press('Enter')
     await page.waitForURL(/status=notCurrent/)
     await page.getByRole('button', { name: 'Filter' }).focus()
@@ -89,7 +89,7 @@ describe('the list of the recorded cluster', () => {
 
   it('of a moment before the record says so, and leads to the nearest one recorded', async () => {
     const { page } = await openPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
-    await page.getByRole('heading', { name: 'Not recorded at this moment' }).waitFor()
+    await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
     await page.getByRole('heading', { name: /6 of 30 workloads/ }).waitFor()
     await page.close()
@@ -124,7 +124,7 @@ describe('a workload of the recorded cluster', () => {
       await card.getByText(reason).first().waitFor()
     await page.getByRole('group', { name: 'Pods by phase' }).waitFor()
     await page.locator('.pod-segment[data-phase="waiting"]').first().waitFor()
-    await page.getByRole('link', { name: 'What it changed, in History' }).click()
+    await page.getByRole('link', { name: 'Open the change in History' }).click()
     await page
       .locator('main')
       .getByText(/2\.4\.0-broken/)
@@ -169,7 +169,7 @@ describe.each([
 describe('the demo', () => {
   it('shows a rollout converge while one looks on', async () => {
     const { page, errors } = await openPage('/c/demo/workloads?range=5m&kind=Deployment')
-    await page.getByRole('heading', { name: /\d workloads .*Current/ }).waitFor()
+    await page.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor()
     const states = () =>
       page
         .getByRole('grid', { name: 'Workloads' })
@@ -204,7 +204,7 @@ describe('the demo', () => {
   it('is found through Ctrl K, and counted in the overview', async () => {
     const { page, errors } = await openPage('/')
     await page
-      .getByRole('link', { name: /Current/ })
+      .getByRole('link', { name: /converged/ })
       .first()
       .waitFor()
     await page.keyboard.press('Control+k')

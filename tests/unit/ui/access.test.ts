@@ -21,9 +21,9 @@ describe('a role and its limits', () => {
 
 describe('the places', () => {
   it.each<[Partial<Grant>, string]>([
-    [{}, 'overview members revisions workloads history keys compare alerts record settings'],
-    [{ clusters: ['prod'] }, 'overview members revisions workloads history keys compare alerts record settings'],
-    [{ namespaces: ['shop'] }, 'overview workloads history keys compare alerts'],
+    [{}, 'overview members metrics revisions workloads history keys alerts settings'],
+    [{ clusters: ['prod'] }, 'overview members metrics revisions workloads history keys alerts settings'],
+    [{ namespaces: ['shop'] }, 'overview workloads history keys alerts'],
   ])('are those that somebody may see: %j', (limits, ids) => {
     const who: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(

@@ -193,7 +193,7 @@ describe('a silence', () => {
   it('says how long and how many', () => {
     expect(timeWords(silence, nowMs)).toBe('1 h left')
     expect(timeWords({ ...silence, state: 'expired' }, nowMs)).toBe('')
-    expect(heldWords(0)).toBe('nothing at the moment')
+    expect(heldWords(0)).toBe('none')
     expect(heldWords(1)).toBe('1 alert now')
   })
 })

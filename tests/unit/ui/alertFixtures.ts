@@ -37,6 +37,7 @@ export function alertOf(overrides: Partial<Alert> = {}): Alert {
 export function ruleOf(overrides: Partial<AlertRule> = {}): AlertRule {
   return alertRule.parse({
     id: 'r1',
+    group: 'Performance',
     name: 'etcdHighFsyncDurations',
     measure: { kind: 'metric', metric: 'etcd_disk_wal_fsync_duration_seconds', where: [], agg: 'p99' },
     comparison: '>',

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { prepareAxis } from '@/app/_charts/prepareAxis'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { draftOf, freeSeverity, isSame, listOf, newRule, pairsOf, pairsText } from '@/app/_screens/alerts/rules/draft'
 import { figureText, parseFigure } from '@/app/_screens/alerts/rules/figure'
@@ -217,11 +216,6 @@ describe('a backtest', () => {
 })
 
 describe('a threshold that is dragged', () => {
-  it.each([false, true])('lands where it was dropped, log %s', (log) => {
-    const axis = prepareAxis({ unit: 'seconds', high: 2, low: 0.001, log, heightPx: 300 })
-    for (const place of [0.05, 0.3, 0.77, 1]) expect(axis.place(axis.valueAt(place))).toBeCloseTo(place, 9)
-  })
-
   it('becomes what a person would have typed', () => {
     expect([487.3, 0.04871, 0, 1_234_567, -56.7].map(roundFigure)).toEqual([490, 0.049, 0, 1_200_000, -57])
   })

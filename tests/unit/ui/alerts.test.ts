@@ -17,7 +17,7 @@ const verdictOf = (input: Partial<Parameters<typeof prepareVerdict>[0]>) =>
 
 describe('the verdict', () => {
   it('is quiet when nothing fires', () => {
-    expect(verdictOf({})).toEqual({ tone: 'ok', sentence: 'No alert fires on prod', reasons: '' })
+    expect(verdictOf({})).toEqual({ tone: 'ok', sentence: 'No alerts are firing on prod', reasons: '' })
   })
 
   it('takes the tone of the gravest alert and counts each severity', () => {
@@ -31,7 +31,7 @@ describe('the verdict', () => {
     const verdict = verdictOf({
       firing: [alertOf({ silencedBy: 's1' }), alertOf({ id: 'a2', supersededBy: 'a3' })],
     })
-    expect(verdict).toMatchObject({ tone: 'ok', sentence: 'No alert fires on prod' })
+    expect(verdict).toMatchObject({ tone: 'ok', sentence: 'No alerts are firing on prod' })
     expect(verdict.reasons).toContain('1 silenced')
   })
 

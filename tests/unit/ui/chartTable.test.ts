@@ -30,6 +30,6 @@ describe('a chart as rows', () => {
 
   it('is told in a sentence to those who do not see it', () => {
     expect(seriesWords(series.slice(0, 1), 'seconds')).toBe('etcd-1: 12 ms, 4 ms to 12 ms')
-    expect(seriesWords([{ name: 'x', points: [[0, null]] }], 'count')).toBe('x: nothing measured')
+    expect(seriesWords([{ name: 'x', points: [[0, null]] }], 'count')).toBe('x: no data')
   })
 })

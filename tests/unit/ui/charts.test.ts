@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { prepareAxis } from '@/app/_charts/prepareAxis'
 import { silentGaps } from '@/app/_charts/prepareGaps'
 import { prepareHeat, shadeOf } from '@/app/_charts/prepareHeat'
 import { prepareLanes } from '@/app/_charts/prepareLanes'
 import { type ChartMark, placeMarks } from '@/app/_charts/prepareMarks'
 import {
   type ChartSeries,
-  extent,
   newestValue,
   prepareRows,
   seriesLook,
@@ -98,20 +96,6 @@ describe('rows of a chart', () => {
     expect(rows.map((row) => row.values[0])).toEqual([1, null, 2])
   })
 
-  it('the extent is of what the plot shows', () => {
-    const rows = prepareRows(
-      [
-        series('a', [
-          [900_000, 99],
-          [1_010_000, 4],
-          [1_020_000, 0.5],
-        ]),
-      ],
-      scale,
-    )
-    expect(extent(rows)).toEqual({ high: 4, low: 0.5 })
-  })
-
   it('reads the value under the cursor, but not one from long before', () => {
     const one = series('a', [
       [1000, 1],
@@ -137,28 +121,6 @@ describe('rows of a chart', () => {
 
   it('asks for a round step', () => {
     expect([stepForSpan(900_000), stepForSpan(6 * 3_600_000), stepForSpan(1000)]).toEqual([5000, 120_000, 1000])
-  })
-})
-
-describe('the value axis', () => {
-  it.each([
-    ['1/s', 182, 140, ['0', '50', '100', '150', '200'], '/s'],
-    ['seconds', 0.0338, 90, ['0', '20', '40'], 'ms'],
-    ['bytes', 5.9 * 2 ** 30, 100, ['0', '2', '4', '6'], 'GiB'],
-    ['count', 0, 60, ['0', '1'], ''],
-    ['count', 2, 140, ['0', '1', '2'], ''],
-  ])('%s up to %s', (unit, high, heightPx, labels, printed) => {
-    const axis = prepareAxis({ unit, high, heightPx })
-    expect(axis.ticks.map((tick) => tick.label)).toEqual(labels)
-    expect(axis.unit).toBe(printed)
-    expect(axis.high).toBeGreaterThanOrEqual(high)
-  })
-
-  it('log: ticks at powers of ten, zero stands at the bottom', () => {
-    const axis = prepareAxis({ unit: 'seconds', high: 1.712, low: 0.006, log: true, heightPx: 112 })
-    expect(axis.ticks.map((tick) => tick.label)).toEqual(['1', '10', '100', '1,000'])
-    expect(axis.place(0)).toBe(0)
-    expect(axis.place(1.712)).toBeLessThanOrEqual(1)
   })
 })
 
@@ -277,9 +239,4 @@ it('a silence longer than three samples is a gap', () => {
     [1_005_000, 1_060_000],
     [1_060_000, 1_095_000],
   ])
-})
-
-it('a log axis without any value has short labels', () => {
-  const { ticks } = prepareAxis({ unit: 'seconds', high: 0, log: true, heightPx: 60 })
-  expect(ticks.map(({ label }) => label)).toEqual(['0', '0.5', '1'])
 })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { findScreen } from '@/app/_screens/screenPaths'
-import { connectionSentence, settingsText } from '@/app/_screens/settings/connect/prepareConnection'
+import { connectionSentence, startCommand } from '@/app/_screens/settings/connect/prepareConnection'
 import { tourStops, tourWords } from '@/app/_ui/frame/tourStops'
 
 const endpoint = (outcome: 'passed' | 'failed') => ({
@@ -10,8 +10,8 @@ const endpoint = (outcome: 'passed' | 'failed') => ({
 
 describe('a tried connection', () => {
   it.each([
-    [['passed', 'passed'], true, 'Everything works'],
-    [['passed', 'failed'], true, 'but one endpoint does not answer'],
+    [['passed', 'passed'], true, 'All checks passed'],
+    [['passed', 'failed'], true, 'but one endpoint does not pass'],
     [['failed', 'failed'], false, 'cannot be recorded yet'],
   ] as const)('%j', (outcomes, works, words) => {
     const told = connectionSentence({ endpoints: outcomes.map(endpoint) })
@@ -20,17 +20,18 @@ describe('a tried connection', () => {
   })
 
   it('becomes settings that a shell reads, without the password', () => {
-    const text = settingsText({
+    const text = startCommand({
       endpoints: '10.0.0.1:2379; 10.0.0.2:2379',
       user: "o'neil",
       password: 's3cret',
       caFile: '/my ca.crt',
     })
-    expect(text.split('\n')).toEqual([
+    expect(text.split(' \\\n')).toEqual([
       'ETCDCTL_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379',
       "ETCDCTL_USER='o'\\''neil'",
       'ETCDCTL_PASSWORD=…',
       "ETCDCTL_CACERT='/my ca.crt'",
+      'npm start',
     ])
   })
 })
@@ -44,8 +45,8 @@ describe('the tour', () => {
 
   it('tells what the cluster does now, and nothing that is not known', () => {
     expect(tourWords('revision', known as never)).toContain('4')
-    expect(tourWords('leader', known as never)).toBe('Nobody leads at the moment.')
-    expect(tourWords('drift', known as never)).toBe('1 of 6 workloads drift now.')
+    expect(tourWords('leader', known as never)).toBe('There is no leader now.')
+    expect(tourWords('drift', known as never)).toBe('1 of 6 workloads have not converged.')
     expect(tourWords('drift', { ...known, workloads: undefined } as never)).toBe('')
   })
 })

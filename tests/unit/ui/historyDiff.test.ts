@@ -114,10 +114,10 @@ describe('folds', () => {
   it('say what is folded, how much, and whether it changed', () => {
     expect(foldsOf(shown(rows))).toEqual([
       'apiVersion, kind, metadata: 5 lines, equal',
-      'resourceVersion: 1 line, folded as unimportant: 1 changed',
-      'managedFields: 3 lines, folded as unimportant: 1 changed',
+      'resourceVersion: 1 line, server-managed: 1 changed',
+      'managedFields: 3 lines, server-managed: 1 changed',
       'spec: 5 lines, equal',
-      'status: 4 lines, folded as unimportant: unchanged',
+      'status: 4 lines, server-managed: unchanged',
     ])
   })
 
@@ -133,7 +133,7 @@ describe('folds', () => {
         `  replicas: ${replicas}`,
       ])
     expect(foldsOf(shown(rowsOf(applied(4), applied(6))))).toEqual([
-      'last-applied-configuration: 2 lines, folded as unimportant: 1 changed',
+      'last-applied-configuration: 2 lines, server-managed: 1 changed',
     ])
   })
 

@@ -191,8 +191,8 @@ describe('stretches that nobody observed', () => {
     })
     const standstills = standstillsOf(answer([{ labels: {}, points }]))
     expect(unobserved(states, span, span.toMs, standstills)).toMatchObject([
-      { fromMs: NOW_MS + 100_000, toMs: NOW_MS + 108_000, reason: 'not observed: etcdscope stood still' },
-      { fromMs: NOW_MS + 300_000, toMs: NOW_MS + 340_000, reason: 'not observed: etcdscope stood still' },
+      { fromMs: NOW_MS + 100_000, toMs: NOW_MS + 108_000, reason: 'not observed: etcdscope was stalled' },
+      { fromMs: NOW_MS + 300_000, toMs: NOW_MS + 340_000, reason: 'not observed: etcdscope was stalled' },
     ])
   })
 

@@ -1,11 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { recordGaps } from '@/app/_charts/prepareGaps'
-import { timeScale } from '@/app/_charts/xScale'
 import { newestRate } from '@/app/_screens/overview/clusterFigures'
 import { latelyChanged } from '@/app/_screens/overview/latelyChanged'
 import { findScreen } from '@/app/_screens/screenPaths'
 import { placeOf, placePath, places } from '@/app/_ui/frame/places'
-import { rulerBars, stepBrush } from '@/app/_ui/frame/prepareRuler'
 import { recorderWords } from '@/app/_ui/frame/recorder'
 import type { Change, Cluster, LeaderChange, SeriesAnswer, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
@@ -223,7 +221,7 @@ describe('the verdict over all clusters', () => {
   })
 
   it('an unplanned loss of the last hour is named with its time', () => {
-    expect(verdict([cluster()], [loss(60_000)]).reasons).toMatch(/^prod lost its leader at \d\d:\d\d\.$/)
+    expect(verdict([cluster()], [loss(60_000)]).reasons).toMatch(/^prod had an unplanned leader change at \d\d:\d\d\.$/)
   })
 })
 
@@ -304,7 +302,7 @@ describe('gaps of a span', () => {
     }
     const epochs = [{ epoch: 1, startedAt: iso(now - 60_000), reason: null }]
     expect(recordGaps(cluster({ gaps: [gap], epochs, firstTime: iso(now - 30_000) }), span)).toEqual([
-      { fromMs: span.fromMs, toMs: now - 30_000, reason: 'The record begins here', kind: 'before' },
+      { fromMs: span.fromMs, toMs: now - 30_000, reason: 'Recording starts here', kind: 'before' },
     ])
   })
 
@@ -320,7 +318,7 @@ describe('gaps of a span', () => {
   })
 })
 
-const answer = (unit: string, stepMs: number, series: Record<string, [number, number | null][]>): SeriesAnswer => ({
+const _answer = (unit: string, stepMs: number, series: Record<string, [number, number | null][]>): SeriesAnswer => ({
   metric: 'changes',
   unit,
   stepMs,
@@ -370,7 +368,7 @@ describe('the frame', () => {
   it('every place leads back to itself', () => {
     for (const place of places) {
       const found = findScreen(placePath(place, 'prod-1'))
-      expect([found?.cluster, placeOf(found)]).toEqual([place.ofCluster ? 'prod-1' : null, place])
+      expect([found?.cluster, placeOf(found)]).toEqual(['prod-1', place])
     }
   })
 
@@ -407,31 +405,5 @@ describe('the frame', () => {
     ['an archive', [cluster({ name: 'old', state: 'archived' })], 'old', 'Archived', 'up to revision 98'],
   ])('the recorder: %s', (_, clusters, chosen, title, detail) => {
     expect(recorderWords(clusters, chosen)).toMatchObject({ title, detail })
-  })
-
-  it('the ruler draws configuration only', () => {
-    const bars = rulerBars(
-      answer('count', 10, {
-        spec: [[0, 4]],
-        metadata: [
-          [0, 5],
-          [50, 1],
-        ],
-        heartbeat: [[20, 99]],
-      }),
-      timeScale({ fromMs: 0, toMs: 100 }),
-    )
-    expect(bars.map((bar) => [bar.ms, bar.count, Number(bar.height.toFixed(2))])).toEqual([
-      [0, 9, 1],
-      [50, 1, 0.33],
-    ])
-  })
-
-  it('the brush stays inside the ruler', () => {
-    const outer = { fromMs: 0, toMs: 100 }
-    expect(stepBrush({ fromMs: 95, toMs: 100 }, outer, 'ArrowRight', false)).toEqual({ fromMs: 95, toMs: 100 })
-    expect(stepBrush({ fromMs: 40, toMs: 60 }, outer, 'ArrowLeft', false)).toEqual({ fromMs: 38, toMs: 58 })
-    expect(stepBrush({ fromMs: 40, toMs: 60 }, outer, 'ArrowRight', true)).toEqual({ fromMs: 40, toMs: 62 })
-    expect(stepBrush({ fromMs: 40, toMs: 60 }, outer, 'Tab', false)).toBeNull()
   })
 })

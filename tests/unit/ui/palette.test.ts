@@ -10,8 +10,8 @@ describe('the palette finds of the product itself', () => {
     ['retention', 'Retention /c/prod/settings'],
     ['slack', 'Channels /c/prod/alerts/channels'],
     ['mute', 'Silences /c/prod/alerts/silences'],
-    ['missing', 'Prove that nothing is missing /c/prod/record'],
-    ['stag', 'staging /c/staging/members'],
+    ['missing', 'Integrity /c/prod/record'],
+    ['stag', 'staging /c/staging/overview'],
   ])('"%s": %s', (text, page) => {
     expect(found(text)).toContain(page)
   })

@@ -19,15 +19,9 @@ const bad = { epoch: 1, revision: '40', toRevision: '40', key: '/a', reason: 'it
 
 describe('the outcome of a check', () => {
   it.each<[string, Partial<VerifyAnswer>, boolean, string, string]>([
-    [
-      'fits',
-      {},
-      false,
-      'ok',
-      'Nothing altered, nothing taken away: 12,001 changes and 11,630 values follow from each other',
-    ],
-    ['holds the head', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is still in the chain'],
-    ['lost the head', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was made anew'],
+    ['fits', {}, false, 'ok', 'The history is intact: 12,001 changes and 11,630 values match the hash chain'],
+    ['holds the head', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
+    ['lost the head', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],
     ['a row', { ok: false, firstBad: bad }, false, 'critical', 'Revision 40 of epoch 1, /a: its value differs'],
     [
       'a stretch',
@@ -67,7 +61,7 @@ describe('a proof to keep', () => {
 
   it('names each stretch that is not recorded, and claims nothing', () => {
     const text = proofText({ ...whole, range: { ...range, missing: [lost] } }, 'prod', '')
-    expect(text).toContain('One stretch of this time is not recorded.')
+    expect(text).toContain('One interval of this time is not recorded.')
     expect(text).toContain(`not recorded: ${lost.from} to ${lost.to}: compacted`)
     expect(text).not.toContain('Nothing is missing')
   })

@@ -22,12 +22,12 @@ describe('what the page of requests says of clients', () => {
     expect(readerSentence([few, named, client])).toBe(
       'pod-exporter 0.3.1 lists all pods most often: 1,200 times in this range',
     )
-    expect(readerSentence([named])).toBe('Nobody lists whole resources in this range')
+    expect(readerSentence([named])).toBe('No client listed a whole resource in this range')
   })
 
   it('names the client whose watches break, and nobody for a few', () => {
     expect(brokenWatchWords([client, { ...watch, failed: 12 }, watch])).toBe(
-      '80 times a watch of pods by pod-exporter 0.3.1 ended within a minute and began anew.',
+      '80 times a watch of pods by pod-exporter 0.3.1 was restarted within a minute.',
     )
     expect(
       brokenWatchWords([

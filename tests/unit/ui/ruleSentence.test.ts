@@ -14,7 +14,14 @@ const channel = (name: string, more: Partial<Channel> = {}) =>
 
 describe('the rule editor', () => {
   it.each([null, 'leader-changes', 'constructor'])('starts with leader churn for the template ID %s', (id) => {
-    expect(newRuleFrom(id)).toMatchObject({
+    expect(
+      newRuleFrom(
+        new Map([
+          ['for', id],
+          ['metric', null],
+        ]),
+      ),
+    ).toMatchObject({
       measure: { state: 'leader-changes', windowMs: 3_600_000 },
       comparison: '>',
       thresholds: [{ value: 3, forMs: 0 }],
@@ -34,7 +41,12 @@ describe('the rule editor', () => {
   })
 
   it.each(templates)('suggests a valid critical threshold for $title', ({ id }) => {
-    const rule = newRuleFrom(id)
+    const rule = newRuleFrom(
+      new Map([
+        ['for', id],
+        ['metric', null],
+      ]),
+    )
     const critical = { severity: 'critical', value: suggestedThreshold(rule, 'critical'), forMs: 0 } as const
     expect(() => checkRule({ ...rule, thresholds: [...rule.thresholds, critical] })).not.toThrow()
   })

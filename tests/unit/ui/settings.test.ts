@@ -30,8 +30,8 @@ const answer = (given: Partial<RetentionAnswer> = {}): RetentionAnswer => ({
 describe('the settings of retention', () => {
   it.each([
     [keepAll, 'Everything is kept; the database uses 20 MiB'],
-    [suggested, 'Kept: heartbeats 7 days, events 30 days, status 90 days, the rest for ever; the database uses 20 MiB'],
-    [{ ...keepAll, maxDatabaseBytes: 2 ** 30 }, 'Everything fits a size; the database uses 20 MiB'],
+    [suggested, 'Kept: heartbeats 7 days, events 30 days, status 90 days, the rest forever; the database uses 20 MiB'],
+    [{ ...keepAll, maxDatabaseBytes: 2 ** 30 }, 'The database is limited by size; the database uses 20 MiB'],
   ])('say in one sentence what is kept', (policy, sentence) => {
     expect(retentionSentence(answer({ policy }))).toEqual({ tone: 'ok', sentence })
   })
@@ -65,9 +65,9 @@ describe('the settings of retention', () => {
   })
 
   it.each([
-    [0, 0, 'Nothing that is recorded now would go.'],
-    [1, 200, '1 change, about 200 B, would go.'],
-    [312_000, 25_270_682, '312,000 changes, about 24.1 MiB, would go.'],
+    [0, 0, 'Nothing would be removed now.'],
+    [1, 200, '1 change, about 200 B, would be removed.'],
+    [312_000, 25_270_682, '312,000 changes, about 24.1 MiB, would be removed.'],
   ])('tell what a policy would free: %i changes', (changes, bytes, sentence) => {
     expect(previewSentence({ classes: [], changes, bytes, note: null })).toBe(sentence)
   })

@@ -59,7 +59,7 @@ describe('rows that change their place while somebody points at the table', () =
     expect(hold([row('b'), row('a', 0, 'new')], held)).toEqual({ shown: [row('a', 0, 'new'), row('b')], waiting: 0 })
   })
 
-  it('count what waits: new rows, rows that are gone, rows of another rank by now', () => {
+  it('count what waits: new rows, rows deleted, rows of another rank by now', () => {
     const held = [row('a'), row('b'), row('c', 1)]
     const now = [row('c', 0), row('new'), row('a')]
     expect(hold(now, held)).toEqual({ shown: [row('a'), row('b'), row('c', 0)], waiting: 3 })

@@ -115,7 +115,7 @@ describe('without a range in the address', () => {
   })
   it.each([
     ['six hours of an old record', record('2026-01-01T00:00:00Z'), { kind: 'relative', duration: '6h' }],
-    ['all of a young one', record('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '1h' }],
+    ['all of a young one', record('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '45m' }],
     ['six hours of one that has not begun', record(null), { kind: 'relative', duration: '6h' }],
     [
       'all of an archive, with room at its ends',

@@ -68,7 +68,7 @@ describe('the sentence over a workload', () => {
 
   it('of one that is deleted says when', () => {
     expect(verdict({ current: null, deletedAt: ago(0) }).sentence).toMatch(/^Deleted at/)
-    expect(verdict({ current: null, deletedAt: null }).sentence).toBe('It did not exist at this moment')
+    expect(verdict({ current: null, deletedAt: null }).sentence).toBe('It did not exist at this time')
   })
 })
 
@@ -133,7 +133,7 @@ describe('the lanes of pods', () => {
     reason,
   })
 
-  it('show those that live first, then those that are gone, the last to go first', () => {
+  it('show those that live first, then those deleted, the last to go first', () => {
     const pods = [
       pod('gone-early', { to: ago(8 * MINUTE_MS) }),
       pod('young', { from: ago(MINUTE_MS) }),
@@ -231,7 +231,7 @@ describe('a rollout against earlier ones', () => {
     expect([words(0, null), words(1, 1850), words(6, 4000)]).toEqual([
       'no pod template has converged yet',
       'one pod template has converged so far, in 1.85 s',
-      '6 pod templates have converged so far, half of them within 4 s',
+      '6 pod templates have converged so far, median 4 s',
     ])
   })
 

@@ -41,41 +41,41 @@ describe('the sentence over the list', () => {
   const calm = item('catalog', { insights: [insight] })
 
   it.each([
-    ['all well', [item('a'), item('b')], 'ok', 'All 2 workloads are Current', ''],
+    ['all well', [item('a'), item('b')], 'ok', 'All 2 workloads are converged', ''],
     ['one alone', [item('a')], 'ok', 'The one workload is Current', ''],
     [
       'insights are told apart from the status',
       [item('a'), calm],
       'ok',
-      'All 2 workloads are Current',
-      '1 carries an insight.',
+      'All 2 workloads are converged',
+      '1 has findings.',
     ],
     [
       'within its usual time it is under way, not wrong',
       [young, item('a')],
       'progress',
-      '1 of 2 workloads is not Current',
+      '1 of 2 workloads is not converged',
       'shop/cart InProgress for 20 s.',
     ],
     [
       'longer than usual it warns, and says what is usual',
       [slow, item('a')],
       'warn',
-      '1 of 2 workloads is not Current',
+      '1 of 2 workloads is not converged',
       'shop/checkout InProgress for 12 min, usually 48 s.',
     ],
     [
       'the worst stands first',
       [young, slow, failed, calm],
       'critical',
-      '3 of 4 workloads are not Current',
-      'shop/indexer Failed for 2 h; shop/checkout InProgress for 12 min, usually 48 s; shop/cart InProgress for 20 s. 1 more carries an insight.',
+      '3 of 4 workloads are not converged',
+      'shop/indexer Failed for 2 h; shop/checkout InProgress for 12 min, usually 48 s; shop/cart InProgress for 20 s. 1 other has findings.',
     ],
     [
       'of many the worst are named',
       [failed, slow, young, unwell('z', 'Unknown')],
       'critical',
-      '4 of 4 workloads are not Current',
+      '4 of 4 workloads are not converged',
       'shop/indexer Failed for 2 h; shop/checkout InProgress for 12 min, usually 48 s; shop/z Unknown for 12 min. 1 more.',
     ],
     ['none at all is neither good nor bad', [], 'unknown', 'No workloads', ''],
@@ -87,19 +87,21 @@ describe('the sentence over the list', () => {
     const away: Insight = { kind: 'NodeNotReady', severity: 'warning', message: 'node-1', objects: [] }
     const on = (name: string) => unwell(name, 'InProgress', { insights: [away], since: ago(20_000) })
     expect(verdict([on('a'), on('b'), item('c', { insights: [away] })]).reasons).toBe(
-      'Node not ready: 3 workloads. shop/a InProgress for 20 s; shop/b InProgress for 20 s. 1 more carries an insight.',
+      'Node not ready: 3 workloads. shop/a InProgress for 20 s; shop/b InProgress for 20 s. 1 other has findings.',
     )
     expect(verdict([on('a'), item('c', { insights: [away] })]).reasons).not.toContain('Node not ready')
   })
 
   it('speaks of the past in the past, with its moment', () => {
     expect(verdict([slow, item('a')], { when: 'at 14:02:00' }).sentence).toBe(
-      '1 of 2 workloads was not Current at 14:02:00',
+      '1 of 2 workloads was not converged at 14:02:00',
     )
   })
 
   it('says that filters narrow what it counts', () => {
-    expect(verdict([item('a'), item('b')], { filtered: true }).sentence).toBe('All 2 workloads that match are Current')
+    expect(verdict([item('a'), item('b')], { filtered: true }).sentence).toBe(
+      'All 2 workloads that match are converged',
+    )
     expect(verdict([], { filtered: true }).sentence).toBe('No workload matches')
   })
 })
@@ -107,7 +109,7 @@ describe('the sentence over the list', () => {
 describe('the rows', () => {
   const rows = prepareListRows([item('a'), unwell('b', 'Failed'), item('c', { insights: [insight] }), item('d')])
 
-  it('stand in groups: not Current, then with an insight, then the rest', () => {
+  it('stand in groups: not converged, then with an insight, then the rest', () => {
     expect(rows.map((row) => (row.kind === 'group' ? `${row.group} ${row.count}` : row.item.name))).toEqual([
       'notCurrent 1',
       'b',
@@ -226,7 +228,7 @@ describe('the tone of a status', () => {
   })
 })
 
-describe('washes where it was not Current', () => {
+describe('washes where it was not converged', () => {
   it('run from step to step, joined while they are of one tone, up to the end', () => {
     const washes = statusWashes(
       [
@@ -255,10 +257,10 @@ describe('summaries', () => {
   it.each([
     [{ count: 0, p50Ms: null, p90Ms: null, p99Ms: null }, 'No pod template converged in this range'],
     [{ count: 1, p50Ms: 31_000, p90Ms: 31_000, p99Ms: 31_000 }, '1 pod template converged, in 31 s'],
-    [{ count: 9, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 72_000 }, '9 pod templates converged, half of them within 48 s'],
+    [{ count: 9, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 72_000 }, '9 pod templates converged, median 48 s'],
     [
       { count: 41, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 181_000 },
-      '41 pod templates converged, half of them within 48 s, 9 of 10 within 1 min 12 s',
+      '41 pod templates converged, median 48 s, p90 1 min 12 s',
     ],
   ] as const)('of times: %o', (converge, words) => {
     expect(convergeWords(converge)).toBe(words)
@@ -275,12 +277,12 @@ describe('summaries', () => {
 
   it.each([
     [listOf([]), null, 'none', ''],
-    [listOf([item('a'), item('b', { insights: [insight] })]), 'ok', 'All 2 Current', '1 insight'],
-    [listOf([item('a'), unwell('b', 'InProgress')]), 'progress', '1 of 2 not Current', '1 InProgress'],
+    [listOf([item('a'), item('b', { insights: [insight] })]), 'ok', 'All 2 converged', '1 with findings'],
+    [listOf([item('a'), unwell('b', 'InProgress')]), 'progress', '1 of 2 not converged', '1 InProgress'],
     [
       listOf([unwell('a', 'Failed'), unwell('b', 'InProgress')]),
       'critical',
-      '2 of 2 not Current',
+      '2 of 2 not converged',
       '1 Failed, 1 InProgress',
     ],
   ] as const)('of a cluster in the overview', (list, tone, words, detail) => {

@@ -141,7 +141,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           </FormGroup>
           <FormGroup
             label="Quiet hours"
-            hint="Select no day for every day. Delayed notifications are sent when quiet hours end."
+            hint="Select no day forevery day. Delayed notifications are sent when quiet hours end."
           >
             <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} wrong={wrong} />
           </FormGroup>

@@ -12,7 +12,6 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Channel } from '@/lib/contract'
-import { AlertTabs } from '../AlertTabs'
 import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
 import { verdictOf } from './channelsVerdict'
@@ -21,7 +20,7 @@ import '../alerts.css'
 const none: readonly Channel[] = []
 
 /** Lists the notification channels and their delivery status. */
-export function ChannelsScreen({ cluster }: { cluster: string }) {
+export function ChannelsScreen() {
   const { nowMs } = useRange()
   const query = useChannels()
   const [open, setOpen] = useUrlParam('channel')
@@ -29,7 +28,7 @@ export function ChannelsScreen({ cluster }: { cluster: string }) {
   const channels = query.data ?? none
   const columns = useMemo(() => channelColumns(nowMs).filter(({ id }) => mayAdd || id !== 'test'), [nowMs, mayAdd])
   const blocked = queryState(query, {
-    failed: 'The channels could not be read',
+    failed: 'The channels could not be loaded',
     isEmpty: channels.length === 0,
     empty: {
       title: 'No channels yet',
@@ -40,7 +39,7 @@ export function ChannelsScreen({ cluster }: { cluster: string }) {
   const side = open !== null && <ChannelSide id={open} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
   return (
     <WithSide side={side} wide>
-      <Verdict {...verdictOf(query.data)} actions={<AlertTabs cluster={cluster} tab="channels" />} />
+      <Verdict {...verdictOf(query.data)} />
       <Panel
         title="Channels"
         note="for alerts of all clusters"

@@ -72,7 +72,7 @@ export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
               checked={one.exceptCritical}
               onChange={(event) => set(index, { exceptCritical: event.target.checked })}
             />
-            critical alerts are sent all the same
+            still send critical alerts
           </label>
           {wrong(`quietHours.${index}`) !== null && <Wrong>{wrong(`quietHours.${index}`)}</Wrong>}
         </div>

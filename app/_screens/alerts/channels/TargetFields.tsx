@@ -6,7 +6,7 @@ import { type ChannelDraft, type Kind, kindWords } from './channelDraft'
 
 const encryptions = [
   { value: 'starttls', label: 'STARTTLS' },
-  { value: 'implicit', label: 'TLS from the start' },
+  { value: 'implicit', label: 'Implicit TLS' },
   { value: 'none', label: 'none' },
 ] as const
 
@@ -25,7 +25,7 @@ export function TargetFields({ draft, change, stored, wrong }: TargetFieldsProps
     <>
       <FormGroup label="Kind" wrong={wrong('target.kind')}>
         <Select
-          label="Kind of channel"
+          label="Channel type"
           value={kind}
           options={channelKindNames.map((value) => ({ value, label: kindWords(value) }))}
           onChange={(next) => change({ kind: next })}
@@ -59,7 +59,7 @@ function TargetField({ field, value, isStored, wrong, onChange }: TargetFieldPro
     return (
       <FormGroup label={label} wrong={wrong}>
         <Select
-          label="Encryption of the connection"
+          label="Connection security"
           value={encryptions.find((one) => one.value === value)?.value ?? 'starttls'}
           options={encryptions}
           onChange={onChange}
@@ -75,7 +75,7 @@ function TargetField({ field, value, isStored, wrong, onChange }: TargetFieldPro
         autoComplete="off"
         spellCheck={false}
         aria-invalid={wrong !== null}
-        placeholder={isStored ? 'stored; enter another one to change it' : undefined}
+        placeholder={isStored ? 'Stored. Enter a new value to change it.' : undefined}
         value={value}
         onChange={(event) => onChange(event.target.value)}
       />

@@ -11,7 +11,6 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import { AlertTabs } from '../AlertTabs'
 import { eventColumns } from './eventColumns'
 import '../alerts.css'
 
@@ -31,7 +30,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const events = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? [], [query.data])
   const columns = useMemo(() => eventColumns(nowMs, setRule), [nowMs, setRule])
   const blocked = queryState(query, {
-    failed: 'The history of alerts could not be read',
+    failed: 'The alert history could not be loaded',
     isEmpty: events.length === 0,
     empty: {
       title: rule === null ? 'No alert has been pending or firing yet' : `${rule} has not been pending or firing yet`,
@@ -41,22 +40,21 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Verdict
-        sentence={query.data === undefined ? 'History of alerts' : `Alerts fired ${plural(fired, 'time')}`}
+        sentence={query.data === undefined ? 'Alert history' : `Alerts fired ${plural(fired, 'time')}`}
         reasons={
-          query.hasNextPage ? `Among the newest ${events.length} steps. Older ones load as you scroll.` : undefined
+          query.hasNextPage ? `Among the newest ${events.length} events. Older events load as you scroll.` : undefined
         }
-        actions={<AlertTabs cluster={cluster} tab="history" />}
       />
       {rule !== null && (
         <Chips>
           <FilterChip name="rule" value={rule} onRemove={() => setRule(null)} />
         </Chips>
       )}
-      <Panel title="History" note="newest first" flush>
+      <Panel title="History" flush>
         {blocked ?? (
           <DataTable
             id="alert-events"
-            label="Steps of alerts"
+            label="Alert events"
             rows={events}
             columns={columns}
             rowKey={({ id }) => id}

@@ -1,9 +1,9 @@
 'use client'
 
 import { useEffect, useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
-import { TimeChart } from '@/app/_charts/TimeChart'
 import { useSame } from '@/app/_charts/useSame'
 import { useBacktest, useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useClock } from '@/app/_client/range'
@@ -62,12 +62,10 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
         <div>
           <b>{words?.sentence ?? 'Preview'}</b>
           <span className="dim">{words?.note ?? ''}</span>
-          {query.isError && answer !== undefined && (
-            <StaleNote>as before the last edit: {query.error.message}</StaleNote>
-          )}
+          {query.isError && answer !== undefined && <StaleNote>before the last edit: {query.error.message}</StaleNote>}
         </div>
         <Segmented
-          label="How far back"
+          label="Preview range"
           value={lookback}
           options={lookbacks.map((value) => ({ value, label: value }))}
           onChange={choose}
@@ -75,7 +73,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
       </div>
       <div className="backtest-chart">
         <ChartScope cluster={cluster} span={span} marks={marks}>
-          <TimeChart
+          <Chart
             label="What the rule measures, with its thresholds and the times at which it would have fired"
             kind="line"
             unit={unit}

@@ -35,7 +35,7 @@ export function ImportRules() {
         ref={input}
         type="file"
         accept=".yml,.yaml,.json"
-        aria-label="File with rules"
+        aria-label="Rules file"
         hidden
         onChange={({ target }) => {
           const [file] = target.files ?? []

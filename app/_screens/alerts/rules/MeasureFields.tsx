@@ -65,10 +65,10 @@ function OverWindow({ valueMs, onChange }: { valueMs: number; onChange: (windowM
 const aggregations = ['last', 'avg', 'min', 'max', 'rate', 'increase', 'delta', 'p50', 'p90', 'p99'] as const
 const acrossOptions = [
   { value: 'each', label: 'each series' },
-  { value: 'max', label: 'the highest of all' },
-  { value: 'min', label: 'the lowest of all' },
-  { value: 'sum', label: 'the sum of all' },
-  { value: 'avg', label: 'the mean of all' },
+  { value: 'max', label: 'maximum' },
+  { value: 'min', label: 'minimum' },
+  { value: 'sum', label: 'sum' },
+  { value: 'avg', label: 'average' },
 ] as const
 
 function MetricFields({
@@ -106,6 +106,7 @@ function MetricFields({
         options={acrossOptions}
         onChange={(across) => set({ ...measure, across })}
       />
+      {measure.across !== 'each' && measure.by !== undefined && `by ${measure.by.join(', ')}`}
     </>
   )
 }

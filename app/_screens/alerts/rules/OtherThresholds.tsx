@@ -17,10 +17,10 @@ export function OtherThresholds({ rows, present, unit, onChoose, days }: OtherTh
   const calm = calmThreshold(rows, present, days)
   return (
     <div className="other-thresholds">
-      <h3>At another threshold</h3>
+      <h3>Other thresholds</h3>
       {calm !== null && onChoose !== null && (
         <button type="button" className="link" onClick={() => onChoose(calm)}>
-          Twice a month at most: {figureText(calm, unit)}
+          Fires at most twice a month: {figureText(calm, unit)}
         </button>
       )}
       <ul>

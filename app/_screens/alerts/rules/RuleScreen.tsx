@@ -1,11 +1,10 @@
 'use client'
 
+import { useSearchParams } from 'next/navigation'
 import { useAlertRules } from '@/app/_client/queries'
-import { useUrlParam } from '@/app/_client/useUrlState'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import { AlertTabs } from '../AlertTabs'
 import { draftOf, newRuleFrom } from './draft'
 import { RuleEditor } from './RuleEditor'
 import '../alerts.css'
@@ -15,16 +14,15 @@ import { shortExpression } from './measureWords'
 /** One rule, read and written; `new` is one that is not there yet. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   const query = useAlertRules(null)
-  const [templateId] = useUrlParam('for')
+  const search = useSearchParams()
   const rule = query.data?.find((one) => one.id === id || one.name === id)
-  const blocked = id === 'new' ? null : queryState(query, { failed: 'The rule could not be read' })
+  const blocked = id === 'new' ? null : queryState(query, { failed: 'The rule could not be loaded' })
   const isThere = id === 'new' || rule !== undefined
   return (
     <div className="stack">
       <Verdict
         sentence={id === 'new' ? 'New rule' : (rule?.name ?? 'Rule')}
         reasons={rule === undefined ? undefined : shortExpression(rule.expression)}
-        actions={<AlertTabs cluster={cluster} tab="rules" />}
       />
       {blocked !== null ? (
         <div className="panel">{blocked}</div>
@@ -34,7 +32,7 @@ export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
           cluster={cluster}
           rule={rule ?? null}
           otherNames={(query.data ?? []).filter((one) => one !== rule).map(({ name }) => name)}
-          original={rule === undefined ? newRuleFrom(templateId) : draftOf(rule)}
+          original={rule === undefined ? newRuleFrom(search) : draftOf(rule)}
         />
       ) : (
         <div className="panel">

@@ -14,7 +14,6 @@ import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
-import { AlertTabs } from '../AlertTabs'
 import { ImportRules } from './ImportRules'
 import { ruleColumns } from './ruleColumns'
 import '../alerts.css'
@@ -27,16 +26,19 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   const mayAdd = useRefusal('createAlertRule') === null
   const mayImport = useRefusal('importAlertRules') === null
   const rules = query.data ?? none
-  const shown = useMemo(() => rules.filter((rule) => holds(rule, text ?? '')), [rules, text])
+  const shown = useMemo(
+    () => rules.filter((rule) => holds(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
+    [rules, text],
+  )
   const columns = useMemo(() => ruleColumns(cluster), [cluster])
   const blocked = queryState(query, {
-    failed: 'The rules could not be read',
+    failed: 'The rules could not be loaded',
     isEmpty: shown.length === 0,
     empty: { title: text === null ? 'No rules' : 'No matching rules' },
   })
   return (
     <div className="stack">
-      <Verdict {...verdictOf(query.data)} actions={<AlertTabs cluster={cluster} tab="rules" />} />
+      <Verdict {...verdictOf(query.data)} />
       <Panel
         title="Rules"
         note={`${plural(shown.length, 'rule')} for ${cluster}`}
@@ -55,7 +57,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
             </label>
             <a className="btn" data-tone="plain" href={endpointHref('alertRuleFile', {})} download>
               <Icon name="download" size={14} />
-              For Prometheus
+              Export for Prometheus
             </a>
             <a className="btn" data-tone="plain" href={endpointHref('alertRuleCode', {})} download>
               <Icon name="download" size={14} />
@@ -88,7 +90,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
 
 function holds(rule: AlertRule, text: string): boolean {
   const words = text.toLowerCase().split(/\s+/)
-  const where = `${rule.name} ${rule.expression} ${rule.source}`.toLowerCase()
+  const where = `${rule.name} ${rule.group} ${rule.expression} ${rule.source}`.toLowerCase()
   return words.every((word) => where.includes(word))
 }
 

@@ -1,5 +1,5 @@
 import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
-import { templates } from './templates'
+import { metricCondition, templates } from './templates'
 
 /** A rule while it is written. Pure. */
 
@@ -15,8 +15,11 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-export function newRuleFrom(templateId: string | null): AlertRuleInput {
-  return { ...newRule, ...templates.find(({ id }) => id === templateId)?.condition }
+/** Starts from the template that the URL names, or from the query of a chart. */
+export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
+  const metric = search.get('metric')
+  if (metric !== null) return { ...newRule, ...metricCondition(metric, search.get('agg'), search.get('match')) }
+  return { ...newRule, ...templates.find(({ id }) => id === search.get('for'))?.condition }
 }
 
 /** What can be written of a stored rule; the rest of it is the server's. */

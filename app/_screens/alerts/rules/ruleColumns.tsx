@@ -19,6 +19,7 @@ const sources: Readonly<Record<AlertRule['source'], string>> = {
 
 export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
   return [
+    { id: 'group', head: 'Topic', width: '186px', sort: ({ group }) => group, cell: ({ group }) => group },
     {
       id: 'name',
       narrow: 'title',

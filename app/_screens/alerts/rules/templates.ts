@@ -84,6 +84,21 @@ export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> =
   ),
 }
 
+const ruleFunctions = ['last', 'avg', 'min', 'max', 'rate', 'p50', 'p90', 'p99'] as const
+
+/** A chart's query as a condition for each member. The user sets the threshold on the preview. */
+export function metricCondition(metric: string, chartAgg: string | null, match: string | null): Condition {
+  const where = (match?.split(',') ?? []).map((filter) => {
+    const [name = '', value = ''] = filter.split('=')
+    return { name, op: value.includes('|') ? ('=~' as const) : ('=' as const), value }
+  })
+  const agg = chartAgg === 'sum' ? 'increase' : (ruleFunctions.find((one) => one === chartAgg) ?? 'last')
+  const grouping =
+    agg === 'rate' || agg === 'increase' ? { across: 'sum' as const, by: ['member'] } : { across: 'each' as const }
+  const measure = { kind: 'metric', metric, where, agg, windowMs: 5 * MINUTE_MS, ...grouping } as const
+  return agg === 'min' ? condition(measure, '<', 1, 5 * MINUTE_MS) : condition(measure, '>', 0, 5 * MINUTE_MS)
+}
+
 /** `id` is the value of the `for` URL parameter. The first template is the default. */
 export const templates = [
   {

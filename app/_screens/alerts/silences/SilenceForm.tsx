@@ -59,7 +59,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   }
   return (
     <SidePanel
-      title={silence === null ? 'New silence' : over ? 'Silence, over' : 'Silence'}
+      title={silence === null ? 'New silence' : over ? 'Expired silence' : 'Silence'}
       label="Silence"
       onClose={onClose}
       foot={
@@ -86,7 +86,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           {silence === null && matchersFor(labels, reach) !== null && (
             <FormGroup label="Silence">
               <Segmented
-                label="How much is silenced"
+                label="Scope"
                 value={reach}
                 options={reaches.map((value) => ({ value, label: reachWords[value] }))}
                 onChange={(next) => {
@@ -138,7 +138,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           </FormField>
           <FormGroup label="For" wrong={wrong('endsAt')} hint="Alerts that are still firing afterwards are sent.">
             <Segmented
-              label="How long"
+              label="Duration"
               value={draft.lasts}
               options={[
                 ...spans.map((value) => ({ value, label: spanWords[value] })),

@@ -14,7 +14,6 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { Silence } from '@/lib/contract'
-import { AlertTabs } from '../AlertTabs'
 import { SilenceForm } from './SilenceForm'
 import { silenceColumns } from './silenceColumns'
 import { labelsOfParam } from './silenceDraft'
@@ -23,7 +22,7 @@ import '../alerts.css'
 const none: readonly Silence[] = []
 
 /** What is held back, by whom and until when. */
-export function SilencesScreen({ cluster }: { cluster: string }) {
+export function SilencesScreen() {
   const { nowMs } = useRange()
   const query = useSilences()
   const [open, setOpen] = useUrlParam('silence')
@@ -37,7 +36,7 @@ export function SilencesScreen({ cluster }: { cluster: string }) {
   const chosen = silences.find(({ id }) => id === open) ?? null
   const close = () => (fresh === null ? setOpen(null) : setFresh(null))
   const blocked = queryState(query, {
-    failed: 'The silences could not be read',
+    failed: 'The silences could not be loaded',
     isEmpty: rows.length === 0,
     empty: over
       ? { title: 'No silence has ended within the last 30 days' }
@@ -54,7 +53,7 @@ export function SilencesScreen({ cluster }: { cluster: string }) {
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict {...verdictOf(query.data, nowMs)} actions={<AlertTabs cluster={cluster} tab="silences" />} />
+      <Verdict {...verdictOf(query.data, nowMs)} />
       <Panel
         title="Silences"
         note="of all clusters"
@@ -62,10 +61,10 @@ export function SilencesScreen({ cluster }: { cluster: string }) {
         actions={
           <>
             <Segmented
-              label="Which silences"
+              label="Silence state"
               value={over ? 'over' : 'now'}
               options={[
-                { value: 'now', label: 'In force' },
+                { value: 'now', label: 'Active' },
                 { value: 'over', label: 'Over' },
               ]}
               onChange={(next) => setShown(next === 'now' ? null : next)}
@@ -104,7 +103,7 @@ function verdictOf(silences: readonly Silence[] | undefined, nowMs: number) {
   const first = Math.min(...active.map(({ endsAt }) => Date.parse(endsAt)))
   return {
     tone: 'progress' as const,
-    sentence: `${plural(active.length, 'silence')} ${active.length === 1 ? 'is' : 'are'} in force`,
-    reasons: `${held === 0 ? 'No alert is' : `${plural(held, 'alert')} ${held === 1 ? 'is' : 'are'}`} held back. The first one ends ${formatMoment(first, nowMs)}.`,
+    sentence: `${plural(active.length, 'silence')} ${active.length === 1 ? 'is' : 'are'} active`,
+    reasons: `${held === 0 ? 'No alert is' : `${plural(held, 'alert')} ${held === 1 ? 'is' : 'are'}`} silenced. The first silence ends ${formatMoment(first, nowMs)}.`,
   }
 }

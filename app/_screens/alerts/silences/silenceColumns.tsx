@@ -26,7 +26,7 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
     {
       id: 'matchers',
       narrow: 'title',
-      head: 'Holds back',
+      head: 'Silenced alerts',
       width: 'minmax(240px, 3fr)',
       sort: ({ matchers }) => matcherWords(matchers),
       cell: ({ matchers, matched, state }) => (
@@ -68,7 +68,7 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
 }
 
 export function heldWords(matched: number): string {
-  return matched === 0 ? 'nothing at the moment' : `${plural(matched, 'alert')} now`
+  return matched === 0 ? 'none' : `${plural(matched, 'alert')} now`
 }
 
 export function timeWords({ state, startsAt, endsAt }: Silence, nowMs: number): string {

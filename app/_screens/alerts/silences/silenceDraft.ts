@@ -1,4 +1,5 @@
 import type { Input } from '@/app/_client/api'
+import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { LabelMatcher, Silence } from '@/lib/contract'
 
 /** A silence while it is written. Pure. */
@@ -61,9 +62,9 @@ export function draftOf(silence: Silence): SilenceDraft {
     matchers,
     author,
     reason,
-    starts: localText(Date.parse(silence.startsAt)),
+    starts: dateTimeField(Date.parse(silence.startsAt)),
     lasts: 'until',
-    until: localText(Date.parse(silence.endsAt)),
+    until: dateTimeField(Date.parse(silence.endsAt)),
   }
 }
 
@@ -84,16 +85,7 @@ export function matcherWords(matchers: readonly LabelMatcher[]): string {
   return matchers.map(({ name, op, value }) => `${name}${op}${JSON.stringify(value)}`).join(' ')
 }
 
-const two = (number: number) => String(number).padStart(2, '0')
-
-/** The reader's local time, as `datetime-local` wants it. Seconds stay, so that an edit does not move them. */
-export function localText(ms: number): string {
-  const at = new Date(ms)
-  const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`
-  return `${day}T${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`
-}
-
 function instantOf(local: string): string {
-  const ms = new Date(local).getTime()
+  const ms = readDateTimeField(local)
   return Number.isNaN(ms) ? local : new Date(ms).toISOString()
 }

@@ -81,13 +81,13 @@ export function AllHistoryScreen() {
           items !== undefined && (
             <span>
               {log.query.data?.nextCursor !== null
-                ? 'Older ones follow on scrolling'
+                ? 'Scroll for older changes'
                 : isChosen
-                  ? 'All of this range'
-                  : 'All that is recorded'}
+                  ? 'All changes in this range are loaded'
+                  : 'All recorded changes are loaded'}
               {log.olderFailed && (
                 <>
-                  , but could not be read.{' '}
+                  , but could not be loaded.{' '}
                   <button type="button" className="link" onClick={log.readOlder}>
                     Try again
                   </button>
@@ -97,7 +97,7 @@ export function AllHistoryScreen() {
           )
         }
       >
-        {queryState(log.query, { failed: 'The change logs could not be read' }) ??
+        {queryState(log.query, { failed: 'The change logs could not be loaded' }) ??
           (rows.length === 0 ? (
             <EmptyState title={isChosen ? 'No change in this range matches' : 'No recorded change matches'} />
           ) : (

@@ -41,22 +41,19 @@ export function BlameView({ cluster, named, version, foldUnimportant }: BlameVie
   )
   const hrefOf = useVersionHref(cluster, named, version?.epoch ?? 1)
   if (gone)
-    return <EmptyState title="The key was deleted here">Choose the version before it to see its lines.</EmptyState>
+    return <EmptyState title="The key was deleted here">Choose the previous version to see its lines.</EmptyState>
   if (answer === undefined) {
     if (!query.isError) return <LoadingState />
     if (query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED')
-      return <UnknownState title="This version lies in a gap of the record">{query.error.detail}</UnknownState>
-    return (
-      <FailedState title="The lines could not be ascribed" error={query.error} onRetry={() => void query.refetch()} />
-    )
+      return <UnknownState title="This version is in a recording gap">{query.error.detail}</UnknownState>
+    return <FailedState title="Blame could not be loaded" error={query.error} onRetry={() => void query.refetch()} />
   }
   if (items.length === 0) return <EmptyState title="The value is empty" />
   return (
     <div className="diff blame" data-old={query.isPlaceholderData}>
       {answer.language === 'redacted' && (
         <p className="diff-note">
-          Redacted: values of Secrets never enter the record. A fingerprint is ascribed to the version since which it is
-          the same.
+          The value is redacted. Each fingerprint is attributed to the version that last changed it.
         </p>
       )}
       {answer.note !== null && <p className="diff-note">{answer.note}</p>}
@@ -74,7 +71,7 @@ export function BlameView({ cluster, named, version, foldUnimportant }: BlameVie
             >
               <Icon name="fold" size={13} />
               <span>{item.name}</span>
-              <span className="dim">{plural(item.lines, 'line')}, folded as unimportant</span>
+              <span className="dim">{plural(item.lines, 'line')}, server-managed</span>
             </button>
           )
         }}
@@ -122,11 +119,7 @@ function Origin({
   return (
     <>
       <a className="link" href={hrefOf(revision)} title={`What revision ${revision} changed`}>
-        {afterGap && (
-          <abbr title="The version before this one is not recorded: the change was made in this one or in a lost one">
-            ≤{' '}
-          </abbr>
-        )}
+        {afterGap && <abbr title="The previous version is not recorded, so the change may be older">≤ </abbr>}
         <Revision value={revision} />
       </a>
       <small>

@@ -36,11 +36,11 @@ function Uses({ cluster, ask, ofPod }: { cluster: string; ask: Ask; ofPod: boole
   const stale = items.filter((item) => item.stale === true).length
   const title = ofPod ? 'Config at start' : 'Read by'
   const note = items.length === 0 ? undefined : `${stale} of ${items.length} stale`
-  const foot = items.length === 0 ? undefined : 'Derived from the times of starts and writes'
+  const foot = items.length === 0 ? undefined : 'Inferred from container start times and write times'
   return (
     <Panel title={title} note={note} foot={foot} flush>
       {queryState(query, {
-        failed: 'What the containers read could not be told',
+        failed: 'The containers’ configuration could not be determined',
         isEmpty: items.length === 0,
         empty: { title: ofPod ? 'Its running containers read no configuration' : 'No running container reads it' },
       }) ?? (
@@ -50,7 +50,7 @@ function Uses({ cluster, ask, ofPod }: { cluster: string; ask: Ask; ofPod: boole
           ))}
         </ul>
       )}
-      {query.data?.truncated === true && <p className="nearby-left">There are more than are shown.</p>}
+      {query.data?.truncated === true && <p className="nearby-left">The list is truncated.</p>}
     </Panel>
   )
 }

@@ -66,11 +66,11 @@ export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPan
         <Segmented label="View" value={mode} options={modes} onChange={(next) => setAsked(next, 'replace')} />
         {mode !== 'value' && yaml && (
           <Button aria-pressed={fold} onClick={() => setFold(fold ? '0' : null, 'replace')}>
-            Fold unimportant
+            Fold managed fields
           </Button>
         )}
         <div className="panel-actions">
-          {query.isError && answer !== undefined && <StaleNote>old: the comparison could not be read again</StaleNote>}
+          {query.isError && answer !== undefined && <StaleNote>Outdated: the refresh failed</StaleNote>}
           {answer !== undefined && compares && answer.language !== 'redacted' && <Counts counts={counts} />}
           {answer !== undefined && <CopyMenu answer={answer} />}
           <span className="spec-steps">
@@ -95,9 +95,7 @@ export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPan
       </div>
       <div className="diff-body" data-old={query.isPlaceholderData}>
         {choice.compared.missing && !seeking ? (
-          <UnknownState title="A version named in the address is not in the record">
-            The list beside has those that are.
-          </UnknownState>
+          <UnknownState title="A version in the URL is not recorded">Choose a version from the list.</UnknownState>
         ) : answer === undefined || choice.compared.missing ? (
           query.isError ? (
             notComparable(query.error, () => void query.refetch())
@@ -128,12 +126,12 @@ export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPan
 
 function notComparable(error: unknown, onRetry: () => void) {
   if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
-    return <UnknownState title="One of the two lies in a gap of the record">{error.detail}</UnknownState>
+    return <UnknownState title="One of the versions is in a recording gap">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }
 
 function Counts({ counts: { added, removed, places, unimportant } }: { counts: ReturnType<typeof countLines> }) {
-  if (places === 0) return <small>{unimportant === 0 ? 'equal' : 'only unimportant fields differ'}</small>
+  if (places === 0) return <small>{unimportant === 0 ? 'equal' : 'only server-managed fields differ'}</small>
   return (
     <small className="diff-counts">
       <b data-side="added">+{added.toLocaleString('en-US')}</b>{' '}
@@ -161,7 +159,7 @@ function EndWords({ word, version }: { word: string; version: Change | null }) {
   if (version === null) {
     return (
       <span>
-        <b>{word}</b> <span className="dim">nothing recorded before</span>
+        <b>{word}</b> <span className="dim">no earlier version</span>
       </span>
     )
   }
@@ -192,7 +190,7 @@ function RedactedDiff({ answer }: { answer: DiffAnswer }) {
           </b>
         </p>
         <p className="mid">
-          Values of Secrets never enter the record: only lengths, and keyed fingerprints that tell equal from different.
+          Secret values are never stored. Their lengths and keyed fingerprints show which ones changed.
         </p>
       </div>
       {entries !== null && <RedactedEntries entries={entries} />}

@@ -39,8 +39,8 @@ export function DiffTable({ rows, language, split, foldUnimportant, alone, cut }
   const yaml = language === 'yaml'
   return (
     <div className="diff" data-split={split}>
-      {alone && <p className="diff-note">Nothing of this key is recorded before: there is nothing to compare with.</p>}
-      {cut && <p className="diff-note">Printed, these values are longer than 2 MiB: their first 2 MiB are compared.</p>}
+      {alone && <p className="diff-note">No earlier version of this key is recorded.</p>}
+      {cut && <p className="diff-note">Only the first 2 MiB of these values are compared.</p>}
       <VirtualLines count={split ? items.length : inline.length} linePx={LINE_PX} label="Compared lines">
         {(index) => {
           if (split) {

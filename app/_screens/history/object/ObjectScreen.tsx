@@ -10,7 +10,8 @@ import { ExportLinks } from '@/app/_screens/compare/ExportLinks'
 import { RollBack } from '@/app/_screens/compare/RollBack'
 import { Bytes, Time } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
-import { EmptyState, FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
+import { NotFound } from '@/app/_ui/NotFound'
+import { EmptyState, FailedState, LoadingState } from '@/app/_ui/States'
 import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { Change } from '@/lib/contract'
 import { type KeyName, screenHref } from '@/lib/contract/plain'
@@ -36,7 +37,7 @@ export function ObjectScreen({ cluster }: { cluster: string }) {
   if (text === '') {
     return (
       <div className="panel">
-        <EmptyState title="No key is named in the address">The change log leads to one: open any row.</EmptyState>
+        <EmptyState title="The URL names no key">Open a change in History to see the versions of its key.</EmptyState>
       </div>
     )
   }
@@ -94,8 +95,8 @@ function stateOf({ query }: Log) {
   if (!query.isError) return <LoadingState />
   const { error } = query
   if (error instanceof ApiProblem && error.status === 404)
-    return <UnknownState title="No version of this key is recorded">{error.detail}</UnknownState>
-  return <FailedState title="The versions could not be read" error={error} onRetry={() => void query.refetch()} />
+    return <NotFound title="No version of this key is recorded">{error.detail}</NotFound>
+  return <FailedState title="The versions could not be loaded" error={error} onRetry={() => void query.refetch()} />
 }
 
 type Titled = Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>

@@ -45,7 +45,7 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
   const text = keyText(named)
   const counts = countShapes(versions, span)
   return (
-    <section className="panel" aria-label="Versions on a line of time">
+    <section className="panel" aria-label="Version timeline">
       <div className="panel-head track-head">
         <code className="track-key" title={text}>
           {text}
@@ -53,7 +53,7 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
         <IconButton icon="copy" label="Copy key" onClick={() => void navigator.clipboard.writeText(text)} />
         <small>
           {plural(versions.length, 'version')}
-          {more ? ' read, older ones are in the record' : ' recorded'}
+          {more ? ' loaded, older versions exist' : ' recorded'}
         </small>
         <div className="panel-actions">
           <span className="track-legend">
@@ -64,7 +64,7 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
               </span>
             ))}
           </span>
-          <Segmented label="Time on the track" value={which} options={spans} onChange={(next) => setAsked(next)} />
+          <Segmented label="Timeline range" value={which} options={spans} onChange={(next) => setAsked(next)} />
         </div>
       </div>
       <ChartScope cluster={cluster} span={span} marks={marks} gaps={gaps}>

@@ -20,9 +20,8 @@ export function VersionValue({ cluster, named, version }: VersionValueProps) {
   const at = version?.revision ?? 'now'
   const epoch = version?.epoch
   const query = useQuery({ ...valueQuery(cluster, named, { at, epoch }), enabled: !isGone })
-  if (isGone)
-    return <EmptyState title="The key was deleted here">The version before it still has its value.</EmptyState>
-  const state = queryState(query, { failed: 'The value could not be read' })
+  if (isGone) return <EmptyState title="The key was deleted here">The previous version has the last value.</EmptyState>
+  const state = queryState(query, { failed: 'The value could not be loaded' })
   if (state !== null || query.data === undefined) return state
   const { valueBytes, leaseId } = query.data
   return (

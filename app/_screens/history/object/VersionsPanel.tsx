@@ -92,9 +92,9 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
       </section>
       {more && (
         <div className="panel-foot">
-          {log.olderFailed ? 'Older versions could not be read' : `${formatCount(versions.length)} read`}
+          {log.olderFailed ? 'Older versions could not be loaded' : `${formatCount(versions.length)} read`}
           <button type="button" className="link" onClick={log.readOlder}>
-            {log.olderFailed ? 'Try again' : 'Read older ones'}
+            {log.olderFailed ? 'Try again' : 'Load older versions'}
           </button>
         </div>
       )}
@@ -144,7 +144,7 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
         className="version-main"
         aria-current={version === to ? 'true' : undefined}
         onClick={() => choice.set('to', version, 'push')}
-        title="Compare this version with the older one chosen"
+        title="Compare this version with the selected older one"
       >
         <ShapeGlyph shape={shapeOf(version)} />
         <span className="version-what">
@@ -152,8 +152,7 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
             {version.op !== 'update' && <OpMark op={version.op} />} <ChangeSummary change={version} />
           </b>
           <small>
-            {writerOf(version) ?? <span title={managerUnknown(version)}>manager not stored</span>},{' '}
-            {version.significance}
+            {writerOf(version) ?? <span title={managerUnknown(version)}>author unknown</span>}, {version.significance}
             {version.op !== 'delete' && `, ${formatBytes(version.valueBytes)}`}
           </small>
         </span>

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { formatClock, formatCount } from '@/app/_client/format'
+import { formatCount } from '@/app/_client/format'
 import { changesQuery } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -11,6 +11,7 @@ import { queryState } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/words/author'
+import { withoutDerived } from '../../overview/latelyChanged'
 import { ChangeSummary, ObjectName } from '../ChangeParts'
 import { rowIdOf } from '../changeId'
 import { nearbyRows } from './prepareNearby'
@@ -21,13 +22,17 @@ const LIVE_EVERY_MS = 1000
 /** The record trails etcd by a little. */
 const SETTLED_MS = 5000
 
-/** What else somebody changed within a minute of the version chosen as To. */
+/** Other configuration changes in the same namespace or under the same prefix, within a minute of a version. */
 export function WithinMinute({ cluster, version }: { cluster: string; version: Change | null }) {
   const atMs = version === null ? 0 : Date.parse(version.at)
+  const namespace = version?.namespace ?? null
+  const parent = version?.key?.replace(/[^/]*$/, '') || undefined
   const around = {
     from: String(atMs - REACH_MS),
     to: String(atMs + REACH_MS),
     significance: ['spec', 'metadata'],
+    resource: withoutDerived,
+    ...(namespace === null ? { prefix: parent } : { namespace: [namespace] }),
     order: 'asc',
     limit: READ,
   } as const
@@ -45,9 +50,9 @@ export function WithinMinute({ cluster, version }: { cluster: string; version: C
   const nearby = useMemo(() => (version === null ? null : nearbyRows(items ?? [], version)), [items, version])
   if (version === null || nearby === null) return null
   return (
-    <Panel title="Within a minute" note={`${formatClock(atMs - REACH_MS)} to ${formatClock(atMs + REACH_MS)}`} flush>
+    <Panel title="Within a minute" note={namespace === null ? parent : `namespace ${namespace}`} flush>
       {queryState(query, {
-        failed: 'The changes around it could not be read',
+        failed: 'The changes around it could not be loaded',
         isEmpty: nearby.rows.length <= 1,
         empty: { title: 'No other configuration change' },
       }) ?? (

@@ -159,7 +159,7 @@ function sectionsOfSide(lines: readonly (string | null)[]): readonly (string | n
 export function foldWords({ from, to, unimportant, changedLines }: Fold): string {
   const lines = `${(to - from).toLocaleString('en-US')} ${to - from === 1 ? 'line' : 'lines'}`
   if (!unimportant) return `${lines}, equal`
-  return `${lines}, folded as unimportant: ${changedLines === 0 ? 'unchanged' : `${changedLines.toLocaleString('en-US')} changed`}`
+  return `${lines}, server-managed: ${changedLines === 0 ? 'unchanged' : `${changedLines.toLocaleString('en-US')} changed`}`
 }
 
 export type InlineLine =

@@ -15,15 +15,15 @@ import { personOf } from '@/lib/words/author'
 
 const kinds = [
   { value: 'refused', label: 'Refused' },
-  { value: 'session', label: 'Shells and tunnels' },
-  { value: 'secret', label: 'Secrets read' },
+  { value: 'session', label: 'Exec and port-forward' },
+  { value: 'secret', label: 'Secret reads' },
 ] as const
 type Kind = (typeof kinds)[number]['value']
 
 const nothing: Readonly<Record<Kind, string>> = {
-  refused: 'Nobody was refused in this range',
-  session: 'Nobody opened a shell or tunnel into a container in this range',
-  secret: 'Nobody but Kubernetes itself read a Secret in this range',
+  refused: 'No denied requests in this range',
+  session: 'No exec or port-forward sessions in this range',
+  secret: 'No Secret reads in this range, except by Kubernetes itself',
 }
 const pageSize = 200
 
@@ -42,15 +42,15 @@ export function NotablePanel({ cluster }: { cluster: string }) {
   })
   const items = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
   const blocked = queryState(query, {
-    failed: 'The requests could not be read',
+    failed: 'The requests could not be loaded',
     isEmpty: items.length === 0,
     empty: { title: nothing[kind] },
   })
   return (
     <Panel
-      title="One by one"
+      title="Notable requests"
       flush
-      actions={<Segmented label="Which requests" value={kind} options={kinds} onChange={setChosen} />}
+      actions={<Segmented label="Request type" value={kind} options={kinds} onChange={setChosen} />}
     >
       {blocked ?? (
         <DataTable

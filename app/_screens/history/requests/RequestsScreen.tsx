@@ -2,8 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { Bars } from '@/app/_charts/Bars'
-import { Legend } from '@/app/_charts/Legend'
+import { Chart } from '@/app/_charts/Chart'
 import { ask } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -11,7 +10,6 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { ProcessorChart } from '../../members/ProcessorChart'
-import { HistoryTabs } from '../HistoryTabs'
 import { ConnectAuditLog } from './ConnectAuditLog'
 import { clientColumns } from './clientColumns'
 import { NotablePanel } from './NotablePanel'
@@ -29,18 +27,17 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
   })
   const { data } = query
   const series = useMemo(() => clientSeries(data?.items ?? [], span), [data, span])
-  const tabs = <HistoryTabs cluster={cluster} tab="history/requests" />
   if (data?.span === null) {
     return (
       <div className="stack">
-        <Verdict sentence="No audit events have been received for this cluster" actions={tabs} />
+        <Verdict sentence="No audit events have been received for this cluster" />
         <RejectedBatches rejected={data.webhook.rejected} />
         <ConnectAuditLog cluster={cluster} webhook={data.webhook} />
       </div>
     )
   }
   const blocked = queryState(query, {
-    failed: 'The requests could not be read',
+    failed: 'The requests could not be loaded',
     isEmpty: data?.items.length === 0,
     empty: { title: 'No request in this range' },
   })
@@ -49,14 +46,19 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
       <Verdict
         sentence={data === undefined ? 'Requests' : readerSentence(data.items)}
         reasons={brokenWatchWords(data?.items ?? [])}
-        actions={tabs}
       />
       <RejectedBatches rejected={data?.webhook.rejected ?? []} />
-      <Panel title="Who asks" note="requests to the apiserver, by minute">
+      <Panel title="Requests by client" note="per minute">
         {blocked ?? (
           <>
-            <Legend series={series} unit="count" box bare />
-            <Bars label="Requests by client over time" series={series} stepMs={minuteMs} heightPx={96} />
+            <Chart
+              kind="bars"
+              unit="count"
+              label="Requests by client over time"
+              series={series}
+              stepMs={minuteMs}
+              heightPx={96}
+            />
             <div className="requests-etcd">
               <ProcessorChart cluster={cluster} />
             </div>
@@ -71,7 +73,7 @@ export function RequestsScreen({ cluster }: { cluster: string }) {
         >
           <DataTable
             id="clients"
-            label="Clients and what they ask for"
+            label="Clients and their requests"
             rows={data?.items ?? []}
             columns={clientColumns}
             rowKey={({ user, agent, verb, resource, everywhere }) =>

@@ -13,7 +13,7 @@ export const clientColumns: readonly Column<Client>[] = [
     head: 'Client',
     width: 'minmax(150px, 1.4fr)',
     sort: ({ tool }) => tool,
-    cell: ({ tool, agent }) => <span title={agent}>{tool || 'without a name'}</span>,
+    cell: ({ tool, agent }) => <span title={agent}>{tool || 'unnamed'}</span>,
     text: ({ agent }) => agent,
   },
   {
@@ -27,7 +27,7 @@ export const clientColumns: readonly Column<Client>[] = [
   {
     id: 'asks',
     narrow: 'line',
-    head: 'Asks for',
+    head: 'Request',
     width: 'minmax(180px, 2fr)',
     sort: askedFor,
     cell: (client) => <span title={askedFor(client)}>{askedFor(client)}</span>,
@@ -54,7 +54,7 @@ export const clientColumns: readonly Column<Client>[] = [
   },
   {
     id: 'took',
-    head: 'Took each',
+    head: 'Average duration',
     width: '88px',
     align: 'end',
     sort: ({ tookMs, requests }) => tookMs / Math.max(1, requests),

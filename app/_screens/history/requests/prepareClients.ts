@@ -44,7 +44,7 @@ export function brokenWatchWords(clients: readonly Client[]): string {
     .sort((a, b) => b.failed - a.failed)
   if (worst === undefined) return ''
   const who = worst.tool || shortUser(worst.user)
-  return `${formatCount(worst.failed)} times a watch of ${worst.resource} by ${who} ended within a minute and began anew.`
+  return `${formatCount(worst.failed)} times a watch of ${worst.resource} by ${who} was restarted within a minute.`
 }
 
 /** The reader that costs etcd most: lists over all namespaces read everything, each time. */
@@ -52,7 +52,7 @@ export function readerSentence(clients: readonly Client[]): string {
   const [reader] = clients
     .filter(({ verb, everywhere }) => verb === 'list' && everywhere)
     .sort((a, b) => b.requests - a.requests)
-  if (reader === undefined) return 'Nobody lists whole resources in this range'
+  if (reader === undefined) return 'No client listed a whole resource in this range'
   const who = reader.tool || shortUser(reader.user)
   return `${who} lists all ${reader.resource} most often: ${formatCount(reader.requests)} times in this range`
 }

@@ -17,12 +17,12 @@ export function IncidentAlerts({ cluster, change }: { cluster: string; change: L
   const alerts = [...(firing.data?.items ?? []), ...(resolved.data?.items ?? [])].filter((one) => isNear(one, change))
   const isPartial = resolved.data?.nextCursor != null
   const blocked = queryState(resolved, {
-    failed: 'The alerts could not be read',
+    failed: 'The alerts could not be loaded',
     isEmpty: alerts.length === 0,
     empty: { title: isPartial ? 'No alert was found' : 'No alert fired around this change' },
   })
   return (
-    <Panel title="Alerts around it" note={isPartial ? 'among the newest 1,000' : undefined} flush>
+    <Panel title="Related alerts" note={isPartial ? 'among the newest 1,000' : undefined} flush>
       {blocked ?? <AlertRows alerts={alerts} toneOf={toneOf} noteOf={notifiedWords} />}
     </Panel>
   )

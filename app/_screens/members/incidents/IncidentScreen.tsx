@@ -42,7 +42,7 @@ export function IncidentScreen({ cluster, parts: [term = ''] }: ScreenProps) {
           No such change was recorded for this cluster.
         </UnknownState>
       ) : selected.error !== null ? (
-        <FailedState title="Leader changes could not be read" error={selected.error} />
+        <FailedState title="Leader changes could not be loaded" error={selected.error} />
       ) : (
         <LoadingState />
       )}
@@ -94,8 +94,7 @@ function Incident({ cluster, change }: { cluster: string; change: LeaderChange }
             onSelect={(other) => window.location.assign(incidentHref(cluster, other))}
           />
           <Panel
-            title="What else happened"
-            note="configuration, members and defragmentation nearby"
+            title="Related events"
             className="incident-part"
             actions={<LinkButton href={screenHref(cluster, 'history', { range })}>All changes</LinkButton>}
           >

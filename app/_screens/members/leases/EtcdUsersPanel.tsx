@@ -27,16 +27,15 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
     enabled: isAsked,
   })
   return (
-    <Panel title="Users and roles of etcd" note="who may read and write keys without Kubernetes in between">
+    <Panel title="etcd users and roles">
       {isAsked ? (
-        (queryState(query, { failed: 'The users could not be asked for' }) ??
+        (queryState(query, { failed: 'The users could not be loaded' }) ??
         (query.data === undefined ? <LoadingState /> : <Users answer={query.data} />))
       ) : (
         <div className="etcd-ask">
-          <Button onClick={() => setIsAsked(true)}>Ask etcd</Button>
+          <Button onClick={() => setIsAsked(true)}>Load from etcd</Button>
           <span className="mid">
-            They change nothing, but etcd writes each such question into its log: they are asked only when you want to
-            know.
+            These requests change nothing, but etcd writes them to its Raft log. They are sent only on demand.
           </span>
         </div>
       )}
@@ -46,14 +45,14 @@ export function EtcdUsersPanel({ cluster }: { cluster: string }) {
 
 function Users({ answer }: { answer: EtcdUsersAnswer }) {
   const { problem, enabled, users, roles } = answer
-  if (problem !== null) return <UnknownState title="Not permitted, or not answered">{problem}.</UnknownState>
+  if (problem !== null) return <UnknownState title="Permission denied or no response">{problem}.</UnknownState>
   const open = enabled === false || (enabled === null && users.length === 0)
   return (
     <>
       <p>
         {open
-          ? 'etcd asks nobody who they are: whoever reaches it may read and write every key.'
-          : 'etcd lets in only the users below, each with what its roles allow.'}
+          ? 'Authentication is disabled. Any client that reaches etcd can read and write every key.'
+          : 'Authentication is enabled for these users and roles.'}
       </p>
       {users.length > 0 && (
         <dl className="kv">
@@ -77,7 +76,7 @@ function Users({ answer }: { answer: EtcdUsersAnswer }) {
 }
 
 function roleWords(name: string, roles: EtcdUsersAnswer['roles']): string {
-  if (name === 'root') return 'may do everything'
+  if (name === 'root') return 'full access'
   const permissions = roles.find((role) => role.name === name)?.permissions ?? []
-  return permissions.length === 0 ? 'allows nothing' : permissions.map(permissionWords).join('; ')
+  return permissions.length === 0 ? 'no permissions' : permissions.map(permissionWords).join('; ')
 }

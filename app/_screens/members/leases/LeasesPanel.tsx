@@ -19,7 +19,7 @@ function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
     {
       id: 'keys-named',
       narrow: 'title',
-      head: 'Keys that end with it',
+      head: 'Attached keys',
       width: 'minmax(180px, 3fr)',
       cell: ({ firstKeys, keys }) => (
         <span className="lease-keys">
@@ -56,7 +56,7 @@ function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
     {
       id: 'ttl',
       narrow: 'side',
-      head: 'Ends in',
+      head: 'Expires in',
       align: 'end',
       width: '84px',
       sort: ({ ttlSeconds }) => ttlSeconds,
@@ -91,12 +91,12 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
     refetchInterval: askEveryMs,
   })
   const answer = query.data
-  const blocked = queryState(query, { failed: 'The leases could not be asked for' })
+  const blocked = queryState(query, { failed: 'The leases could not be loaded' })
   const more =
     answer?.total != null && answer.total > answer.items.length ? `, ${answer.items.length} of them listed` : ''
   return (
     <Panel
-      title="Leases of etcd"
+      title="etcd leases"
       note={answer?.total == null ? 'now' : `${plural(answer.total, 'lease')} now${more}`}
       flush
     >
@@ -106,13 +106,13 @@ export function LeasesPanel({ cluster }: { cluster: string }) {
         ) : (
           <DataTable
             id="leases"
-            label="Leases of etcd"
+            label="etcd leases"
             rows={answer?.items ?? []}
             columns={columnsOf(cluster, shared)}
             rowKey={({ leaseId }) => leaseId}
             holdPlaces="leases"
             maxHeightPx={420}
-            empty="Nothing in etcd ends by itself at the moment."
+            empty="etcd has no leases."
           />
         ))}
     </Panel>

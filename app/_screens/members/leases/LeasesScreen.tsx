@@ -14,7 +14,6 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { screenHref } from '@/lib/contract/plain'
-import { MembersTabs } from '../MembersTabs'
 import { EtcdUsersPanel } from './EtcdUsersPanel'
 import { LeasesPanel } from './LeasesPanel'
 import { failoverSentence, holderRows } from './prepareHolders'
@@ -32,7 +31,7 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
     meta: { everyMs: 15_000 },
   })
   const mayAskUsers = useRefusal('etcdUsers') === null
-  const blocked = queryState(holders, { failed: 'The Leases could not be read' })
+  const blocked = queryState(holders, { failed: 'The Leases could not be loaded' })
   const etcd = {
     id: 'etcd',
     name: 'etcd',
@@ -45,11 +44,10 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
     <div className="stack">
       <Verdict
         sentence={holders.data === undefined ? 'Leases and access' : failoverSentence(holders.data, rangeWords)}
-        actions={<MembersTabs cluster={cluster} tab="members/leases" />}
       />
       <Panel
-        title="Who leads"
-        note="each mark: the lead went to another"
+        title="Controller leaders"
+        note="each mark is a change of holder"
         className="leaders"
         foot={<ThinnedNote cluster={cluster} />}
       >

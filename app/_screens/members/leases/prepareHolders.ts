@@ -33,8 +33,8 @@ export function shortHolder(holder: string | null): string {
 /** A Lease that is given up and taken by another at once changed hands once. */
 export function failoverSentence({ items, changes }: LeaseHoldersAnswer, rangeWords: string): string {
   const taken = changes.filter(({ to }) => to !== null).length
-  if (items.length === 0) return 'No controllers compete for a Lease here'
+  if (items.length === 0) return 'No leader election Leases were found'
   return taken === 0
-    ? `No controller lost its lead in the last ${rangeWords}`
+    ? `No controller changed its leader in the last ${rangeWords}`
     : `Controllers changed their leader ${plural(taken, 'time')} in the last ${rangeWords}`
 }

@@ -15,23 +15,24 @@ import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { ConnectionAnswer, ConnectionInput } from '@/lib/contract'
 import { stepWords } from '@/lib/words/connectionWords'
-import { SettingsTabs } from '../SettingsTabs'
-import { connectionSentence, settingsText } from './prepareConnection'
+import { connectionSentence, startCommand } from './prepareConnection'
 import './connect.css'
 
 const fields = [
-  { name: 'endpoints', label: 'Endpoints', hint: 'as etcdctl takes them, every member: 10.0.0.5:2379, 10.0.0.6:2379' },
-  { name: 'user', label: 'User', hint: 'only where etcd asks for one' },
-  { name: 'password', label: 'Password', hint: 'used for this test, and kept nowhere' },
-  { name: 'caFile', label: 'CA certificate', hint: 'a file on the machine that runs etcdscope' },
-  { name: 'certFile', label: 'Client certificate', hint: 'only where etcd asks for one' },
-  { name: 'keyFile', label: 'Its key', hint: 'beside the client certificate' },
+  { name: 'endpoints', label: 'Endpoints', hint: 'For example 10.0.0.5:2379, 10.0.0.6:2379' },
+  { name: 'user', label: 'User', hint: 'Only if etcd requires it' },
+  { name: 'password', label: 'Password', hint: 'Used for this test and not stored' },
+  { name: 'caFile', label: 'CA certificate', hint: 'A path on the machine that runs etcdscope' },
+  { name: 'certFile', label: 'Client certificate', hint: 'Only if etcd requires it' },
+  { name: 'keyFile', label: 'Client key', hint: 'The key of the client certificate' },
 ] as const
 type Draft = Readonly<Record<(typeof fields)[number]['name'], string>>
 const empty: Draft = { endpoints: '', user: '', password: '', caFile: '', certFile: '', keyFile: '' }
 
-/** Tries a connection to etcd step by step, and says how to mend the one that failed. */
-export function ConnectScreen({ cluster }: { cluster: string }) {
+const kubeconfigCommand = 'ETCDSCOPE_KUBECONFIG=~/.kube/config npm start'
+
+/** Tests a connection to etcd step by step, and says how to fix the step that failed. */
+export function ConnectScreen() {
   const refusal = useRefusal('checkConnection')
   const [draft, setDraft] = useState(empty)
   const check = useMutation({
@@ -44,16 +45,20 @@ export function ConnectScreen({ cluster }: { cluster: string }) {
     event.preventDefault()
     check.mutate(draft)
   }
-  if (refusal !== null) return <UnknownState title="Only admins try connections">{refusal}</UnknownState>
+  const addEndpoints = (urls: readonly string[]) => {
+    const next = { ...draft, endpoints: [check.variables?.endpoints, ...urls].join(',') }
+    setDraft(next)
+    check.mutate(next)
+  }
+  if (refusal !== null) return <UnknownState title="Only admins can test connections">{refusal}</UnknownState>
   return (
     <div className="stack">
       <Verdict
         sentence="Connect your own cluster"
-        reasons="Each step is tried from where etcdscope runs. Nothing is written to etcd."
-        actions={<SettingsTabs cluster={cluster} tab="/connect" />}
+        reasons="The test runs on the etcdscope server. Nothing is written to etcd."
       />
       <div className="grid-12">
-        <Panel title="Where it is" className="col-span-12 lg:col-span-5">
+        <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
           <form className="form" onSubmit={submit}>
             {isElsewhere && <Wrong>{problemSentence(check.error)}</Wrong>}
             {fields.map(({ name, label, hint }) => (
@@ -72,34 +77,43 @@ export function ConnectScreen({ cluster }: { cluster: string }) {
             ))}
             <div className="form-foot">
               <Button type="submit" tone="ink" icon="check" disabled={check.isPending || draft.endpoints.trim() === ''}>
-                Try it
+                Test connection
               </Button>
             </div>
           </form>
           {watched.length > 0 && (
             <p className="connect-watched">
-              <span className="mid">Watched already:</span>
+              <span className="mid">Configured clusters:</span>
               {watched.map(({ name }) => (
                 <Button key={name} disabled={check.isPending} onClick={() => check.mutate({ cluster: name })}>
-                  Try {name}
+                  Test {name}
                 </Button>
               ))}
             </p>
           )}
         </Panel>
-        <Panel title="What works" className="col-span-12 lg:col-span-7">
-          {check.isPending && <p role="status">Trying each step …</p>}
+        <Panel title="Result" className="col-span-12 lg:col-span-7">
+          {check.isPending && <p role="status">Testing …</p>}
           {!check.isPending && check.data === undefined && (
-            <p className="mid">
-              Name, connection, TLS, sign-in, permission and version, one after the other. The first that fails says how
-              to mend it.
-            </p>
+            <p className="mid">The test checks DNS, TCP, TLS, authentication, permissions and the etcd version.</p>
           )}
           {!check.isPending && check.data !== undefined && (
-            <Outcome answer={check.data} draft={check.variables?.cluster === undefined ? draft : null} />
+            <Outcome
+              answer={check.data}
+              draft={check.variables?.cluster === undefined ? (check.variables ?? null) : null}
+              onAdd={addEndpoints}
+            />
           )}
         </Panel>
       </div>
+      <Panel title="Without access to etcd" className="connect-kubeconfig">
+        <p className="mid">
+          For a managed Kubernetes cluster, start etcdscope with a kubeconfig. It records history and workloads through
+          the API server, but not members or metrics.
+        </p>
+        <pre>{kubeconfigCommand}</pre>
+        <CopyButton label="Copy command" text={() => kubeconfigCommand} />
+      </Panel>
     </div>
   )
 }
@@ -111,14 +125,31 @@ const tones: Readonly<Record<ConnectionAnswer['endpoints'][number]['steps'][numb
   'not-tried': 'unknown',
 }
 
-/** `draft`: what was typed, to take along; null when a cluster was tried that is set already. */
-function Outcome({ answer, draft }: { answer: ConnectionAnswer; draft: Draft | null }) {
+interface OutcomeProps {
+  readonly answer: ConnectionAnswer
+  /** What was tested. Null for a cluster that is already configured. */
+  readonly draft: ConnectionInput | null
+  readonly onAdd: (endpoints: readonly string[]) => void
+}
+
+function Outcome({ answer, draft, onAdd }: OutcomeProps) {
   const { works, sentence } = connectionSentence(answer)
   return (
     <div className="connect-outcome">
       <p role="status">
         <b>{sentence}</b>
       </p>
+      {draft !== null && answer.discovered.length > 0 && (
+        <section aria-label="Other members">
+          <p>
+            The cluster has other members: <span className="mono">{answer.discovered.join(', ')}</span>. List all of
+            them, so that etcdscope can start while one is down.
+          </p>
+          <Button icon="plus" onClick={() => onAdd(answer.discovered)}>
+            Add them and test again
+          </Button>
+        </section>
+      )}
       {answer.endpoints.map(({ endpoint, steps }) => (
         <section key={endpoint} aria-label={endpoint}>
           <h3 className="mono">{endpoint}</h3>
@@ -128,7 +159,7 @@ function Outcome({ answer, draft }: { answer: ConnectionAnswer; draft: Draft | n
                 <StatusMark tone={tones[outcome]} />
                 <b>{stepWords[step]}</b>
                 <span>
-                  {outcome === 'not-tried' ? 'not tried' : detail}
+                  {outcome === 'not-tried' ? 'skipped' : detail}
                   {remedy !== null && <small>{remedy}</small>}
                 </span>
               </li>
@@ -138,9 +169,9 @@ function Outcome({ answer, draft }: { answer: ConnectionAnswer; draft: Draft | n
       ))}
       {works && draft !== null && (
         <section aria-label="Settings">
-          <h3>Record it: start etcdscope with these settings</h3>
-          <pre>{settingsText(draft)}</pre>
-          <CopyButton label="Copy" text={() => settingsText(draft)} />
+          <h3>To record this cluster, stop etcdscope and start it with this command</h3>
+          <pre>{startCommand(draft)}</pre>
+          <CopyButton label="Copy" text={() => startCommand(draft)} />
         </section>
       )}
     </div>

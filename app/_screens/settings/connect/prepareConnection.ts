@@ -8,14 +8,14 @@ export function connectionSentence({ endpoints }: ConnectionAnswer): {
 } {
   const failed = endpoints.filter(({ steps }) => steps.some(({ outcome }) => outcome === 'failed'))
   const works = failed.length < endpoints.length
-  if (failed.length === 0) return { works, sentence: 'Everything works: this cluster can be recorded.' }
-  if (!works) return { works, sentence: 'It cannot be recorded yet: mend the step that failed.' }
+  if (failed.length === 0) return { works, sentence: 'All checks passed. This cluster can be recorded.' }
+  if (!works) return { works, sentence: 'This cluster cannot be recorded yet. Fix the step that failed.' }
   const members = failed.length === 1 ? 'one endpoint does' : `${failed.length} endpoints do`
-  return { works, sentence: `It can be recorded, but ${members} not answer as it should.` }
+  return { works, sentence: `This cluster can be recorded, but ${members} not pass the test.` }
 }
 
-/** What was tried, as lines for a shell or a `.env` file. The password is left to whoever knows it. */
-export function settingsText(draft: ConnectionInput): string {
+/** The command that starts etcdscope with these settings. The user fills in the password. */
+export function startCommand(draft: ConnectionInput): string {
   const lines: readonly (readonly [string, string | undefined])[] = [
     [
       'ETCDCTL_ENDPOINTS',
@@ -30,8 +30,7 @@ export function settingsText(draft: ConnectionInput): string {
     ['ETCDCTL_CERT', draft.certFile?.trim()],
     ['ETCDCTL_KEY', draft.keyFile?.trim()],
   ]
-  return lines.flatMap(([name, value]) => (value ? [`${name}=${quoted(value)}`] : [])).join('\n')
+  return [...lines.flatMap(([name, value]) => (value ? [`${name}=${quoted(value)}`] : [])), 'npm start'].join(' \\\n')
 }
 
-/** A shell and a `.env` file read single quotes alike. */
 const quoted = (value: string) => (/^[\w./:,@%+=…-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`)

@@ -12,7 +12,6 @@ import { SidePanel, WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { OperatorLogAnswer, OperatorLogEntry } from '@/lib/contract'
-import { SettingsTabs } from '../SettingsTabs'
 import { changedFields, gistOf, verbOf } from './prepareLog'
 import './log.css'
 
@@ -20,7 +19,7 @@ const none: readonly OperatorLogEntry[] = []
 const pageSize = 200
 
 /** Who changed rules, silences, channels, retention, users and tokens, and whether the log itself is as it was written. */
-export function LogScreen({ cluster }: { cluster: string }) {
+export function LogScreen() {
   const { nowMs } = useRange()
   const query = useInfiniteQuery({
     queryKey: ['access', 'log'],
@@ -33,21 +32,18 @@ export function LogScreen({ cluster }: { cluster: string }) {
   const columns = useMemo(() => columnsOf(nowMs), [nowMs])
   const chosen = entries.find(({ seq }) => String(seq) === open) ?? null
   const blocked = queryState(query, {
-    failed: 'The log could not be read',
+    failed: 'The log could not be loaded',
     isEmpty: entries.length === 0,
-    empty: { title: 'Nobody has changed anything yet' },
+    empty: { title: 'The operator log is empty' },
   })
   return (
     <WithSide side={chosen && <EntryPanel entry={chosen} onClose={() => setOpen(null)} />} wide>
-      <Verdict
-        {...verdictOf(query.data?.pages[0]?.proof ?? null)}
-        actions={<SettingsTabs cluster={cluster} tab="/log" />}
-      />
-      <Panel title="Who changed what" note="of all clusters" flush>
+      <Verdict {...verdictOf(query.data?.pages[0]?.proof ?? null)} />
+      <Panel title="Operator log" note="of all clusters" flush>
         {blocked ?? (
           <DataTable
             id="operator-log"
-            label="Changes by people"
+            label="Operator log entries"
             rows={entries}
             columns={columns}
             rowKey={({ seq }) => String(seq)}
@@ -67,8 +63,7 @@ function EntryPanel({ entry, onClose }: { entry: OperatorLogEntry; onClose: () =
   return (
     <SidePanel title={entry.name} label="Change" onClose={onClose} takesFocus={false}>
       <p className="mid">
-        {entry.kind} {verbOf(entry)} by {entry.by ?? 'somebody who had not to sign in'},{' '}
-        {exactMoment(Date.parse(entry.at))}
+        {entry.kind} {verbOf(entry)} by {entry.by ?? 'anonymous user'}, {exactMoment(Date.parse(entry.at))}
       </p>
       {entry.note !== null && <p>{entry.note}</p>}
       <dl className="log-fields">
@@ -127,13 +122,13 @@ function verdictOf(proof: OperatorLogAnswer['proof']) {
   if (proof.firstBad !== null) {
     return {
       tone: 'critical' as const,
-      sentence: `The log was altered by hand at entry ${proof.firstBad.seq}`,
+      sentence: `The log was modified at entry ${proof.firstBad.seq}`,
       reasons: `${proof.firstBad.reason}.`,
     }
   }
   return {
     tone: 'ok' as const,
-    sentence: `${plural(proof.entries, 'change')} by people`,
-    reasons: 'Each entry follows from the one before it: nobody has altered the log.',
+    sentence: `${plural(proof.entries, 'change')} by users`,
+    reasons: 'The hash chain of the log is intact.',
   }
 }

@@ -19,9 +19,9 @@ const rolesOfTokens = [...roles, { value: 'sender', label: 'Sender' }] as const
 
 const hints = {
   viewer: 'reads',
-  editor: 'reads, and changes alert rules, silences and channels',
-  admin: 'may also change retention, people and tokens',
-  sender: "sends an apiserver's audit events, and reads nothing",
+  editor: 'can also edit alert rules, silences and channels',
+  admin: 'can also manage retention, users and tokens',
+  sender: "can only send an API server's audit events",
 } as const
 
 export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFieldsProps) {
@@ -43,7 +43,11 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
           onChange={(event) => onChange({ clusters: event.target.value })}
         />
       </FormField>
-      <FormField label="Only these namespaces" hint="empty: all, and what stands in none" wrong={wrong('namespaces')}>
+      <FormField
+        label="Only these namespaces"
+        hint="Leave empty for all namespaces and cluster-scoped objects"
+        wrong={wrong('namespaces')}
+      >
         <input
           className="text-field mono"
           aria-invalid={wrong('namespaces') !== null}

@@ -14,7 +14,6 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { ApiToken, User } from '@/lib/contract'
-import { SettingsTabs } from '../SettingsTabs'
 import { tokenColumns, userColumns } from './accessColumns'
 import { TokenForm } from './TokenForm'
 import { UserForm } from './UserForm'
@@ -24,7 +23,7 @@ const noUsers: readonly User[] = []
 const noTokens: readonly ApiToken[] = []
 
 /** Who may come in, and what scripts come in with. */
-export function PeopleScreen({ cluster }: { cluster: string }) {
+export function PeopleScreen() {
   const { nowMs } = useRange()
   const signIn = useSession().data?.signIn
   const usersQuery = useQuery({
@@ -55,10 +54,7 @@ export function PeopleScreen({ cluster }: { cluster: string }) {
     ) : null
   return (
     <WithSide side={side} wide>
-      <Verdict
-        {...verdictOf(signIn?.needed, usersQuery.data)}
-        actions={<SettingsTabs cluster={cluster} tab="/people" />}
-      />
+      <Verdict {...verdictOf(signIn?.needed, usersQuery.data)} />
       <Panel
         title="Users"
         note="of all clusters"
@@ -70,7 +66,7 @@ export function PeopleScreen({ cluster }: { cluster: string }) {
         }
       >
         {queryState(usersQuery, {
-          failed: 'The users could not be read',
+          failed: 'The users could not be loaded',
           isEmpty: users.length === 0,
           empty: { title: 'There are no users yet' },
         }) ?? (
@@ -98,7 +94,7 @@ export function PeopleScreen({ cluster }: { cluster: string }) {
         }
       >
         {queryState(tokensQuery, {
-          failed: 'The tokens could not be read',
+          failed: 'The tokens could not be loaded',
           isEmpty: tokens.length === 0,
           empty: { title: 'There are no tokens' },
         }) ?? (
@@ -139,12 +135,12 @@ function EndToken({ token }: { token: ApiToken }) {
 }
 
 function verdictOf(isNeeded: boolean | undefined, users: readonly User[] | undefined) {
-  if (isNeeded === undefined || users === undefined) return { sentence: 'People and tokens' }
+  if (isNeeded === undefined || users === undefined) return { sentence: 'Users and tokens' }
   if (!isNeeded) {
     return {
       tone: 'info' as const,
-      sentence: 'Nobody has to sign in here',
-      reasons: 'Whoever reaches this address may do everything. ETCDSCOPE_SIGN_IN=1 asks people who they are.',
+      sentence: 'Sign-in is disabled',
+      reasons: 'Anyone who reaches this address has full access. Set ETCDSCOPE_SIGN_IN=1 to require sign-in.',
     }
   }
   const admins = users.filter(({ role }) => role === 'admin').length

@@ -54,7 +54,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
           {create.isError && !fields.some((field) => wrong(field) !== null) && (
             <Wrong>{problemSentence(create.error)}</Wrong>
           )}
-          <FormField label="What for" wrong={wrong('name')}>
+          <FormField label="Description" wrong={wrong('name')}>
             <input
               className="text-field"
               aria-invalid={wrong('name') !== null}

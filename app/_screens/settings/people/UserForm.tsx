@@ -92,8 +92,8 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
         <fieldset className="form" disabled={!isLocal || isCreated}>
           <legend className="visually-hidden">The user</legend>
           {elsewhere != null && <Wrong>{problemSentence(elsewhere)}</Wrong>}
-          {!isLocal && <p className="mid">Name and rights come from the provider of identities.</p>}
-          <FormField label="Name" hint="or mail address" wrong={wrong('name')}>
+          {!isLocal && <p className="mid">The name and permissions come from the identity provider.</p>}
+          <FormField label="Name" hint="or email address" wrong={wrong('name')}>
             <input
               className="text-field"
               autoCapitalize="none"
@@ -113,7 +113,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       {user !== null && (
         <section className="user-sessions" aria-label="Sessions">
           <p className="mid">
-            {user.sessions.length === 0 ? 'Signed in nowhere' : `Signed in ${plural(user.sessions.length, 'time')}`}
+            {user.sessions.length === 0 ? 'No active sessions' : `Signed in ${plural(user.sessions.length, 'time')}`}
           </p>
           <ul>
             {user.sessions.map(({ since, usedAt, address, agent }) => (
@@ -130,7 +130,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
             )}
             {isLocal && link === null && (
               <Button disabled={invite.isPending} onClick={() => invite.mutate(user.id)}>
-                Link for a new password
+                Create password reset link
               </Button>
             )}
           </div>

@@ -95,6 +95,6 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
 }
 
 export function lifeWords(expiresAt: string | null, nowMs: number): string {
-  if (expiresAt === null) return 'never ends'
+  if (expiresAt === null) return 'never expires'
   return `${Date.parse(expiresAt) <= nowMs ? 'ended' : 'ends'} ${formatMoment(Date.parse(expiresAt), nowMs)}`
 }

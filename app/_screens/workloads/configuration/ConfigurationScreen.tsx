@@ -63,7 +63,7 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
     },
     {
       id: 'revisions',
-      head: 'Started with, now',
+      head: 'At start, now',
       width: 'minmax(170px, 1.2fr)',
       cell: ({ oldestRevision, currentRevision }) => (
         <span>
@@ -104,14 +104,14 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
         foot={
           query.data !== undefined && (
             <span>
-              {query.data.pods} Pods looked at{query.data.truncated && ', there are more'}. Derived from the times of
-              starts and writes.
+              {query.data.pods} Pods checked{query.data.truncated && ', there are more'}. Inferred from container start
+              times and write times.
             </span>
           )
         }
       >
         {queryState(query, {
-          failed: 'What the containers read could not be told',
+          failed: 'The containers’ configuration could not be determined',
           isEmpty: configs.length === 0,
           empty: { title: 'Nothing' },
         }) ?? (

@@ -24,9 +24,9 @@ export function EncryptionPanel({ cluster }: { cluster: string }) {
   return (
     <Panel
       title="Encrypted at rest"
-      note={old === 0 ? 'no object needs an older key' : 'a key may go when no object has it any more'}
+      note={old === 0 ? 'no object needs an older key' : 'a key can be removed when no object uses it'}
       flush
-      foot={!data.complete && <span>There are more objects than were looked at.</span>}
+      foot={!data.complete && <span>Not all objects were checked.</span>}
     >
       <table className="plain-table">
         <thead>

@@ -52,7 +52,7 @@ export function oldConfigWords(configs: readonly OldConfig[]): { readonly senten
   if (pods === 0) {
     return {
       sentence: 'No Pod runs on old configuration',
-      reasons: 'What every running container read at its start is still what stands there.',
+      reasons: 'Every running container started with the current configuration.',
     }
   }
   return {

@@ -26,7 +26,7 @@ export function ConfigPanel({ cluster, config }: { cluster: string; config: read
   const [only] = containers
   const note = containers.size === 1 ? `container ${only}` : `${containers.size} containers`
   return (
-    <Panel title="Config at start" note={note} foot="Derived from the times of starts and writes" flush>
+    <Panel title="Config at start" note={note} foot="Inferred from container start times and write times" flush>
       <table className="plain-table config-table">
         <thead>
           <tr>

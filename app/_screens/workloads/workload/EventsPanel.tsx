@@ -51,7 +51,7 @@ export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
       flush
     >
       <ul className="note-list">
-        {shown.length === 0 && <li className="note-none">None is recorded in this range.</li>}
+        {shown.length === 0 && <li className="note-none">No events in this range.</li>}
         {shown.map((event) => (
           <li key={event.key}>
             <StatusMark tone={event.type === 'Warning' ? 'warn' : 'info'} />

@@ -13,9 +13,9 @@ const OBJECTS = 4
 export function InsightsPanel({ cluster, insights }: { cluster: string; insights: readonly Insight[] }) {
   const shared = useSharedSearch()
   return (
-    <Panel className="insights-panel" title="Insights" note="ours, beside the status" flush>
+    <Panel className="insights-panel" title="Findings" flush>
       <ul className="note-list">
-        {insights.length === 0 && <li className="note-none">No insight at this moment.</li>}
+        {insights.length === 0 && <li className="note-none">No findings.</li>}
         {insights.map((insight) => (
           <li key={`${insight.kind} ${insight.message}`}>
             <StatusMark tone={insight.severity === 'warning' ? 'warn' : 'info'} />

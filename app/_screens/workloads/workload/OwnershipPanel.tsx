@@ -33,7 +33,7 @@ export function OwnershipPanel({ cluster, answer }: { cluster: string; answer: W
             {cut > 0 && <span>{formatCount(cut)} more are not listed here.</span>}
             {gone > 0 && (
               <button type="button" className="link" onClick={() => setParam(all ? null : 'all')}>
-                {all ? 'Hide what is gone' : `Show ${formatCount(gone)} that are gone`}
+                {all ? 'Hide deleted' : `Show ${formatCount(gone)} deleted`}
               </button>
             )}
           </>

@@ -1,10 +1,10 @@
 'use client'
 
 import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import type { Band } from '@/app/_charts/Overlays'
 import type { ChartMark } from '@/app/_charts/prepareMarks'
-import { StepChart } from '@/app/_charts/StepChart'
 import { Tracks } from '@/app/_charts/Tracks'
 import { formatCount, plural } from '@/app/_client/format'
 import { MarkTag } from '@/app/_ui/MarkTag'
@@ -69,7 +69,9 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
     >
       <ChartScope cluster={cluster} marks={all}>
         <Tracks>
-          <StepChart
+          <Chart
+            kind="step"
+            unit="count"
             label="Desired, updated, ready and available over time"
             series={series}
             filled={series.at(-1)?.id}
@@ -82,7 +84,7 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
             track={{ title: answer.kind === 'Job' ? 'Completions' : 'Replicas' }}
             state={
               series.length === 0 && answer.timeline.length === 0 ? (
-                <EmptyState plot title="Nothing of it is recorded in this range" />
+                <EmptyState plot title="No data in this range" />
               ) : undefined
             }
           />
@@ -97,7 +99,9 @@ export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: Re
             />
           )}
           {answer.services.slice(0, SERVICE_TRACKS).map((service) => (
-            <StepChart
+            <Chart
+              kind="step"
+              unit="count"
               key={service.key}
               label={`Endpoints of the Service ${service.name} over time`}
               series={endpointSeries(service)}

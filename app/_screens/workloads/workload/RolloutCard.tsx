@@ -31,7 +31,7 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
       actions={<IconButton icon="x" label="Close" onClick={onClose} />}
       foot={
         <a className="link" href={objectHref(cluster, { key: answer.key }, { to: rollout.fromRevision }, shared)}>
-          What it changed, in History
+          Open the change in History
         </a>
       }
     >
@@ -45,7 +45,7 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
           {rollout.summary} <span className="dim">({rollout.cause})</span>
         </dd>
         <dt>By</dt>
-        <dd>{rollout.manager ?? <span className="dim">manager not stored</span>}</dd>
+        <dd>{rollout.manager ?? <span className="dim">author unknown</span>}</dd>
         <AuthorRows cluster={cluster} change={{ revision: rollout.fromRevision, epoch: answer.epoch }} />
         <dt>Started</dt>
         <dd>

@@ -100,7 +100,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
     {
       id: 'took',
       narrow: 'line',
-      head: 'Took, usual marked',
+      head: 'Duration',
       cell: (rollout) => (
         <Took rollout={rollout} bar={rolloutBar(rollout, longestMs, endMs)} ms={tookMs(rollout, endMs)} />
       ),
@@ -123,7 +123,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
     },
     {
       id: 'failures',
-      head: 'On the way',
+      head: 'Errors',
       cell: (rollout) => <Failures rollout={rollout} />,
       text: ({ failures }) => failures.map(({ object, reason }) => `${object} ${reason}`).join('; '),
       sort: ({ failures }) => failures.length,
@@ -172,7 +172,7 @@ function Took({ rollout, bar, ms }: { rollout: Rollout; bar: RolloutBar; ms: num
         </span>
         <b>{formatDuration(ms)}</b>
       </span>
-      <small>{compareWords(rollout) ?? 'none before it to compare with'}</small>
+      <small>{compareWords(rollout) ?? 'no earlier rollout to compare with'}</small>
     </>
   )
 }

@@ -34,7 +34,7 @@ export function ServicesPanel({ cluster, services, endMs }: ServicesPanelProps) 
               <span className="dim">{service.type}</span>
               <span className={none ? 'tone-critical service-count' : 'service-count'}>
                 {last === undefined
-                  ? 'endpoints not visible from here'
+                  ? 'endpoints are not recorded'
                   : `${formatCount(last.ready)} ready${last.notReady > 0 ? `, ${formatCount(last.notReady)} not` : ''}`}
               </span>
             </p>
@@ -50,10 +50,10 @@ export function ServicesPanel({ cluster, services, endMs }: ServicesPanelProps) 
                     </b>
                     <small>
                       {empty.cause === null ? (
-                        'Which change took the last one away is not known. '
+                        'The change that removed the last endpoint is unknown. '
                       ) : (
                         <>
-                          The last one went with{' '}
+                          The last endpoint was removed by{' '}
                           <a
                             className="link"
                             href={objectHref(cluster, { key: empty.cause.key }, { to: empty.cause.revision }, shared)}
@@ -67,7 +67,7 @@ export function ServicesPanel({ cluster, services, endMs }: ServicesPanelProps) 
                         className="link"
                         href={objectHref(cluster, { key: empty.key }, { to: empty.revision }, shared)}
                       >
-                        Change of the slice
+                        EndpointSlice change
                       </a>
                     </small>
                   </div>

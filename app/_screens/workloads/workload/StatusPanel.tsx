@@ -13,7 +13,7 @@ export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: W
     (name) => item[name] !== null,
   )
   return (
-    <Panel title="Status, as kstatus has it">
+    <Panel title="Status">
       <dl className="kv">
         <dt>Status</dt>
         <dd>

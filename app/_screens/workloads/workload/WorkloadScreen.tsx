@@ -4,13 +4,15 @@ import type { ReactNode } from 'react'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { useOwnRange, useRange } from '@/app/_client/range'
-import { durationCovering, type Range } from '@/app/_client/urlState'
+import { fittedDuration, type Range } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { useWorkload } from '@/app/_client/workloadQueries'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Icon } from '@/app/_ui/Icon'
-import { queryState, StaleNote, UnknownState } from '@/app/_ui/States'
+import { NotFound } from '@/app/_ui/NotFound'
+import { Segmented } from '@/app/_ui/Segmented'
+import { queryState, StaleNote } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import type { WorkloadAnswer, WorkloadName } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
@@ -50,9 +52,9 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
           {isNotCovered(query.error) ? (
             <NotCovered problem={query.error} />
           ) : query.error instanceof ApiProblem && query.error.status === 404 ? (
-            <UnknownState title="No such workload is recorded">{query.error.detail}</UnknownState>
+            <NotFound title="No such workload is recorded">{query.error.detail}</NotFound>
           ) : (
-            queryState(query, { failed: 'The workload could not be read' })
+            queryState(query, { failed: 'The workload could not be loaded' })
           )}
         </div>
       </div>
@@ -67,12 +69,18 @@ function useSinceRollout(cluster: string, answer: WorkloadAnswer | undefined): R
   const isArchive = useCluster(cluster).data?.state === 'archived'
   const at = answer?.lastRolloutAt ?? null
   if (at === null || isArchive) return null
-  return { kind: 'relative', duration: durationCovering((nowMs - Date.parse(at)) * ROOM_BEFORE) }
+  return { kind: 'relative', duration: fittedDuration((nowMs - Date.parse(at)) * ROOM_BEFORE) }
 }
 const ROOM_BEFORE = 1.2
 
 /** What runs once, or only starts others, is never rolled out. */
 const withoutRollouts = ['Pod', 'Job', 'CronJob']
+
+const detailTabs = [
+  { value: 'events', label: 'Events' },
+  { value: 'ownership', label: 'Ownership' },
+  { value: 'status', label: 'Status' },
+] as const
 
 interface OfAnswerProps extends OfWorkload {
   readonly answer: WorkloadAnswer
@@ -85,6 +93,9 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
   const [selected, select] = useUrlParam('rollout')
   const shared = useSharedSearch()
   const { current } = answer
+  const [wantedTab, setTab] = useUrlParam('tab')
+  const tabs = detailTabs.filter(({ value }) => value !== 'status' || current !== null)
+  const tab = tabs.find(({ value }) => value === wantedTab)?.value ?? 'events'
   const verdict = workloadVerdict({ answer, endMs, live, nowMs })
   const chosen = answer.rollouts.find(({ generation }) => generation === selected)
   const shares = { cluster, answer, endMs, selected, onSelect: select }
@@ -92,10 +103,10 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
     <div className="stack workload">
       <Crumb cluster={cluster} which={{ ...which, kind: answer.kind }}>
         <DerivedNote through={answer.derivedThrough} revision={answer.revision} />
-        {stale && <StaleNote>old: it could not be read again</StaleNote>}
+        {stale && <StaleNote>Outdated: the refresh failed</StaleNote>}
         <span className="workload-links">
           <LinkButton icon="history" href={objectHref(cluster, { key: answer.key }, {}, shared)}>
-            History of the object
+            Object history
           </LinkButton>
         </span>
       </Crumb>
@@ -108,8 +119,12 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
         <div className="stack">
           <ReplicasPanel {...shares} />
           {!withoutRollouts.includes(answer.kind) && <RolloutsPanel {...shares} />}
-          <EventsPanel cluster={cluster} events={answer.events} endMs={endMs} />
-          <OwnershipPanel cluster={cluster} answer={answer} />
+          <div className="workload-tabs">
+            <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
+          </div>
+          {tab === 'events' && <EventsPanel cluster={cluster} events={answer.events} endMs={endMs} />}
+          {tab === 'ownership' && <OwnershipPanel cluster={cluster} answer={answer} />}
+          {tab === 'status' && current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>
         <div className="stack">
           {chosen !== undefined && (
@@ -120,7 +135,6 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
           {answer.config.length > 0 && <ConfigPanel cluster={cluster} config={answer.config} />}
           {answer.autoscaler !== null && <AutoscalerPanel cluster={cluster} autoscaler={answer.autoscaler} />}
           {answer.volumes.length > 0 && <VolumesPanel cluster={cluster} volumes={answer.volumes} />}
-          {current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>
       </div>
     </div>

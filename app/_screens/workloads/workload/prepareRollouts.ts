@@ -53,7 +53,7 @@ export function compareWords({
 export function convergedWords({ count, p50Ms }: WorkloadAnswer['converge']): string {
   if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
   if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`
-  return `${count} pod templates have converged so far, half of them within ${formatDuration(p50Ms)}`
+  return `${count} pod templates have converged so far, median ${formatDuration(p50Ms)}`
 }
 
 export function rolloutTone(rollout: Rollout, endMs: number): StatusTone {

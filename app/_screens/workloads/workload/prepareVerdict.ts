@@ -31,8 +31,8 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
     const when = deletedAt === null ? '' : ` at ${formatMoment(Date.parse(deletedAt), nowMs)}`
     return {
       tone: 'info',
-      sentence: deletedAt === null ? 'It did not exist at this moment' : `Deleted${when}`,
-      reasons: 'Below stands what is recorded of it in this range.',
+      sentence: deletedAt === null ? 'It did not exist at this time' : `Deleted${when}`,
+      reasons: 'Its history in this range is shown below.',
     }
   }
   const sinceMs = Math.max(0, endMs - Date.parse(current.since))
@@ -48,7 +48,7 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
       live ? null : `As it was at ${formatMoment(endMs, nowMs)}`,
       [current.reason, current.message].filter((part) => part !== null).join(': '),
       usual,
-      insights === 0 ? null : `${plural(insights, 'insight')} beside it`,
+      insights === 0 ? null : plural(insights, 'finding'),
     ]),
   }
 }

@@ -1,17 +1,16 @@
 import { ScopeError } from '@/lib/core/errors'
 import { kindCodes, wordOf } from '../../codes'
-import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
+import { decodeHistogram } from '../../histogram'
 import type { StoredSample, StoredSeries } from '../../samples'
-import type { RecordReader, SampleInput, SeriesPoints } from '../../store'
+import type { RecordReader, SeriesPoints } from '../../store'
 import { bytesOrNull, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { type Agg, addRow, addSeries, aggregated, type Bucket, type Kind } from './buckets'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange } from './samplePages'
 import { boundsOf } from './sampleWriter'
 
 /** Metrics over time, from raw samples or their roll-ups, whichever fits the step and still exists. */
 export type SeriesReader = Pick<RecordReader, 'series' | 'metricNames' | 'samples'>
-type Agg = Parameters<RecordReader['series']>[1]['agg']
-type Kind = SampleInput['kind']
 
 const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
   gauge: ['avg', 'min', 'max', 'last', 'sum'],
@@ -22,17 +21,6 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
 const stepBudgetMs = 8
 /** Series that are read together: more while they bring fewer rows than this. */
 const [fewestSeries, mostSeries, rowsAStep] = [3, 48, 1_000]
-const quantiles: Partial<Record<Agg, number>> = { p50: 0.5, p90: 0.9, p99: 0.99 }
-
-interface Bucket {
-  min: number
-  max: number
-  sum: number
-  count: number
-  last: number
-  spanMs: number
-  histogram: HistogramIncrease | null
-}
 
 /** A stretch of time and the level that answers for it. */
 interface Segment {
@@ -123,25 +111,41 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         .map((row) => ({ metric: textOf(row[0]), kind: wordOf(kindCodes, numberOf(row[1])) }))
     },
 
-    async series(cluster, { metric, labels: wanted = {}, fromMs, toMs, stepMs, agg }) {
+    async series(
+      cluster,
+      { metric, labels: wanted = {}, matches = () => true, byMember = false, fromMs, toMs, stepMs, agg },
+    ) {
       const start = Math.floor(fromMs / stepMs) * stepMs
       const end = Math.ceil(toMs / stepMs) * stepMs
       const segments = segmentsOf(cluster.id, start, end, stepMs)
-      const byLabels = new Map<string, Map<number, number>>()
-      const matching = ofMetric
+      const isMatch = (row: Row) => {
+        const labels = knownLabels(textOf(row[2]))
+        return matches(labels) && Object.entries(wanted).every(([name, value]) => labels[name] === value)
+      }
+      const kindOf = (row: Row) => wordOf(kindCodes, numberOf(row[1]))
+      const read = ofMetric
         .all(cluster.id, metric)
-        .filter((row) => Object.entries(wanted).every(([name, value]) => knownLabels(textOf(row[2]))[name] === value))
-      for await (const { row, parts } of withRows(matching, () => segments)) {
-        const kind = wordOf(kindCodes, numberOf(row[1]))
-        refuseUnfit(metric, kind, agg)
-        const bounds = boundsOf(textOf(row[3]))
-        // Series with the same labels differ in their buckets' bounds: a member's new version followed the old one.
-        const points = byLabels.get(textOf(row[2])) ?? new Map<number, number>()
-        byLabels.set(textOf(row[2]), points)
+        .filter((row) => isMatch(row) || (byMember && kindOf(row) === 'counter'))
+      const groups = new Map<string, { labels: string; kind: Kind; bounds: string; buckets: Map<number, Bucket> }>()
+      for await (const { row, parts } of withRows(read, () => segments)) {
+        refuseUnfit(metric, kindOf(row), agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
+        // Such a series only shows that the member was scraped.
+        if (!isMatch(row)) for (const bucket of buckets.values()) bucket.sum = 0
+        const { member, member_id } = knownLabels(textOf(row[2]))
+        const [labels, bounds] = [byMember ? JSON.stringify({ member, member_id }) : textOf(row[2]), textOf(row[3])]
+        const group = groups.get(labels + bounds) ?? { labels, kind: kindOf(row), bounds, buckets: new Map() }
+        groups.set(labels + bounds, group)
+        addSeries(group.buckets, buckets)
+      }
+      // Groups with the same labels differ in their histogram bounds, which can change when a member is upgraded.
+      const byLabels = new Map<string, Map<number, number>>()
+      for (const { labels, kind, bounds, buckets } of groups.values()) {
+        const points = byLabels.get(labels) ?? new Map<number, number>()
+        byLabels.set(labels, points)
         for (const [tMs, bucket] of buckets) {
-          const value = aggregated(bucket, kind, agg, bounds)
+          const value = aggregated(bucket, kind, agg, knownBounds(bounds))
           if (value !== null) points.set(tMs, value)
         }
       }
@@ -203,40 +207,6 @@ function sampleOf(row: Row, level: SampleLevel, kind: Kind): StoredSample {
   if (level.widthMs === 0) return sample
   const bucket = { min: numberOf(row[1]), max: numberOf(row[2]), sum: numberOf(row[3]), count: numberOf(row[4]) }
   return { ...sample, bucket }
-}
-
-function addRow(buckets: Map<number, Bucket>, row: Row, stepMs: number): void {
-  const tMs = Math.floor(numberOf(row[0]) / stepMs) * stepMs
-  const bytes = bytesOrNull(row[7])
-  const histogram = bytes === null ? null : decodeHistogram(bytes)
-  const bucket = buckets.get(tMs)
-  if (bucket === undefined) {
-    const [min, max, sum, count] = [numberOf(row[1]), numberOf(row[2]), numberOf(row[3]), numberOf(row[4])]
-    buckets.set(tMs, { min, max, sum, count, last: numberOf(row[5]), spanMs: numberOf(row[6]), histogram })
-    return
-  }
-  bucket.min = Math.min(bucket.min, numberOf(row[1]))
-  bucket.max = Math.max(bucket.max, numberOf(row[2]))
-  bucket.sum += numberOf(row[3])
-  bucket.count += numberOf(row[4])
-  bucket.last = numberOf(row[5])
-  bucket.spanMs += numberOf(row[6])
-  if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
-}
-
-/** Null where the bucket holds nothing to divide by: missing is missing, not zero. */
-function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonly number[]): number | null {
-  const quantile = quantiles[agg]
-  if (quantile !== undefined) return quantileOf(quantile, bounds, bucket.histogram?.counts ?? [])
-  if (agg === 'rate') return bucket.spanMs > 0 ? (bucket.sum * 1000) / bucket.spanMs : null
-  if (agg === 'avg' && kind === 'histogram') {
-    return bucket.sum > 0 && bucket.histogram !== null ? bucket.histogram.sum / bucket.sum : null
-  }
-  if (agg === 'avg') return bucket.sum / bucket.count
-  if (agg === 'min') return bucket.min
-  if (agg === 'max') return bucket.max
-  if (agg === 'last') return bucket.last
-  return bucket.sum
 }
 
 function refuseUnfit(metric: string, kind: Kind, agg: Agg): void {

@@ -76,13 +76,17 @@ export function createWorkloadReader(parts: {
   function laneOf(workload: Row, rows: readonly Row[]): StatusLane {
     const { keyId, namespace, name } = nameOfRow(workload, 1)
     const steps: StatusStepRow[] = []
-    for (const [at, code, since, reasonId] of rows) {
-      const status = wordOf(stepStatusCodes, numberOf(code))
+    const replicas: StatusLane['replicas'][number][] = []
+    for (const [at, code, since, reasonId, wanted, actual] of rows) {
+      const [atMs, status] = [numberOf(at), wordOf(stepStatusCodes, numberOf(code))]
+      const exists = status !== 'gone' && status !== 'unrecorded'
+      const [desired, available] = exists ? [numberOrNull(wanted), numberOrNull(actual)] : [null, null]
+      const last = replicas.at(-1)
+      if (last?.desired !== desired || last.available !== available) replicas.push({ atMs, desired, available })
       if (steps.at(-1)?.status === status) continue
-      const atMs = numberOf(at)
       steps.push({ atMs, sinceMs: atMs - numberOf(since), status, reason: labels.textOf(numberOrNull(reasonId)) })
     }
-    return { keyId, kind: labels.textOf(numberOf(workload[0])) ?? '', namespace, name: name ?? '', steps }
+    return { keyId, kind: labels.textOf(numberOf(workload[0])) ?? '', namespace, name: name ?? '', steps, replicas }
   }
 
   async function forEachKey<T>(
@@ -198,7 +202,8 @@ export function createWorkloadReader(parts: {
         )
         .all(epochId, codeOf(roleCodes, role), from)
       const select = statements.raw(
-        `SELECT at_ms, status, since, reason_id FROM workload_step AS s WHERE ${stepsInForce} ORDER BY revision`,
+        `SELECT at_ms, status, since, reason_id, desired, coalesce(available, ready) FROM workload_step AS s
+         WHERE ${stepsInForce} ORDER BY revision`,
       )
       const lanes: StatusLane[] = []
       for (let at = 0; at < workloads.length; at += lanesPerTurn) {

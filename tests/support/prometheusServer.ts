@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { freePorts } from '../support/freePorts'
-import { program } from '../support/programs'
-import { until } from '../support/until'
+import { freePorts } from './freePorts'
+import { program } from './programs'
+import { until } from './until'
 
-/** The installed Prometheus, which is the peer in the detection benchmark. */
+/** The installed Prometheus, scraping the given targets. */
 
 const run = promisify(execFile)
 
@@ -15,12 +15,14 @@ export interface PrometheusServer {
   readonly version: string
   /** Values of the label `instance` for which the rule fires now. */
   firing(rule: string): Promise<string[]>
+  /** Evaluates PromQL at a time. The result is keyed by the `instance` label. */
+  query(promql: string, atMs: number): Promise<Map<string, number>>
   stop(): Promise<void>
 }
 
 export async function startPrometheus(options: {
   targets: readonly string[]
-  rule: { name: string; expr: string }
+  rule?: { name: string; expr: string }
   intervalSeconds: number
 }): Promise<PrometheusServer> {
   const binary = program('prometheus')
@@ -30,7 +32,12 @@ export async function startPrometheus(options: {
   await writeFile(
     path.join(folder, 'rules.yml'),
     JSON.stringify({
-      groups: [{ name: 'bench', rules: [{ alert: options.rule.name, expr: options.rule.expr, for: '0s' }] }],
+      groups: [
+        {
+          name: 'bench',
+          rules: options.rule ? [{ alert: options.rule.name, expr: options.rule.expr, for: '0s' }] : [],
+        },
+      ],
     }),
   )
   await writeFile(
@@ -52,7 +59,7 @@ export async function startPrometheus(options: {
   )
   process.on('exit', () => child.kill('SIGKILL'))
   const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()))
-  const ask = async (what: string): Promise<unknown> => (await fetch(`http://127.0.0.1:${port}${what}`)).json()
+  const ask = async (what: string) => (await fetch(`http://127.0.0.1:${port}${what}`)).json()
   const server: PrometheusServer = {
     version: /version (\S+)/.exec((await run(binary, ['--version'])).stdout)?.[1] ?? 'unknown',
     async firing(rule) {
@@ -62,6 +69,10 @@ export async function startPrometheus(options: {
       return answer.data.alerts
         .filter(({ labels, state }) => labels.alertname === rule && state === 'firing')
         .map(({ labels }) => labels.instance ?? '')
+    },
+    async query(promql, atMs) {
+      const { data } = await ask(`/api/v1/query?${new URLSearchParams({ query: promql, time: String(atMs / 1000) })}`)
+      return new Map(data.result.map(({ metric, value }) => [metric.instance, Number(value[1])]))
     },
     async stop() {
       child.kill('SIGTERM')

@@ -1,0 +1,142 @@
+'use client'
+
+import dynamic from 'next/dynamic'
+import { type ReactNode, useMemo, useState } from 'react'
+import { ChartDialog } from './ChartDialog'
+import { useChartScope } from './ChartScope'
+import { seriesTable, seriesWords } from './chartTable'
+import { Legend, Reading, Swatch, useIsolation } from './Legend'
+import { type Band, BandLayer, GapLayer, MarkLayer, type Threshold } from './Overlays'
+import { PlotArea } from './PlotArea'
+import { joinBands } from './prepareBands'
+import { prepareLines } from './prepareLines'
+import type { ChartMark } from './prepareMarks'
+import { type ChartKind, type ChartSeries, MAX_SERIES } from './prepareSeries'
+import { useWidth } from './useWidth'
+import { ZoomButtons } from './ZoomButtons'
+
+/** Recharts is loaded after the text of a screen is shown. */
+const Drawing = dynamic(() => import('./Drawing'), { ssr: false })
+
+export interface ChartProps {
+  /** The accessible name. */
+  readonly label: string
+  readonly kind: ChartKind
+  /** The API's unit: bytes, bytes/s, seconds, 1/s, count or ratio. */
+  readonly unit: string
+  readonly series: readonly ChartSeries[]
+  readonly heightPx?: number | undefined
+  readonly log?: boolean | undefined
+  /** For steps: the series that has an area under it. */
+  readonly filled?: string | undefined
+  /** For steps: nothing is known after this time. */
+  readonly endMs?: number | undefined
+  /** For bars: the duration of one bar. */
+  readonly stepMs?: number | undefined
+  readonly thresholds?: readonly Threshold[] | undefined
+  readonly bands?: readonly Band[] | undefined
+  /** Adds a button to each marker line. */
+  readonly markTags?: boolean | undefined
+  readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
+  readonly selectedMarkId?: string | null | undefined
+  readonly onPick?: ((ms: number) => void) | undefined
+  /** In `Tracks`, the title and legend are in the label column and the time axis is shared. */
+  readonly track?: { readonly title: string } | undefined
+  /** False if the screen has a legend of its own. */
+  readonly legend?: boolean | undefined
+  /** Covers the plot while it is loading, empty or failed. */
+  readonly state?: ReactNode
+  /** Fades outdated data. */
+  readonly stale?: boolean | undefined
+}
+
+const noThresholds: readonly Threshold[] = []
+const HEAD_PX = 20
+const ENLARGED_PX = 420
+
+/** Every line, area, step and bar chart. */
+export function Chart(props: ChartProps) {
+  const [isEnlarged, setEnlarged] = useState(false)
+  const { isZoomed, isOwn } = useChartScope()
+  return (
+    <>
+      <Plot {...props} onEnlarge={() => setEnlarged(true)} />
+      {isZoomed && isOwn && <ZoomButtons />}
+      {isEnlarged && (
+        <ChartDialog title={props.label} actions={<ZoomButtons />} onClose={() => setEnlarged(false)}>
+          <div className="panel-body">
+            <Plot {...props} heightPx={ENLARGED_PX} track={undefined} legend markTags />
+          </div>
+        </ChartDialog>
+      )}
+    </>
+  )
+}
+
+function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
+  const { kind, unit, series, heightPx = 140, log = false, endMs, stepMs, track, legend = true } = props
+  const { scale, gaps } = useChartScope()
+  const [ref, widthPx] = useWidth<HTMLDivElement>()
+  const { shown } = useIsolation(series)
+  const prepared = useMemo(
+    () => prepareLines(shown, { kind, unit, scale, gaps, widthPx, log, endMs, stepMs }),
+    [shown, kind, unit, scale, gaps, widthPx, log, endMs, stepMs],
+  )
+  const words = useMemo(() => seriesWords(series, unit), [series, unit])
+  const box = kind === 'stacked' || kind === 'bars'
+  const hasHead = kind === 'step' && heightPx >= 100 && (props.bands !== undefined || props.markTags === true)
+  return (
+    <div className="plot" data-track={track !== undefined}>
+      {track !== undefined && <Legend title={track.title} series={series} unit={unit} box={box} />}
+      <PlotArea
+        label={props.label}
+        table={() => seriesTable(series)}
+        legend={track === undefined && !legend ? series : undefined}
+        words={words}
+        heightPx={heightPx}
+        onPick={props.onPick}
+        onEnlarge={props.onEnlarge}
+        tooltip={() =>
+          (box ? shown.toReversed() : shown).slice(0, MAX_SERIES).map((one) => (
+            <p key={one.id}>
+              <Swatch color={one.color} style={one.style} box={box} />
+              <span>{one.name}</span>
+              <Reading series={kind === 'bars' ? { ...one, holds: true } : one} unit={unit} />
+            </p>
+          ))
+        }
+      >
+        <div className="plot-measure" ref={ref} />
+        {props.bands !== undefined && <BandLayer bands={joinBands(props.bands, scale, widthPx)} widthPx={widthPx} />}
+        <GapLayer widthPx={widthPx} />
+        <MarkLayer
+          widthPx={widthPx}
+          tags={props.markTags}
+          onOpen={props.onOpenMark}
+          selectedId={props.selectedMarkId}
+        />
+        {widthPx > 0 && (
+          <div data-stale={props.stale === true} data-empty={props.state != null}>
+            <Drawing
+              {...{ kind, prepared, log }}
+              scale={track === undefined ? scale : null}
+              thresholds={props.thresholds ?? noThresholds}
+              isCount={unit === 'count' || unit === ''}
+              filled={props.filled}
+              width={widthPx}
+              height={heightPx}
+              headPx={hasHead ? HEAD_PX : 0}
+            />
+          </div>
+        )}
+        {props.state}
+      </PlotArea>
+      {track === undefined && legend && <Legend series={series} unit={unit} box={box} />}
+      {shown.length > MAX_SERIES && (
+        <small className="plot-note">
+          Only the first {MAX_SERIES} of {shown.length} series are drawn. Select a series in the legend to see it.
+        </small>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,42 @@
+'use client'
+
+import type { ReactNode } from 'react'
+import { formatSecond } from '../_client/format'
+import { useRestingRevision } from '../_client/useRevisions'
+import { Revision } from '../_ui/Figures'
+import { useChartScope } from './ChartScope'
+import { useCursor } from './cursor'
+
+/** A marker this close to the cursor, as a share of the width, is named in the tooltip. */
+const NEAR = 0.015
+const MAX_MARKS = 3
+
+/** The time and revision under the cursor, the chart's rows, and any gap or marker there. */
+export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
+  const { scale, cluster, gaps, marks } = useChartScope()
+  const ms = useCursor()
+  const revision = useRestingRevision(cluster, ms === null ? null : Math.round(ms))
+  if (ms === null) return null
+  const place = scale.place(ms)
+  const near = marks.filter((mark) => Math.abs(scale.place(mark.ms) - place) < NEAR)
+  return (
+    <div role="tooltip" className="plot-tooltip" style={{ left: `${place * 100}%` }} data-flipped={place > 0.5}>
+      <p>
+        <b>{formatSecond(ms, Date.now())}</b>
+        {revision !== null && (
+          <small>
+            revision <Revision value={revision} />
+          </small>
+        )}
+      </p>
+      {rows(ms)}
+      {gaps.flatMap(({ fromMs, toMs, reason }) =>
+        ms > fromMs && ms < toMs ? [<small key={fromMs}>{reason}</small>] : [],
+      )}
+      {near.slice(0, MAX_MARKS).map(({ id, label }) => (
+        <small key={id}>{label}</small>
+      ))}
+      {near.length > MAX_MARKS && <small>and {near.length - MAX_MARKS} more</small>}
+    </div>
+  )
+}

@@ -1,0 +1,28 @@
+'use client'
+
+import { Button, IconButton } from '../_ui/Button'
+import { useChartScope } from './ChartScope'
+
+/** Zoom out is always there. While zoomed in, the range can also be shifted and reset. */
+export function ZoomButtons() {
+  const { scale, isZoomed, zoomTo, zoomOut } = useChartScope()
+  const { fromMs, toMs } = scale.span
+  const shift = (byMs: number) => zoomTo({ fromMs: fromMs + byMs, toMs: toMs + byMs })
+  const halfMs = (toMs - fromMs) / 2
+  return (
+    <span className="zoom-buttons">
+      {isZoomed && (
+        <>
+          <IconButton icon="left" label="Move the range back" onClick={() => shift(-halfMs)} />
+          <IconButton
+            icon="right"
+            label="Move the range forward"
+            onClick={() => shift(Math.max(0, Math.min(halfMs, Date.now() - toMs)))}
+          />
+          <Button onClick={() => zoomTo(null)}>Reset zoom</Button>
+        </>
+      )}
+      <IconButton icon="zoomOut" label="Zoom out" onClick={zoomOut} />
+    </span>
+  )
+}

@@ -1,0 +1,105 @@
+import { type ChartGap, type ChartKind, type ChartSeries, MAX_SERIES, prepareRows } from './prepareSeries'
+import { prepareSteps } from './prepareSteps'
+import { type PrintedUnit, printedUnit } from './printedUnit'
+import type { XScale } from './xScale'
+
+/** `x` is 0 at the left edge and 1 at the right. `y` is a value, or the bottom and top of a stacked part. */
+export interface LinePoint {
+  readonly x: number
+  readonly y: number | readonly [number, number] | null
+  /** Where a bar ends. */
+  readonly endX?: number
+}
+
+export interface PreparedLine {
+  readonly series: ChartSeries
+  /** In the printed unit. */
+  readonly points: readonly LinePoint[]
+  /** Values without a neighbour, which a line cannot show. */
+  readonly isolated: readonly LinePoint[]
+}
+
+export interface PreparedLines extends PrintedUnit {
+  readonly lines: readonly PreparedLine[]
+  /** The smallest positive and the largest value, in the printed unit. */
+  readonly low: number
+  readonly high: number
+}
+
+export interface LineOptions {
+  readonly kind: ChartKind
+  readonly unit: string
+  readonly scale: XScale
+  readonly gaps: readonly ChartGap[]
+  readonly widthPx: number
+  readonly log?: boolean | undefined
+  /** Steps end here. */
+  readonly endMs?: number | undefined
+  /** The duration of one bar. */
+  readonly stepMs?: number | undefined
+}
+
+/** Turns series into the points that Recharts draws. A missing value stays null, so that the line has a gap. */
+export function prepareLines(all: readonly ChartSeries[], options: LineOptions): PreparedLines {
+  const series = all.slice(0, MAX_SERIES)
+  const lists = pointsOf(series, options).map(visible)
+  let [low, high] = [Number.POSITIVE_INFINITY, 0]
+  for (const { y } of lists.flat()) {
+    const top = y === null ? 0 : typeof y === 'number' ? y : y[1]
+    high = Math.max(high, top)
+    if (top > 0) low = Math.min(low, top)
+  }
+  low = Math.min(low, high)
+  const printed = printedUnit(options.unit, high, options.log)
+  // A logarithmic axis has no place for zero.
+  const print = (value: number) => (options.log === true ? Math.max(value, low) : value) / printed.scale
+  const lines = series.map((one, index) => {
+    const points = (lists[index] ?? []).map(
+      ({ y, ...point }): LinePoint => ({
+        ...point,
+        y: y === null ? null : typeof y === 'number' ? print(y) : [print(y[0]), print(y[1])],
+      }),
+    )
+    const isolated = points.flatMap(({ x, y }, at) =>
+      y === null || points[at - 1]?.y != null || points[at + 1]?.y != null
+        ? []
+        : [{ x, y: typeof y === 'number' ? y : y[1] }],
+    )
+    return { series: one, points, isolated }
+  })
+  return { ...printed, lines, low: low / printed.scale, high: high / printed.scale }
+}
+
+function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readonly LinePoint[])[] {
+  const { kind, scale, gaps, stepMs = 0 } = options
+  if (kind === 'step') return series.map((one) => stepPoints(one, options))
+  if (kind === 'line' || kind === 'area') {
+    return series.map((one) =>
+      prepareRows([one], scale, { gaps }).map((row) => ({ x: row.place, y: row.values[0] ?? null })),
+    )
+  }
+  // A bar that a gap cuts still counts the changes outside the gap.
+  const rows = prepareRows(series, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
+  return series.map((_, index) =>
+    rows.map(({ ms, place, values }) => ({
+      x: place,
+      y: values[index] ?? null,
+      ...(kind === 'bars' && { endX: scale.place(ms + stepMs) }),
+    })),
+  )
+}
+
+function stepPoints({ points }: ChartSeries, { scale, widthPx, gaps, endMs = scale.span.toMs }: LineOptions) {
+  return prepareSteps(points, { scale, widthPx, gaps, endMs }).flatMap((run): LinePoint[] => [
+    ...run.flatMap(({ fromPx, toPx, value, low, high }) => [
+      ...(low === high ? [value] : [low, high, value]).map((y) => ({ x: fromPx / widthPx, y })),
+      { x: toPx / widthPx, y: value },
+    ]),
+    { x: (run.at(-1)?.toPx ?? 0) / widthPx, y: null },
+  ])
+}
+
+/** Keeps one point beyond each edge, so that lines reach it. Points farther out must not affect the value axis. */
+function visible(points: readonly LinePoint[]): readonly LinePoint[] {
+  return points.filter(({ x, endX }, at) => (endX ?? points[at + 1]?.x ?? x) >= 0 && (points[at - 1]?.x ?? x) <= 1)
+}

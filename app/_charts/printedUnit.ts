@@ -1,0 +1,26 @@
+export interface PrintedUnit {
+  /** For example "ms" or "MiB". Empty for counts. */
+  readonly unit: string
+  /** One printed unit in the series' own unit: 0.001 for milliseconds of seconds. */
+  readonly scale: number
+}
+
+/** The unit of a value axis, chosen by its largest value. Values are drawn in it, so that the ticks are round. */
+export function printedUnit(unit: string, high: number, log = false): PrintedUnit {
+  switch (unit) {
+    case 'bytes':
+    case 'bytes/s': {
+      const power = Math.min(4, Math.max(0, Math.floor(Math.log2(Math.max(1, high)) / 10)))
+      const name = ['B', 'KiB', 'MiB', 'GiB', 'TiB'][power] ?? 'B'
+      return { unit: unit === 'bytes' ? name : `${name}/s`, scale: 1024 ** power }
+    }
+    case 'seconds':
+      return high < 1 || (log && high < 100) ? { unit: 'ms', scale: 0.001 } : { unit: 's', scale: 1 }
+    case '1/s':
+      return { unit: '/s', scale: 1 }
+    case 'ratio':
+      return { unit: '%', scale: 0.01 }
+    default:
+      return { unit: '', scale: 1 }
+  }
+}

@@ -1,0 +1,75 @@
+'use client'
+
+import { useMetrics } from '@/app/_client/queries'
+import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
+import { Panel } from '@/app/_ui/Panel'
+import { Segmented } from '@/app/_ui/Segmented'
+import { Select } from '@/app/_ui/Select'
+import { aggregationsOf } from '@/lib/contract/plain'
+import type { NamedMember } from '../members/memberNames'
+import { AlertLink } from './AlertLink'
+import { MetricChart } from './MetricChart'
+
+const groupings = [
+  { value: 'member', label: 'By member' },
+  { value: 'labels', label: 'All labels' },
+] as const
+
+/** Charts any collected metric. */
+export function ExplorePanel({ cluster, members }: { cluster: string; members: readonly NamedMember[] }) {
+  const metrics = useMetrics(cluster).data ?? []
+  const [name] = useUrlParam('metric')
+  const [wanted, setAgg] = useUrlParam('agg')
+  const [by, setBy] = useUrlParam('by')
+  const metric = metrics.find((one) => one.name === name)
+  const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
+  const query = metric && { metric: metric.name, agg: offered.find((one) => one === wanted) ?? offered[0] ?? 'max' }
+  return (
+    <Panel title="Explore" actions={query && <AlertLink cluster={cluster} title={query.metric} query={query} />}>
+      <div className="explore-controls">
+        <input
+          className="text-field"
+          list="collected-metrics"
+          aria-label="Metric"
+          placeholder="Search for any collected metric"
+          defaultValue={name ?? ''}
+          spellCheck={false}
+          onChange={({ target }) => {
+            const text = target.value.trim()
+            if (text === '' || metrics.some((one) => one.name === text))
+              writeParams({ metric: text, agg: null }, 'push')
+          }}
+        />
+        <datalist id="collected-metrics">
+          {metrics.map((one) => (
+            <option key={one.name} value={one.name}>
+              {one.help}
+            </option>
+          ))}
+        </datalist>
+        {query && (
+          <>
+            <Select
+              label="Function"
+              value={query.agg}
+              options={offered.map((value) => ({ value, label: value }))}
+              onChange={setAgg}
+            />
+            <Segmented label="Lines" value={by === 'labels' ? by : 'member'} options={groupings} onChange={setBy} />
+          </>
+        )}
+      </div>
+      {query && (
+        <>
+          <p className="metric-normal">{metric.help}</p>
+          <MetricChart
+            {...{ cluster, members, query }}
+            title={query.metric}
+            byMember={by !== 'labels'}
+            heightPx={220}
+          />
+        </>
+      )}
+    </Panel>
+  )
+}

@@ -1,0 +1,87 @@
+'use client'
+
+import { useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
+import { stepForSpan } from '@/app/_charts/prepareSeries'
+import { formatMetric } from '@/app/_client/format'
+import { useLeaderChanges, useSeries } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { queryState } from '@/app/_ui/States'
+import type { NamedMember } from '../members/memberNames'
+import { isUnmeasured } from '../members/prepareMemberSeries'
+import type { MetricPanel, MetricQuery } from './metricPanels'
+import { DAY_MS, electionsPerDay, labelledSeries } from './prepareMetrics'
+
+const CHART_PX = 130
+const SCRAPE_MS = 5_000
+
+interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'everyMs' | 'missing'> {
+  readonly cluster: string
+  readonly members: readonly NamedMember[]
+  readonly query: MetricQuery
+  /** False draws a line for each combination of labels. */
+  readonly byMember?: boolean
+  readonly heightPx?: number
+}
+
+export function MetricChart({ cluster, members, title, query, warnsAt, byMember = true, ...props }: MetricChartProps) {
+  const { params, span } = useRange()
+  const stepMs = Math.max(props.everyMs ?? SCRAPE_MS, stepForSpan(span.toMs - span.fromMs))
+  const answer = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs })
+  const reachMs = 3 * (props.everyMs ?? SCRAPE_MS)
+  const series = useMemo(() => labelledSeries(answer.data, members, reachMs), [answer.data, members, reachMs])
+  const unit = answer.data?.unit ?? ''
+  const thresholds = useMemo(
+    () =>
+      warnsAt === undefined
+        ? []
+        : [{ value: warnsAt, label: `Warning at ${formatMetric(warnsAt, unit)}`, severity: 'warn' as const }],
+    [warnsAt, unit],
+  )
+  return (
+    <Chart
+      label={title}
+      kind="line"
+      {...{ unit, series, thresholds }}
+      heightPx={props.heightPx ?? CHART_PX}
+      state={queryState(answer, {
+        plot: true,
+        failed: 'The metric could not be loaded',
+        isEmpty: isUnmeasured(series),
+        empty: { title: 'No data in this range', children: props.missing },
+      })}
+    />
+  )
+}
+
+/** Counts recorded leader changes, because etcd's own counter starts again with each process. */
+export function ElectionsChart({ cluster, title }: { cluster: string; title: string }) {
+  const { span, nowMs } = useRange()
+  // Whole days keep the query the same while the range follows the clock.
+  const day = Math.floor(span.fromMs / DAY_MS) - 1
+  const changes = useLeaderChanges(cluster, {
+    from: String(day * DAY_MS),
+    to: String(Math.ceil(span.toMs / DAY_MS) * DAY_MS),
+  })
+  const series = useMemo(() => {
+    const points =
+      changes.data === undefined
+        ? []
+        : electionsPerDay(
+            changes.data.map(({ at }) => Date.parse(at)),
+            span,
+          )
+    return [{ id: 'cluster', name: 'cluster', color: 'var(--chart-1)', holds: true as const, points }]
+  }, [changes.data, span])
+  return (
+    <Chart
+      label={title}
+      kind="step"
+      unit="count"
+      series={series}
+      endMs={nowMs}
+      heightPx={CHART_PX}
+      state={queryState(changes, { plot: true, failed: 'Leader changes could not be loaded' })}
+    />
+  )
+}

@@ -1,0 +1,109 @@
+'use client'
+
+import { memo, useEffect } from 'react'
+import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
+import { stepForSpan } from '@/app/_charts/prepareSeries'
+import { useOnScreen } from '@/app/_charts/useOnScreen'
+import { useSame } from '@/app/_charts/useSame'
+import { useMemberStates, useMembers, useSteadyCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
+import { Panel } from '@/app/_ui/Panel'
+import { Select } from '@/app/_ui/Select'
+import { queryState, UnknownState } from '@/app/_ui/States'
+import { isSimulated } from '@/lib/core/simulatedEtcd'
+import { inOrder, memberName, type NamedMember } from '../members/memberNames'
+import { useUnobserved } from '../members/useUnobserved'
+import { AlertLink } from './AlertLink'
+import { ExplorePanel } from './ExplorePanel'
+import { ElectionsChart, MetricChart } from './MetricChart'
+import { type MetricPanel, metricPanels } from './metricPanels'
+import './metrics.css'
+
+const groups = [...new Set(metricPanels.map(({ group }) => group))]
+
+/** The panels of the standard etcd dashboard, with one line per member. */
+export function MetricsScreen({ cluster }: { cluster: string }) {
+  const { params, span } = useRange()
+  const { marks } = useChartScope()
+  const known = useSteadyCluster(cluster)
+  const query = useMembers(cluster)
+  const members = useSame(inOrder(query.data ?? []).map(({ id, name }) => ({ id, name })))
+  const gaps = useUnobserved(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
+  const [only, setOnly] = useUrlList('only')
+  const blocked = queryState(query, { failed: 'The members could not be loaded' })
+  if (blocked !== null) return <div className="panel">{blocked}</div>
+  if (known?.source === 'apiserver') {
+    return (
+      <div className="panel">
+        <UnknownState title="No etcd metrics">
+          This cluster is recorded through the API server, which does not expose them.
+        </UnknownState>
+      </div>
+    )
+  }
+  const chosen = members.filter(({ id }) => only.includes(id))
+  const options = [
+    { value: 'all', label: 'All members' },
+    ...members.map((member) => ({ value: member.id, label: memberName(member) })),
+    ...(chosen.length > 1 ? [{ value: only.join(), label: chosen.map(memberName).join(', ') }] : []),
+  ]
+  return (
+    <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
+      <div className="metrics-bar">
+        <Select
+          label="Member"
+          value={chosen.length > 1 ? only.join() : (chosen[0]?.id ?? 'all')}
+          options={options}
+          onChange={(value) => setOnly(value === 'all' ? [] : value.split(','))}
+        />
+        <small>Vertical lines mark leader changes. Drag across a chart to zoom in.</small>
+        {isSimulated(known?.version ?? null) && (
+          <small>The simulated demo reports only some metrics. With etcd installed, it reports all.</small>
+        )}
+      </div>
+      <ExplorePanel cluster={cluster} members={members} />
+      {groups.map((group) => (
+        <section key={group} className="metric-group" aria-label={group}>
+          <h2>{group}</h2>
+          {metricPanels
+            .filter((panel) => panel.group === group)
+            .map((panel) => (
+              <Card key={panel.id} cluster={cluster} members={members} panel={panel} />
+            ))}
+        </section>
+      ))}
+    </ChartScope>
+  )
+}
+
+interface CardProps {
+  readonly cluster: string
+  readonly members: readonly NamedMember[]
+  readonly panel: MetricPanel
+}
+
+/** A chart is queried and drawn only while it is on screen. */
+const Card = memo(function Card({ cluster, members, panel }: CardProps) {
+  const { id, title, query, normal } = panel
+  const [ref, isOnScreen] = useOnScreen<HTMLDivElement>()
+  const isLinked = useUrlParam('panel')[0] === id
+  useEffect(() => {
+    if (isLinked) ref.current?.scrollIntoView({ block: 'center' })
+  }, [isLinked, ref])
+  return (
+    <div ref={ref} className="metric-card" data-linked={isLinked}>
+      <Panel title={title} actions={<AlertLink cluster={cluster} title={title} query={query} />}>
+        <p className="metric-normal">{normal}</p>
+        <div className="metric-chart">
+          {isOnScreen &&
+            (query === null ? (
+              <ElectionsChart cluster={cluster} title={title} />
+            ) : (
+              <MetricChart {...panel} {...{ cluster, members, query }} />
+            ))}
+        </div>
+      </Panel>
+    </div>
+  )
+})

@@ -1,0 +1,40 @@
+import { type ChartSeries, type StepPoint, seriesLook } from '@/app/_charts/prepareSeries'
+import type { Span } from '@/app/_client/urlState'
+import type { SeriesAnswer } from '@/lib/contract'
+import { memberName, type NamedMember, shortNames } from '../members/memberNames'
+import { bridged } from '../members/prepareMemberSeries'
+
+export const DAY_MS = 86_400_000
+
+/**
+ * One line for each series of a response, named by its labels. A line of a whole member has that member's colour and
+ * ID. Removed members keep their lines.
+ */
+export function labelledSeries(
+  answer: SeriesAnswer | undefined,
+  members: readonly NamedMember[],
+  reachMs: number,
+): readonly ChartSeries[] {
+  const names = shortNames(members.map(memberName))
+  return (answer?.series ?? []).map(({ labels: { member, member_id: id, ...others }, points }, index) => {
+    const position = members.findIndex((one) => one.id === id)
+    const rest = Object.entries(others).map(([name, value]) => `${name}=${value}`)
+    const isWhole = position >= 0 && rest.length === 0
+    const who = names[position] ?? (member !== undefined && members.length > 0 ? `${member} (removed)` : member)
+    return {
+      id: [id, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
+      name: [who, ...rest].filter((part) => part !== undefined).join(' ') || 'cluster',
+      points: bridged(points, reachMs),
+      ...seriesLook(isWhole ? position : members.length + index),
+    }
+  })
+}
+
+/** The number of leader changes in the 24 hours before each time of the span. */
+export function electionsPerDay(changesMs: readonly number[], { fromMs, toMs }: Span): readonly StepPoint[] {
+  const edges = changesMs.flatMap((ms) => [ms, ms + DAY_MS]).filter((ms) => ms > fromMs && ms <= toMs)
+  return [fromMs, ...edges.sort((a, b) => a - b)].map((ms) => [
+    ms,
+    changesMs.filter((at) => at <= ms && at > ms - DAY_MS).length,
+  ])
+}

@@ -1,0 +1,50 @@
+'use client'
+
+import { useCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { useRefusal } from '@/app/_client/session'
+import { GrowthPanel } from '@/app/_screens/GrowthPanel'
+import { Below } from '@/app/_ui/Below'
+import { DemoBanner } from '@/app/_ui/frame/Tour'
+import { LoadingState } from '@/app/_ui/States'
+import { Verdict } from '@/app/_ui/Verdict'
+import { overviewVerdict } from '@/lib/words/overviewVerdict'
+import { FiringNow } from './FiringNow'
+import { KeyFigures } from './KeyFigures'
+import { LatelyChanged } from './LatelyChanged'
+import { OverviewCharts } from './OverviewCharts'
+import { useClusterFacts } from './useClusterFacts'
+import './overview.css'
+
+/** Whether one cluster is healthy, whether its leader changed, and whether its workloads have converged. */
+export function ClusterOverview({ cluster: name }: { cluster: string }) {
+  const cluster = useCluster(name).data
+  const { nowMs } = useRange()
+  const factsOf = useClusterFacts()
+  const seesGrowth = useRefusal('growth') === null
+  if (cluster === undefined) return <LoadingState />
+  const { tone, sentence, reasons } =
+    cluster.state === 'archived'
+      ? ({ tone: 'unknown', sentence: `${name} is an archive`, reasons: '' } as const)
+      : overviewVerdict([cluster], factsOf, nowMs)
+  const facts = factsOf(name)
+  return (
+    <>
+      {cluster.demo && <DemoBanner cluster={name} />}
+      <Verdict keepsLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
+      <KeyFigures cluster={cluster} facts={facts} />
+      <OverviewCharts cluster={name} hasMembers={cluster.source === 'etcd' && cluster.state !== 'archived'} />
+      <Below>
+        <div className="grid-12">
+          <div className="stack col-span-12 lg:col-span-4">
+            <FiringNow clusters={[cluster]} />
+          </div>
+          <div className="stack col-span-12 lg:col-span-8">
+            <LatelyChanged clusters={[cluster]} isWhole={false} noise={facts.written?.noise ?? null} />
+          </div>
+        </div>
+        {seesGrowth && cluster.coverage.length > 0 && <GrowthPanel cluster={name} named={false} />}
+      </Below>
+    </>
+  )
+}

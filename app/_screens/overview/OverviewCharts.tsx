@@ -1,0 +1,174 @@
+'use client'
+
+import { memo, useMemo } from 'react'
+import { Chart } from '@/app/_charts/Chart'
+import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
+import { Lanes } from '@/app/_charts/Lanes'
+import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
+import { Tracks } from '@/app/_charts/Tracks'
+import { goTo } from '@/app/_client/navigation'
+import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { useRefusal } from '@/app/_client/session'
+import { type Span, urlStateParams } from '@/app/_client/urlState'
+import { useSharedSearch } from '@/app/_client/useUrlState'
+import { useWorkloadSummary } from '@/app/_client/workloadQueries'
+import { queryState, UnknownState } from '@/app/_ui/States'
+import { incidentHref, revisionsMetric, screenHref } from '@/lib/contract/plain'
+import { inOrder } from '../members/memberNames'
+import { bridged, isUnmeasured, median, ratePerSecond } from '../members/prepareMemberSeries'
+import { withLeaderless } from '../members/prepareStates'
+import { useUnobserved } from '../members/useUnobserved'
+import { useEnd } from '../workloads/useEnd'
+
+interface OfCluster {
+  readonly cluster: string
+}
+
+const CHART_PX = 130
+
+/** Revisions, leaders and replicas on one time axis. A click opens the screen that explains that time. */
+export const OverviewCharts = memo(function OverviewCharts({
+  cluster,
+  hasMembers,
+}: OfCluster & { hasMembers: boolean }) {
+  const seesMembers = useRefusal('members') === null
+  return (
+    <section className="panel overview-charts" aria-label="Charts">
+      <div className="panel-body">
+        <Tracks>
+          {seesMembers && <Revisions cluster={cluster} />}
+          {seesMembers && (
+            <div className="overview-lanes">
+              {hasMembers ? (
+                <Leaders cluster={cluster} />
+              ) : (
+                <UnknownState title="No leader timeline">It needs a live connection to etcd.</UnknownState>
+              )}
+            </div>
+          )}
+          <Replicas cluster={cluster} />
+        </Tracks>
+      </div>
+    </section>
+  )
+})
+
+/** Returns a function that opens a screen zoomed to a span, and the span that a click on a time means. */
+function useOpen(cluster: string) {
+  const { state, span } = useRange()
+  const shared = useSharedSearch()
+  const halfMs = Math.max(10_000, (span.toMs - span.fromMs) / 50)
+  return {
+    around: (ms: number): Span => ({ fromMs: ms - halfMs, toMs: ms + halfMs }),
+    open: (screen: string, { fromMs, toMs }: Span) => {
+      const { zoom } = urlStateParams({ ...state, zoom: { fromMs: Math.round(fromMs), toMs: Math.round(toMs) } })
+      goTo(screenHref(cluster, screen, { zoom }, shared))
+    },
+  }
+}
+
+/** Without member metrics, this counts recorded changes. One revision can contain several of them. */
+function Revisions({ cluster }: OfCluster) {
+  const { params, span } = useRange()
+  const { open, around } = useOpen(cluster)
+  const stepMs = stepForSpan(span.toMs - span.fromMs)
+  const measured = useSeries(cluster, { metric: revisionsMetric, ...params, stepMs: Math.max(5000, stepMs) })
+  const isCounted = measured.data?.series.length === 0
+  const counted = useActivity(cluster, { metric: 'changes', by: 'op', ...params, stepMs }, { enabled: isCounted })
+  const name = isCounted ? 'Changes' : 'Revisions'
+  const series = useMemo((): ChartSeries[] => {
+    // A member that catches up after a restart has a higher rate than the cluster.
+    const points = isCounted
+      ? ratePerSecond(counted.data, counted.dataUpdatedAt)
+      : bridged(median(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)
+    return [{ id: 'rate', name: 'rate', color: 'var(--chart-1)', points }]
+  }, [isCounted, counted.data, counted.dataUpdatedAt, measured.data, stepMs])
+  return (
+    <Chart
+      label={`${name} per second`}
+      kind="area"
+      unit="1/s"
+      series={series}
+      heightPx={CHART_PX}
+      track={{ title: `${name} per second` }}
+      onPick={(ms) => open('history', around(ms))}
+      state={queryState(isCounted ? counted : measured, {
+        plot: true,
+        failed: 'The write rate could not be loaded',
+        isEmpty: isUnmeasured(series),
+        empty: { title: 'No writes were recorded in this range' },
+      })}
+    />
+  )
+}
+
+function Leaders({ cluster }: OfCluster) {
+  const { params, span } = useRange()
+  const { marks } = useChartScope()
+  const { open, around } = useOpen(cluster)
+  const members = useMembers(cluster).data
+  const changes = useLeaderChanges(cluster, params).data
+  const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
+  const gaps = useUnobserved(cluster, states)
+  const order = useMemo(() => inOrder(members ?? []).map(({ id }) => id), [members])
+  const shown = useMemo(() => withLeaderless(states.data ?? [], changes ?? []), [states.data, changes])
+  return (
+    queryState(states, { failed: 'The leader timeline could not be loaded' }) ?? (
+      <ChartScope cluster={cluster} marks={marks} gaps={gaps}>
+        <Lanes
+          label="Leader timeline"
+          markTitle="Leader timeline"
+          states={shown}
+          order={order}
+          onOpenMark={({ id }) => goTo(incidentHref(cluster, id.replace('leader-', '')))}
+          onPick={(ms) => open('members', around(ms))}
+        />
+      </ChartScope>
+    )
+  )
+}
+
+function Replicas({ cluster }: OfCluster) {
+  const { params, span } = useRange()
+  const { open } = useOpen(cluster)
+  const { endMs } = useEnd()
+  const query = useWorkloadSummary(cluster, { by: 'kind', ...params })
+  const replicas = query.data?.replicas
+  const series = useMemo(
+    (): ChartSeries[] =>
+      replicas === undefined || replicas.desired.length === 0
+        ? []
+        : [
+            {
+              id: 'desired',
+              name: 'desired',
+              color: 'var(--text)',
+              style: 'dashed',
+              holds: true,
+              points: replicas.desired,
+            },
+            { id: 'available', name: 'available', color: 'var(--chart-1)', holds: true, points: replicas.available },
+          ],
+    [replicas],
+  )
+  return (
+    <Chart
+      label="Desired versus actual replicas"
+      kind="step"
+      unit="count"
+      series={series}
+      filled="available"
+      endMs={endMs}
+      heightPx={CHART_PX}
+      track={{ title: 'Replicas: desired vs actual' }}
+      onPick={(ms) => open('workloads', { fromMs: Math.min(span.fromMs, ms - 1000), toMs: ms })}
+      state={queryState(query, {
+        plot: true,
+        failed: 'The replicas could not be loaded',
+        isEmpty: series.length === 0,
+        empty: { title: 'No Deployments, StatefulSets or DaemonSets in this range' },
+      })}
+    />
+  )
+}

@@ -1,0 +1,75 @@
+import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
+import { formatBytes, formatCount, formatMoment, plural } from '@/app/_client/format'
+import type { Cluster } from '@/lib/contract'
+import { clusterHealth } from '@/lib/words/clusterHealth'
+import { quotaWords, workloadWords } from '@/lib/words/clusterWords'
+import type { ClusterFacts } from '@/lib/words/overviewVerdict'
+import { gravest, severityTone } from '@/lib/words/severity'
+import type { StatusTone } from '@/lib/words/statusTone'
+
+interface Figure {
+  readonly tone: StatusTone
+  readonly value: string
+  readonly detail: string
+}
+
+const loading: Figure = { tone: 'unknown', value: '…', detail: '' }
+const unknown = (detail: string): Figure => ({ tone: 'unknown', value: 'Unknown', detail })
+
+/** The figures at the top of a cluster's overview, each with the screen that explains it. */
+export function prepareKeyFigures(cluster: Cluster, facts: ClusterFacts, nowMs: number) {
+  const { tone, words, detail } = clusterHealth(cluster, nowMs)
+  return [
+    { title: 'etcd health', screen: 'members', tone, value: words, detail },
+    { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
+    { title: 'Workloads', screen: 'workloads', ...workloads(cluster, facts) },
+    { title: 'Database size', screen: 'members', ...database(cluster, nowMs) },
+    { title: 'Alerts', screen: 'alerts', ...alerts(facts) },
+  ]
+}
+
+function leaderChanges({ leader, source }: Cluster, { leaderChanges: changes }: ClusterFacts, nowMs: number): Figure {
+  if (source === 'apiserver') return unknown('The API server does not expose etcd members')
+  if (changes == null) return loading
+  const now = leader === null ? 'The current leader is unknown' : `${leader.name} is the leader`
+  if (changes.length === 0) return leader === null ? unknown(now) : { tone: 'ok', value: 'None observed', detail: now }
+  const lastMs = Math.max(...changes.map(({ at }) => Date.parse(at)))
+  return {
+    tone: changes.some(({ classification }) => classification === 'unplanned') ? 'warn' : 'info',
+    value: classificationCounts(changes).join(', '),
+    detail: `Last at ${formatMoment(lastMs, nowMs)}. ${now}`,
+  }
+}
+
+function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
+  if (facts.workloads === undefined) return loading
+  if (facts.workloads === null) return unknown('Nothing is recorded yet')
+  const { tone, words, detail } = workloadWords(facts.workloads)
+  if (tone === null) return { tone: 'unknown', value: 'None', detail: 'No Kubernetes workloads were found' }
+  return state === 'live'
+    ? { tone, value: words, detail }
+    : { tone: 'unknown', value: words, detail: 'Last recorded state' }
+}
+
+function database(cluster: Cluster, nowMs: number): Figure {
+  const { dbSizeBytes, quotaBytes } = cluster
+  if (dbSizeBytes === null) return unknown('')
+  const { tone, words } = quotaWords(cluster, nowMs)
+  return {
+    tone: tone === 'neutral' ? (quotaBytes === null ? 'unknown' : 'ok') : tone,
+    value: `${formatBytes(dbSizeBytes)}${quotaBytes === null ? '' : ` of ${formatBytes(quotaBytes)}`}`,
+    detail: words,
+  }
+}
+
+function alerts({ alerts: firing }: ClusterFacts): Figure {
+  if (firing == null) return loading
+  const worst = gravest(firing)
+  if (worst === null) return { tone: 'ok', value: 'None firing', detail: '' }
+  const count = firing.filter(({ severity }) => severity === worst).length
+  return {
+    tone: severityTone[worst],
+    value: `${formatCount(firing.length)} firing`,
+    detail: plural(count, `${worst} alert`),
+  }
+}

@@ -1,0 +1,28 @@
+import type { AnswerOf } from '../../contract'
+import type { StatusLane } from '../../store/workloadStore'
+import type { Span } from './span'
+import { type Move, steppedPoints } from './steppedPoints'
+
+/** Other kinds either run to completion or own one of these, whose replicas would be counted twice. */
+const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
+
+/** A workload counts at most its desired replicas as available, so that its surplus hides no shortage elsewhere. */
+export function replicaTotals(
+  lanes: readonly StatusLane[],
+  span: Pick<Span, 'fromMs' | 'toMs'>,
+): AnswerOf<'workloadSummary'>['replicas'] {
+  const [desired, available]: [Move[], Move[]] = [[], []]
+  for (const { kind, replicas } of lanes) {
+    if (!replicatedKinds.includes(kind)) continue
+    let [wanted, ready] = [0, 0]
+    for (const step of replicas) {
+      const atMs = Math.max(span.fromMs, step.atMs)
+      const [nowWanted, nowReady] = [step.desired ?? 0, Math.min(step.desired ?? 0, step.available ?? 0)]
+      desired.push([atMs, nowWanted - wanted])
+      available.push([atMs, nowReady - ready])
+      ;[wanted, ready] = [nowWanted, nowReady]
+    }
+  }
+  if (desired.length === 0) return { desired: [], available: [] }
+  return { desired: steppedPoints(desired, span, Math.max), available: steppedPoints(available, span, Math.min) }
+}

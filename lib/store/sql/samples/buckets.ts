@@ -1,0 +1,72 @@
+import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
+import type { RecordReader, SampleInput } from '../../store'
+import { bytesOrNull, numberOf, type Row } from '../engine/statements'
+
+/** Combines samples and roll-ups into one value for each step of a chart. */
+
+export type Agg = Parameters<RecordReader['series']>[1]['agg']
+export type Kind = SampleInput['kind']
+
+const quantiles: Partial<Record<Agg, number>> = { p50: 0.5, p90: 0.9, p99: 0.99 }
+
+export interface Bucket {
+  min: number
+  max: number
+  sum: number
+  count: number
+  last: number
+  spanMs: number
+  histogram: HistogramIncrease | null
+}
+
+export function addRow(buckets: Map<number, Bucket>, row: Row, stepMs: number): void {
+  const tMs = Math.floor(numberOf(row[0]) / stepMs) * stepMs
+  const bytes = bytesOrNull(row[7])
+  const histogram = bytes === null ? null : decodeHistogram(bytes)
+  const bucket = buckets.get(tMs)
+  if (bucket === undefined) {
+    const [min, max, sum, count] = [numberOf(row[1]), numberOf(row[2]), numberOf(row[3]), numberOf(row[4])]
+    buckets.set(tMs, { min, max, sum, count, last: numberOf(row[5]), spanMs: numberOf(row[6]), histogram })
+    return
+  }
+  bucket.min = Math.min(bucket.min, numberOf(row[1]))
+  bucket.max = Math.max(bucket.max, numberOf(row[2]))
+  bucket.sum += numberOf(row[3])
+  bucket.count += numberOf(row[4])
+  bucket.last = numberOf(row[5])
+  bucket.spanMs += numberOf(row[6])
+  if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
+}
+
+/** Null where the bucket holds nothing to divide by: missing is missing, not zero. */
+export function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonly number[]): number | null {
+  const quantile = quantiles[agg]
+  if (quantile !== undefined) return quantileOf(quantile, bounds, bucket.histogram?.counts ?? [])
+  if (agg === 'rate') return bucket.spanMs > 0 ? (bucket.sum * 1000) / bucket.spanMs : null
+  if (agg === 'avg' && kind === 'histogram') {
+    return bucket.sum > 0 && bucket.histogram !== null ? bucket.histogram.sum / bucket.sum : null
+  }
+  if (agg === 'avg') return bucket.sum / bucket.count
+  if (agg === 'min') return bucket.min
+  if (agg === 'max') return bucket.max
+  if (agg === 'last') return bucket.last
+  return bucket.sum
+}
+
+/**
+ * Adds the buckets of one series to those of others that were scraped at the same times. The longest span counts,
+ * because a series that first appears within a step was 0 before.
+ */
+export function addSeries(total: Map<number, Bucket>, buckets: ReadonlyMap<number, Bucket>): void {
+  for (const [tMs, bucket] of buckets) {
+    const known = total.get(tMs)
+    if (known === undefined) {
+      total.set(tMs, bucket)
+      continue
+    }
+    for (const field of ['min', 'max', 'sum', 'last'] as const) known[field] += bucket[field]
+    known.count = Math.max(known.count, bucket.count)
+    known.spanMs = Math.max(known.spanMs, bucket.spanMs)
+    if (bucket.histogram !== null) known.histogram = addHistograms(known.histogram, bucket.histogram)
+  }
+}

@@ -1,0 +1,307 @@
+// @module-tag etcd
+// @module-tag browser
+// @module-tag prometheus
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
+import type { Browser, Locator } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { metricPanels } from '@/app/_screens/metrics/metricPanels'
+import { electionsPerDay } from '@/app/_screens/metrics/prepareMetrics'
+import { launchBrowser, watchErrors } from '../support/browser'
+import { type EtcdCluster, startEtcd } from '../support/etcdServer'
+import { type Product, startProduct } from '../support/product'
+import { type PrometheusServer, startPrometheus } from '../support/prometheusServer'
+import { until } from '../support/until'
+
+/** One loaded etcd, scraped by both etcdscope and Prometheus, and its charts in Chromium. */
+
+let [etcd, product, prometheus, browser] = [] as unknown as [EtcdCluster, Product, PrometheusServer, Browser]
+let clients: Etcd3[] = []
+/** One step of a chart. It contains the whole load. */
+const window = { fromMs: 0, toMs: 0 }
+
+const api = async (path: string) => (await fetch(`${product.address}/api/v1/clusters/default/${path}`)).json()
+
+beforeAll(async () => {
+  etcd = await startEtcd({ version: '3.5', members: 3, args: ['--metrics=extensive'] })
+  clients = etcd.endpoints.map((hosts) => new Etcd3({ hosts }))
+  prometheus = await startPrometheus({ targets: etcd.endpoints.map((url) => new URL(url).host), intervalSeconds: 1 })
+  product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(','), TZ: 'Asia/Tokyo' })
+  for (const [index, client] of clients.entries()) {
+    for (let i = 0; i < index; i++) await client.watch().prefix(`/none/${i}`).create()
+  }
+  await clients[1].lease(30).put('/leased').value('x')
+  await until('both to have scraped', async () => {
+    const [ours, theirs] = [
+      await api('series?metric=process_cpu_seconds_total'),
+      await prometheus.query('up == 1', Date.now()),
+    ]
+    return ours.series?.length === 3 && theirs.size === 3
+  })
+  browser = await launchBrowser()
+
+  // Steps start at multiples of their length. This chooses the one that ends first.
+  const steps = Array.from({ length: 20 }, (_, index) => (38 + index) * 1000)
+  const windows = steps.map((ms) => ({
+    fromMs: Math.ceil(Date.now() / ms) * ms,
+    toMs: (Math.ceil(Date.now() / ms) + 1) * ms,
+  }))
+  Object.assign(window, windows.sort((a, b) => a.toMs - b.toMs)[0])
+  await sleep(window.fromMs + 3_000 - Date.now())
+  const statuses = await Promise.all(clients.map((client) => client.maintenance.status()))
+  const leader = statuses.findIndex(({ leader, header }) => leader === header.member_id)
+  const follower = (leader + 1) % 3
+  const move = (from: number) => clients[from].maintenance.moveLeader({ targetID: statuses[follower].header.member_id })
+  // A follower rejects this with FailedPrecondition, which counts as a failed RPC.
+  for (let i = 0; i < 5; i++) await expect(move(follower)).rejects.toThrow(/not leader/)
+  await move(leader)
+  for (let i = 0; Date.now() < window.toMs - 20_000; i++) {
+    const client = clients[i % 2]
+    await client.put(`/load/${i % 50}`).value('x'.repeat(2_000))
+    await client.get(`/load/${i % 50}`)
+    await sleep(20)
+  }
+  await sleep(window.toMs + 2_000 - Date.now())
+})
+
+afterAll(async () => {
+  await browser?.close()
+  for (const client of clients) client.close()
+  await product?.dispose()
+  await prometheus?.stop()
+  await etcd?.stop()
+})
+
+describe('compared with the PromQL of the standard etcd dashboard', () => {
+  const rate = (selector: string) => `sum by (instance) (rate(${selector}[$w]))`
+  const p99 = (name: string, labels = '') =>
+    `histogram_quantile(0.99, sum by (instance, le) (rate(${name}_bucket${labels}[$w])))`
+  const streams = (service: string) => {
+    const sum = (name: string) =>
+      `sum by (instance) (${name}{grpc_service="etcdserverpb.${service}",grpc_type="bidi_stream"})`
+    return `${sum('grpc_server_started_total')} - ${sum('grpc_server_handled_total')}`
+  }
+  const failures = 'Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded'
+  const promql = {
+    up: 'up',
+    'has-leader': 'etcd_server_has_leader',
+    'rpc-rate': rate('grpc_server_started_total{grpc_type="unary"}'),
+    'rpc-failures': rate(`grpc_server_handled_total{grpc_type="unary",grpc_code=~"${failures}"}`),
+    'watch-streams': streams('Watch'),
+    'lease-streams': streams('Lease'),
+    'db-size': 'etcd_mvcc_db_total_size_in_bytes',
+    'wal-fsync': p99('etcd_disk_wal_fsync_duration_seconds'),
+    'backend-commit': p99('etcd_disk_backend_commit_duration_seconds'),
+    memory: 'process_resident_memory_bytes',
+    'client-in': rate('etcd_network_client_grpc_received_bytes_total'),
+    'client-out': rate('etcd_network_client_grpc_sent_bytes_total'),
+    'peer-in': rate('etcd_network_peer_received_bytes_total'),
+    'peer-out': rate('etcd_network_peer_sent_bytes_total'),
+    'proposals-committed': rate('etcd_server_proposals_committed_total'),
+    'proposals-applied': rate('etcd_server_proposals_applied_total'),
+    'proposals-failed': rate('etcd_server_proposals_failed_total'),
+    'proposals-pending': 'etcd_server_proposals_pending',
+    'peer-rtt': p99('etcd_network_peer_round_trip_time_seconds'),
+    cpu: rate('process_cpu_seconds_total'),
+    'request-latency': p99('grpc_server_handling_seconds', '{grpc_type="unary"}'),
+    'slow-applies': rate('etcd_server_slow_apply_total'),
+    watchers: 'etcd_debugging_mvcc_watcher_total',
+    'file-descriptors': 'process_open_fds',
+    revisions: rate('etcd_debugging_mvcc_current_revision'),
+  }
+
+  /**
+   * etcdscope scrapes every 5 s, so its step can start and end that much earlier. A value must be within 15 % of what
+   * Prometheus computes for such a window.
+   */
+  it.each(Object.entries(promql))('%s agrees for each member', async (id, expression) => {
+    const { query = { metric: 'etcdscope_revisions_total', agg: 'rate' } } =
+      metricPanels.find((one) => one.id === id) ?? {}
+    // Gauges are compared after the load, because two scrapes of a moving gauge see different values.
+    const isGauge = !expression.includes('$w')
+    const toMs = isGauge ? Math.floor(window.toMs / 10_000) * 10_000 : window.toMs
+    const lengthMs = isGauge ? 10_000 : window.toMs - window.fromMs
+    const search = { ...query, by: 'member', from: toMs - lengthMs, to: toMs, step: `${lengthMs}ms` }
+    const { series } = await api(`series?${new URLSearchParams(Object.entries(search).filter(([, value]) => value))}`)
+    const expected: Map<string, number>[] = []
+    for (const endShift of isGauge ? [0, 2, 4, 6, 8, 10] : [0, 3, 6]) {
+      for (const startShift of isGauge ? [0] : [0, 2, 4, 7]) {
+        const seconds = lengthMs / 1000 - endShift + startShift
+        expected.push(await prometheus.query(expression.replace('$w', `${seconds}s`), toMs - endShift * 1000))
+      }
+    }
+    expect(series).toHaveLength(3)
+    for (const { labels, points } of series) {
+      const instance = new URL(etcd.endpoints[etcd.members.findIndex(({ name }) => name === labels.member)]).host
+      const values = expected.map((one) => one.get(instance)).filter(Number.isFinite)
+      expect(points).toHaveLength(1)
+      expect(values).not.toEqual([])
+      expect(points[0][1], labels.member).toBeGreaterThanOrEqual(Math.min(...values) * 0.85)
+      expect(points[0][1], labels.member).toBeLessThanOrEqual(Math.max(...values) * 1.15)
+    }
+  })
+
+  it('leader elections per day agree', async () => {
+    const { items } = await api('leader-changes?from=-24h')
+    const ours = electionsPerDay(
+      items.map(({ at }) => Date.parse(at)),
+      window,
+    )
+    const seconds = (window.toMs - window.fromMs) / 1000
+    const theirs = await prometheus.query(`changes(etcd_server_leader_changes_seen_total[${seconds}s])`, window.toMs)
+    expect(Math.max(...theirs.values())).toBeGreaterThan(0)
+    expect(ours.at(-1)[1] - ours[0][1]).toBe(Math.max(...theirs.values()))
+  })
+})
+
+describe('in a browser outside the time zone of the server', () => {
+  const iso = (ms: number) => new Date(ms).toISOString()
+  const clock = (ms: number, timeZone: string) => new Date(ms).toLocaleTimeString('en-GB', { timeZone })
+
+  async function open(path: string) {
+    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'America/New_York' })
+    const errors = watchErrors(page)
+    onTestFinished(async () => {
+      await page.close()
+      expect(errors).toEqual([])
+    })
+    await page.goto(
+      `${product.address}${path}${path.includes('?') ? '&' : '?'}range=${iso(window.fromMs)}..${iso(window.toMs)}`,
+    )
+    const plot = (name: string) => page.getByRole('group', { name, exact: true })
+    const moveTo = async (area: Locator, share: number) => {
+      const { x, y, width, height } = await area.boundingBox()
+      await page.mouse.move(x + share * width, y + 0.7 * height, { steps: 3 })
+    }
+    const param = (name: string) => new URL(page.url()).searchParams.get(name)
+    return { page, plot, moveTo, param }
+  }
+  const lines = (area: Locator) => area.locator('.recharts-line-curve:not([stroke=none])')
+
+  it('the landing page has the figures and three aligned charts above the fold, and a click opens that time', async () => {
+    const { page, plot, moveTo } = await open('/')
+    await page.getByRole('link', { name: /etcd health 3 of 3 members healthy/ }).waitFor()
+    await page.getByRole('link', { name: /Leader changes in range.*1 (planned|unknown)/ }).waitFor()
+    await plot('Revisions per second').locator('.recharts-area-curve').waitFor()
+    const names = ['Revisions per second', 'Leader timeline', 'Desired versus actual replicas']
+    const boxes = await Promise.all(names.map((name) => plot(name).boundingBox()))
+    expect(new Set(boxes.map(({ x, width }) => `${x} ${width}`)).size).toBe(1)
+    expect(boxes[2].y + boxes[2].height).toBeLessThan(900)
+    await moveTo(plot('Revisions per second'), 0.3)
+    await page.mouse.down()
+    await page.mouse.up()
+    await page.waitForURL(/history.*zoom=/)
+    await page.getByText('/load/').first().waitFor()
+  })
+
+  it('a chart has a tooltip, a shared crosshair, zoom, legend toggles and an enlarged view', async () => {
+    const { page, plot, moveTo, param } = await open('/c/default/metrics')
+    const size = plot('DB size')
+    await expect.poll(() => lines(size).count()).toBe(3)
+    await moveTo(size, 0.6)
+    expect(await page.getByRole('tooltip').innerText()).toMatch(/(\d [KM]iB.*){3}/s)
+    expect(await plot('Up').locator('.plot-cursor').count()).toBe(1)
+
+    await page.mouse.down()
+    await moveTo(size, 0.9)
+    await page.mouse.up()
+    await page.getByRole('button', { name: 'Reset zoom' }).waitFor()
+    const lengthOf = (span: string) => span.split('..').reduce((from, at) => Date.parse(at) - from, 0)
+    const share = () => lengthOf(param('zoom')) / (window.toMs - window.fromMs)
+    expect(share()).toBeCloseTo(0.3, 1)
+    await page.getByRole('button', { name: 'Zoom out' }).click()
+    await expect.poll(share).toBeCloseTo(0.6, 1)
+    await page.getByRole('button', { name: 'Reset zoom' }).click()
+    await expect.poll(() => param('zoom')).toBeNull()
+
+    await page.getByRole('region', { name: 'DB size' }).getByRole('button', { name: etcd.members[1].name }).click()
+    await expect.poll(() => lines(size).count()).toBe(1)
+    await moveTo(size, 0.5)
+    await page.getByRole('button', { name: 'Enlarge: DB size' }).click()
+    const dialog = page.getByRole('dialog', { name: 'DB size' })
+    await dialog.locator('[data-axis=y]', { hasText: 'iB' }).first().waitFor()
+    await dialog
+      .getByRole('button', { name: /term \d+/ })
+      .first()
+      .waitFor()
+    expect(await lines(dialog).count()).toBe(1)
+  })
+
+  it('the keyboard moves the cursor and zooms', async () => {
+    const { page, plot } = await open('/c/default/metrics')
+    await expect.poll(() => lines(plot('Up')).count()).toBe(3)
+    await plot('Up').press('Shift+ArrowLeft')
+    await page.getByRole('tooltip').getByText('100%').first().waitFor()
+    await plot('Up').press('+')
+    await page.waitForURL(/zoom=/)
+  })
+
+  it('the legend of a track responds to the mouse, and a member row opens that member’s charts', async () => {
+    const { page, plot, param } = await open('/c/default/members')
+    await page.getByRole('region', { name: 'Leader', exact: true }).locator('.legend-item').nth(1).click()
+    await expect.poll(() => lines(plot('Commit p99 by member')).count()).toBe(1)
+    const id = param('only')
+    await page.getByRole('grid', { name: 'Members' }).getByRole('gridcell').first().click()
+    await page.waitForURL(/metrics/)
+    expect(param('only')).toBe(id)
+    await expect.poll(() => lines(plot('DB size')).count()).toBe(1)
+  })
+
+  it('the range and the axes use one named time zone, and switch to UTC together', async () => {
+    const { page, plot } = await open('/c/default/metrics')
+    const picker = page.locator('.range-btn')
+    const expectZone = async (timeZone: string, name: RegExp) => {
+      await expect.poll(() => picker.innerText()).toMatch(name)
+      expect(await picker.innerText()).toContain(clock(window.fromMs, timeZone).slice(0, 5))
+      const minutes = [window.fromMs, window.toMs].map((ms) => clock(ms, timeZone).slice(0, 5))
+      const tick = async () => (await plot('Up').locator('[data-axis=x]').first().textContent()).slice(0, 5)
+      await expect.poll(tick).toBeOneOf(minutes)
+    }
+    await expectZone('America/New_York', /E[SD]T/)
+    await page.getByRole('button', { name: 'Fixed range' }).waitFor()
+    await picker.click()
+    await page.getByRole('radio', { name: 'UTC' }).click()
+    await expectZone('UTC', /UTC/)
+    await page.reload()
+    await expectZone('UTC', /UTC/)
+  })
+
+  it('search keeps the keys that are typed while it opens, and finds a chart', async () => {
+    const { page, plot } = await open('/')
+    await plot('Leader timeline').waitFor()
+    await page.keyboard.press('Control+k')
+    await page.keyboard.type('memory')
+    expect(await page.getByRole('combobox').inputValue()).toBe('memory')
+    await page.getByRole('option', { name: /^Memory/ }).click()
+    await expect.poll(() => lines(plot('Memory')).count()).toBe(3)
+  })
+
+  it('any metric can be charted and turned into an alert with a threshold that can be dragged', async () => {
+    const { page, plot } = await open('/c/default/metrics')
+    await page.getByLabel('Metric', { exact: true }).fill('go_goroutines')
+    await expect.poll(() => lines(plot('go_goroutines')).count()).toBe(3)
+    await page.getByRole('link', { name: 'Create alert: go_goroutines' }).click()
+    await page.getByText(/^Would have fired|^Would not have fired/).waitFor()
+    const handle = page.getByRole('slider', { name: 'Threshold, warning' })
+    await expect.poll(async () => Number(await handle.getAttribute('aria-valuemax'))).toBeGreaterThan(50)
+    await handle.hover()
+    await page.mouse.down()
+    const { x, y } = await handle.boundingBox()
+    await page.mouse.move(x + 5, y - 140, { steps: 4 })
+    await page.mouse.up()
+    expect(Number(await page.getByRole('textbox', { name: 'Threshold', exact: true }).inputValue())).toBeGreaterThan(10)
+    await page.getByRole('button', { name: 'Save rule' }).click()
+    await page.waitForURL(/alerts\/rules(?!\/new)/)
+  })
+
+  it('the connection test offers the members that were not listed', async () => {
+    const { page } = await open('/c/default/settings/connect')
+    await page.getByRole('textbox', { name: 'Endpoints' }).fill(etcd.endpoints[0])
+    await page.getByRole('button', { name: 'Test connection' }).click()
+    await page.getByRole('button', { name: 'Add them and test again' }).click()
+    const command = page.getByRole('region', { name: 'Settings' }).locator('pre')
+    for (const url of etcd.endpoints) await expect.poll(() => command.innerText()).toContain(url)
+    expect(await page.getByRole('region', { name: 'Other members' }).count()).toBe(0)
+  })
+})

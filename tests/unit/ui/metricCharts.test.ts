@@ -1,0 +1,163 @@
+import { afterEach, describe, expect, it } from 'vitest'
+import { prepareLines } from '@/app/_charts/prepareLines'
+import { readingOf } from '@/app/_charts/prepareSeries'
+import { timeScale } from '@/app/_charts/xScale'
+import { dateTimeField, formatMoment, readDateTimeField, setTimeZone } from '@/app/_client/format'
+import { durationMs, usualRange, zoomedOut } from '@/app/_client/urlState'
+import { newRuleFrom } from '@/app/_screens/alerts/rules/draft'
+import { median } from '@/app/_screens/members/prepareMemberSeries'
+import { withStart } from '@/app/_screens/members/prepareStates'
+import { metricPanels } from '@/app/_screens/metrics/metricPanels'
+import { DAY_MS, electionsPerDay, labelledSeries } from '@/app/_screens/metrics/prepareMetrics'
+import { alertMeasure, metricCatalogue } from '@/lib/contract'
+import { replicaTotals } from '@/lib/query/workloads/replicaTotals'
+import { steppedPoints } from '@/lib/query/workloads/steppedPoints'
+
+const series = (values: (number | null)[], firstMs = 0) => ({
+  ...{ id: 'a', name: 'a', color: 'red' },
+  points: values.map((value, index) => [firstMs + index * 10, value] as const),
+})
+const options = {
+  kind: 'line',
+  unit: 'count',
+  scale: timeScale({ fromMs: 0, toMs: 100 }),
+  gaps: [],
+  widthPx: 100,
+} as const
+
+describe('the points of a chart', () => {
+  it('keep missing values, and mark a value without neighbours', () => {
+    const [line] = prepareLines([series([1, 2, null, 408, null])], options).lines
+    expect(line.points.map(({ y }) => y)).toEqual([1, 2, null, 408, null])
+    expect(line.isolated).toEqual([{ x: 0.3, y: 408 }])
+  })
+
+  it('are not broken by the sample times of another series', () => {
+    const { lines } = prepareLines([series([1, 2]), series([3, 4], 5)], options)
+    expect(lines.flatMap(({ isolated }) => isolated)).toEqual([])
+  })
+
+  it.each([
+    ['bytes', 3 * 2 ** 20, 'MiB', 3],
+    ['seconds', 0.25, 'ms', 250],
+    ['ratio', 0.5, '%', 50],
+  ])('are in a readable unit of %s', (unit, value, printed, high) => {
+    expect(prepareLines([series([value])], { ...options, unit })).toMatchObject({ unit: printed, high })
+  })
+
+  it('ignore values far outside the range', () => {
+    expect(prepareLines([series([999, 5, 1, 2], -25)], options).high).toBe(2)
+  })
+
+  it('draw zero at the bottom of a logarithmic axis', () => {
+    expect(prepareLines([series([0, 4])], { ...options, log: true }).lines[0].points[0].y).toBe(4)
+  })
+
+  it('hold a step until the next one, and end at a gap', () => {
+    const gaps = [{ fromMs: 40, toMs: 60, reason: '' }]
+    const { points } = prepareLines([series([1, 3])], { ...options, kind: 'step', gaps, endMs: 80 }).lines[0]
+    expect(points.map(({ x, y }) => `${x}:${y}`).join(' ')).toBe('0:1 0.1:1 0.1:3 0.4:3 0.4:null 0.6:3 0.8:3 0.8:null')
+  })
+
+  it('are read at the sample nearest to the cursor', () => {
+    const readings = [-5, 4, 6, 19, 35, 99].map((ms) => readingOf(series([1, 2, null, 4]), ms, []))
+    expect(readings).toEqual([null, 1, 2, null, 4, null])
+  })
+})
+
+describe('the Metrics tab', () => {
+  it.each(metricPanels.filter(({ query }) => query !== null))('$id is a known metric and a valid rule', ({ query }) => {
+    expect(metricCatalogue.has(query.metric)).toBe(true)
+    const { measure } = newRuleFrom({ get: (name) => query[name] ?? null })
+    expect(alertMeasure.parse(measure)).toMatchObject({ metric: query.metric, agg: query.agg })
+    expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
+  })
+
+  it('counts a leader change for 24 hours', () => {
+    const points = electionsPerDay([5, DAY_MS + 20], { fromMs: DAY_MS, toMs: DAY_MS + 100 })
+    expect(points.map(([ms, count]) => `${ms - DAY_MS}:${count}`)).toEqual(['0:1', '5:0', '20:1'])
+  })
+
+  it('keeps the line of a removed member', () => {
+    const answer = { series: ['a', 'b'].map((id) => ({ labels: { member: `m-${id}`, member_id: id }, points: [] })) }
+    const lines = labelledSeries(answer, [{ id: 'b', name: 'm-b' }], 0)
+    expect(lines.map(({ id, name }) => `${id} ${name}`)).toEqual(['a m-a (removed)', 'b m-b'])
+  })
+})
+
+describe('the overview', () => {
+  it('takes the revision rate that most members agree on', () => {
+    expect(median([[[0, 900]], [[0, 10]], [[0, 11]], [[5, null]]])).toEqual([
+      [0, 11],
+      [5, null],
+    ])
+  })
+
+  it('adds up replicas, and lets no surplus hide a shortage', () => {
+    const lane = (kind: string, ...steps: (number | null)[][]) => ({
+      kind,
+      replicas: steps.map(([atMs, desired, available]) => ({ atMs, desired, available })),
+    })
+    const lanes = [
+      lane('Deployment', [0, 2, 3], [30, null, null]),
+      lane('StatefulSet', [0, 3, 2], [20, 3, 3]),
+      lane('Job', [0, 9, 0]),
+    ]
+    expect(replicaTotals(lanes, { fromMs: 10, toMs: 50 })).toEqual({
+      desired: [
+        [10, 5],
+        [30, 3],
+      ],
+      available: [
+        [10, 4],
+        [20, 5],
+        [30, 3],
+      ],
+    })
+  })
+
+  it('keeps a short dip, and the value after it, when it has too many points', () => {
+    const moves = Array.from({ length: 5_000 }, (_, index) => [index * 10, index % 2 === 0 ? 1 : -1])
+    const points = steppedPoints([[0, 100], ...moves, [60_000, -50], [60_001, 50]], { fromMs: 0, toMs: 1e6 }, Math.min)
+    expect(points.length).toBeLessThanOrEqual(2_000)
+    expect(points.slice(-2).map(([, value]) => value)).toEqual([50, 100])
+  })
+})
+
+describe('time', () => {
+  afterEach(() => setTimeZone('local'))
+  const iso = (ms: number) => new Date(ms).toISOString()
+
+  it('an automatic range is at least two thirds data', () => {
+    const cluster = { state: 'live', firstTime: iso(0), since: '', epochs: [{ startedAt: iso(DAY_MS) }] }
+    for (let ageMs = 60_000; ageMs < DAY_MS; ageMs *= 1.07) {
+      const lengthMs = durationMs(usualRange(cluster, DAY_MS + ageMs, 'members').duration)
+      expect(ageMs / lengthMs).toBeGreaterThanOrEqual(2 / 3)
+      expect(lengthMs).toBeGreaterThanOrEqual(Math.min(ageMs, 6 * 3_600_000))
+    }
+  })
+
+  it('the time before the first connection is not a gap', () => {
+    const gaps = [
+      { fromMs: 0, toMs: 101_000 },
+      { fromMs: 200_000, toMs: 300_000 },
+    ]
+    expect(withStart(gaps, iso(100_000)).map(({ kind }) => kind)).toEqual(['before', undefined])
+  })
+
+  it('zooming out widens the zoom, ends it, and then widens the range', () => {
+    const state = { range: { kind: 'relative', duration: '1h' }, axis: 'time', pausedAtMs: null }
+    const out = (zoom) => zoomedOut({ ...state, zoom }, 3_600_000)
+    expect(out({ fromMs: 3_000_000, toMs: 3_600_000 })).toEqual({ zoom: { fromMs: 2_400_000, toMs: 3_600_000 } })
+    expect(out({ fromMs: 0, toMs: 2_000_000 })).toEqual({ zoom: null })
+    expect(out(null)).toEqual({ range: { kind: 'relative', duration: '6h' } })
+  })
+
+  it('times are shown and read in the chosen zone', () => {
+    const ms = Date.UTC(2026, 10, 22, 23, 30, 5)
+    expect(readDateTimeField(dateTimeField(ms))).toBe(ms)
+    setTimeZone('utc')
+    expect([dateTimeField(ms), formatMoment(ms, ms + 3_600_000)]).toEqual(['2026-11-22T23:30:05', '22 Nov 23:30'])
+    expect(readDateTimeField('2026-11-22T23:30:05')).toBe(ms)
+  })
+})
