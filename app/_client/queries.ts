@@ -72,13 +72,6 @@ export const useCluster = (name: string) => {
   return { data, isPending: list.isPending, unknown: list.data !== undefined && data === undefined }
 }
 
-export const useHealth = () =>
-  useQuery({
-    queryKey: ['state', '*', 'health'],
-    queryFn: ({ signal }) => ask('health', {}, signal),
-    meta: { everyMs: HEAVY_MS },
-  })
-
 export const useAbout = () =>
   useQuery({ queryKey: ['state', '*', 'about'], queryFn: ({ signal }) => ask('about', {}, signal) })
 

@@ -56,7 +56,7 @@ export const recordingRules: readonly BuiltInRule[] = [
       meaning:
         'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped.',
       impact: 'The individual changes in the gap cannot be recovered. The history after the gap is complete.',
-      diagnosis: ['Open Record to see the range and the cause of the gap.'],
+      diagnosis: ['Open Settings > Integrity to see the range and the cause of the gap.'],
       mitigation: ['Keep etcdscope running continuously, or configure etcd to keep more history before it compacts.'],
     },
   ),

@@ -45,7 +45,7 @@ describe('a chart', () => {
     for (const by of ['Manager', 'Namespace', 'Operation', 'Key', 'Namespace']) {
       await page.getByRole('radio', { name: by, exact: true }).click()
       await page.getByRole('group', { name: new RegExp(`^Changes per second by ${by}`, 'i') }).waitFor()
-      await page.locator('.plot-area > [data-stale="false"]').first().waitFor()
+      await page.locator('.plot-area > [data-stale="false"] .recharts-area').first().waitFor({ state: 'attached' })
       await page.waitForTimeout(500)
       asked.push(await names())
     }
