@@ -1,3 +1,4 @@
+import { clusterDefaults } from '../config/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
 import type { ClusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
@@ -179,7 +180,10 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
             hasDiverged: members.hasDiverged,
           })
         : createApiSource({ ...recording, view: api, kubernetes: kubernetesOf(settings) })
-    await superviseRecording(source, recording)
+    await superviseRecording(source, {
+      ...recording,
+      commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
+    })
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
     log(`${settings.name}: ${sentenceOf(error)}`, 'warn')

@@ -20,6 +20,8 @@ export interface EventTiming extends Bounds {
   readonly catchingUp: boolean
   /** Our own clock was set a moment ago: what it says now may be wrong. */
   readonly isDoubted?: boolean
+  /** Replaces `receivedAtMs` for the revisions that it has. */
+  readonly revisionTimes?: ReadonlyMap<bigint, number>
   /** What was written right behind back-filled events: it shows which of their times cannot be true. */
   readonly following?: readonly KeyEvent[]
 }
@@ -35,6 +37,7 @@ export async function describeEvents(
 ): Promise<ChangeInput[]> {
   const events = onceARevision(told)
   const { catchingUp, following = [], receivedAtMs } = timing
+  const receivedAt = ({ modRevision }: KeyEvent) => timing.revisionTimes?.get(modRevision) ?? receivedAtMs
   const read = catchingUp ? [...events, ...following] : events
   const described: Described[] = []
   const previous = new Map<string, Previous | null>()
@@ -42,7 +45,7 @@ export async function describeEvents(
     if (described.length > 0) await new Promise(setImmediate)
     await readPrevious(step, previous, context)
     for (const one of step)
-      described.push(describeOne(one, previous, context.describer, catchingUp ? null : receivedAtMs))
+      described.push(describeOne(one, previous, context.describer, catchingUp ? null : receivedAt(one.event)))
   }
 
   const times = catchingUp
@@ -51,13 +54,15 @@ export async function describeEvents(
         { ...timing, tellsTimes: timing.tellsTimes === true || described.some(isOfKubernetes) },
       )
     : null
-  const observed = observedTime(receivedAtMs, timing.lastAtMs, timing.isDoubted)
 
+  let { lastAtMs } = timing
   let revision = -1n
   let ordinal = 0
   return events.map((event, i) => {
     ordinal = event.modRevision === revision ? ordinal + 1 : 0
     revision = event.modRevision
+    const observed = observedTime(receivedAt(event), lastAtMs, timing.isDoubted)
+    lastAtMs = observed.atMs
     const d = described[i] as Described
     return changeOf(event, d, {
       ordinal,

@@ -1,24 +1,15 @@
 import type { KeyEvent } from '../etcd'
 
-/**
- * Gathers whole revisions between two transactions. A single put is written at once; what follows closely becomes one
- * transaction every few milliseconds, so that a stream of puts costs few fsyncs: each one stalls this process, and the
- * etcd beside it when they share a disk.
- */
+/** Changes are committed in groups, because each commit costs an fsync that also delays an etcd on the same disk. */
 export const batchLimits = {
   /** Changes in one transaction; the last revision may go over, since a revision is never split. */
   changes: 2_000,
   /** Bytes of keys and values in one transaction. */
   bytes: 8 * 1024 * 1024,
-  /**
-   * From the end of one transaction to the start of the next: longer by half a millisecond for each change that the
-   * last one held, within bounds, unless `gatherBytes` wait before.
-   */
-  gatherLeastMs: 8,
-  gatherMostMs: 40,
-  gatherBytes: 256 * 1024,
-  /** Deliveries that came further apart than this keep times of their own. */
-  sameMomentMs: 250,
+  /** The wait between two transactions while the watch catches up. */
+  catchUpGatherMs: 40,
+  /** A transaction starts early once this many bytes wait. */
+  gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },
 } as const
 
 export interface Delivery {
@@ -26,14 +17,11 @@ export interface Delivery {
   /** Everything up to here is delivered with these events. */
   readonly through: bigint
   readonly receivedAtMs: number
+  /** When each revision was received, if the delivery joins several that came live. */
+  readonly revisionTimes?: ReadonlyMap<bigint, number>
   readonly catchingUp: boolean
   /** Of a back-fill: the events right behind these; see `withFollowing`. */
   readonly following?: readonly KeyEvent[]
-}
-
-/** How long to gather after a transaction of so many changes: the busier etcd is, the fewer fsyncs disturb it. */
-export function gatherMs(changes: number): number {
-  return Math.min(batchLimits.gatherMostMs, batchLimits.gatherLeastMs + changes / 2)
 }
 
 /**
@@ -61,25 +49,33 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
   yield start === 0 ? delivery : { ...delivery, events: events.slice(start) }
 }
 
-/** Joins neighbours that are of one kind, so that small live ones share a transaction. */
+/** Joins neighbours of one kind into a transaction. Each live revision keeps the time at which it was received. */
 export function* joined(deliveries: readonly Delivery[]): Generator<Delivery> {
-  /** The last one with events speaks for all. */
+  /** The last delivery with events supplies the other fields. */
   let last: Delivery | null = null
   let events: KeyEvent[] = []
+  let revisionTimes = new Map<bigint, number>()
   let through = 0n
+  const whole = (of: Delivery): Delivery => ({
+    ...of,
+    events,
+    through,
+    ...(revisionTimes.size > 0 && { revisionTimes }),
+  })
   for (const next of deliveries) {
     if (last !== null && events.length > 0 && next.events.length > 0 && !mayJoin(last, events.length, next)) {
-      yield { ...last, events, through }
-      events = []
+      yield whole(last)
+      ;[events, revisionTimes] = [[], new Map()]
     }
     if (last === null || next.events.length > 0) last = next
-    for (const event of next.events) events.push(event)
+    for (const event of next.events) {
+      events.push(event)
+      if (!next.catchingUp) revisionTimes.set(event.modRevision, next.receivedAtMs)
+    }
     through = next.through
   }
-  if (last !== null) yield { ...last, events, through }
+  if (last !== null) yield whole(last)
 }
 
-function mayJoin(last: Delivery, events: number, next: Delivery): boolean {
-  if (last.catchingUp !== next.catchingUp || events + next.events.length > batchLimits.changes) return false
-  return next.catchingUp || Math.abs(next.receivedAtMs - last.receivedAtMs) <= batchLimits.sameMomentMs
-}
+const mayJoin = (last: Delivery, events: number, next: Delivery): boolean =>
+  last.catchingUp === next.catchingUp && events + next.events.length <= batchLimits.changes

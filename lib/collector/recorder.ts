@@ -4,7 +4,7 @@ import { decodedEventBytes } from '../etcd/limits'
 import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
 import { describeEvents, type EventTiming, isOfKubernetes } from './describeEvents'
-import { batchLimits, type Delivery, gatherMs, joined, transactionsOf } from './eventBatch'
+import { batchLimits, type Delivery, joined, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
 
@@ -25,6 +25,8 @@ export interface RecorderContext {
   /** Awaited behind each transaction. */
   readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
+  /** The shortest time from one live transaction to the next. */
+  readonly commitIntervalMs?: number | undefined
   readonly isTimeDoubted?: () => boolean
   /** Of an archive: everything in it was written by then. */
   readonly notAfterMs?: number | undefined
@@ -74,7 +76,8 @@ export async function recordSession(
     for (;;) {
       const items = await inbox.take()
       if (items === null) break
-      let written = 0
+      const startedMs = performance.now()
+      let catchingUp = false
       for (const item of deliveriesOf(items)) {
         if ('kind' in item) {
           if (item.kind === 'connection') context.onConnection(item)
@@ -85,14 +88,19 @@ export async function recordSession(
             if (transaction.through <= through) continue
             told = await write(transaction, told, { epoch: cursor.epoch, through }, context)
             through = transaction.through
-            written += transaction.events.length
+            catchingUp = transaction.catchingUp
             // However much of one cluster waits, the others and the members have their turn.
             await new Promise(setImmediate)
             await context.pace?.(transaction)
           }
         }
       }
-      await inbox.gather(gatherMs(written), batchLimits.gatherBytes)
+      // Waiting comes after a commit, so a write after a quiet period is committed at once.
+      const { catchUpGatherMs, gatherBytes } = batchLimits
+      const leftMs = (context.commitIntervalMs ?? catchUpGatherMs) - (performance.now() - startedMs)
+      await (catchingUp
+        ? inbox.gather(catchUpGatherMs, gatherBytes.catchingUp)
+        : inbox.gather(leftMs, gatherBytes.live))
     }
   } finally {
     // A failing store must also end the session, or its pump would wait for room forever.
@@ -172,7 +180,10 @@ async function writeBatch(
   context.onDurable({
     through: delivery.through,
     changes: changes.length,
-    lagMs: changes.length === 0 ? 0 : context.nowMs() - delivery.receivedAtMs,
+    lagMs:
+      changes.length === 0
+        ? 0
+        : context.nowMs() - (delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs),
     catchingUp: delivery.catchingUp,
   })
   return {

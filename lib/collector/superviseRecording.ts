@@ -29,6 +29,7 @@ export interface RecordingContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly troubles: Troubles
+  readonly commitIntervalMs?: number | undefined
   /** Without them a back-fill never holds back. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
   /** Something is on disk that no watch brought in its order: a keyspace read whole, a late change, a gap. */

@@ -4,6 +4,7 @@ export const clusterDefaults = {
   statusIntervalMs: 1000,
   metricsIntervalMs: 5000,
   hashIntervalMs: 180_000,
+  commitIntervalMs: 500,
   kubernetesPrefixes: ['/registry'],
   auditKeepMs: 90 * 86_400_000,
 } as const
@@ -13,6 +14,7 @@ export const intervalBoundsMs = {
   status: { min: 100, max: 60_000 },
   metrics: { min: 500, max: 600_000 },
   hash: { min: 5000, max: 86_400_000 },
+  commit: { min: 10, max: 5000 },
 } as const
 
 /** Shorter, and members of a loaded cluster count as down; longer, and an outage is seen minutes late. */

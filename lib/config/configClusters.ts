@@ -74,6 +74,7 @@ function configCluster(
     statusIntervalMs: interval(cluster, where, 'status') ?? clusterDefaults.statusIntervalMs,
     metricsIntervalMs: interval(cluster, where, 'metrics') ?? clusterDefaults.metricsIntervalMs,
     hashIntervalMs: interval(cluster, where, 'hash') ?? clusterDefaults.hashIntervalMs,
+    ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),
     answerTimeoutMs: answerTimeoutMs(cluster, where),
     kubernetesPrefixes: (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash),
     redact: redactOf(cluster, where),
@@ -183,7 +184,7 @@ function answerTimeoutMs({ timeouts }: ConfigCluster, where: Where): number | un
   return boundedDurationMs(timeouts.answer, () => where('timeouts', 'answer'), answerTimeoutBoundsMs)
 }
 
-function interval(cluster: ConfigCluster, where: Where, name: 'status' | 'metrics' | 'hash'): number | null {
+function interval(cluster: ConfigCluster, where: Where, name: 'status' | 'metrics' | 'hash' | 'commit'): number | null {
   const written = cluster.intervals?.[name]
   if (written === undefined) return null
   return boundedDurationMs(written, () => where('intervals', name), intervalBoundsMs[name])

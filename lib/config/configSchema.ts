@@ -46,6 +46,11 @@ const intervals = z.strictObject({
   status: may(quantity, 'How often to poll member status.', '1s'),
   metrics: may(quantity, 'How often to scrape member metrics.', '5s'),
   hash: may(quantity, 'How often to compare the data hashes of the members.', '3 min'),
+  commit: may(
+    quantity,
+    'How often to commit changes while a cluster is busy. Longer saves CPU and disk writes.',
+    '500ms',
+  ),
 })
 
 const redactedPath = z.strictObject({
@@ -132,7 +137,7 @@ export const configCluster = z.strictObject({
   auth: may(auth, 'Credentials for etcd authentication.'),
   labels: may(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
   metricsUrls: may(list, 'Base URLs at which the members serve `/metrics`.', 'the endpoints'),
-  intervals: may(intervals, 'Polling intervals.'),
+  intervals: may(intervals, 'Polling and commit intervals.'),
   timeouts: may(timeouts, 'Polling timeouts.'),
   kubernetesPrefixes: may(
     z.array(z.string().min(1).max(256)),

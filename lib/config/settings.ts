@@ -57,6 +57,8 @@ export interface ClusterSettings {
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
   readonly hashIntervalMs: number
+  /** Absent: the default. */
+  readonly commitIntervalMs?: number
   /** How long a member may take to answer; absent: by what it took lately. */
   readonly answerTimeoutMs?: number | undefined
   /** Key prefixes with Kubernetes' layout, e.g. `/registry`; their secrets are redacted. */

@@ -25,6 +25,7 @@ export function clusterSettings(
     statusIntervalMs: 250,
     metricsIntervalMs: 1_000,
     hashIntervalMs: 60_000,
+    commitIntervalMs: 20,
     kubernetesPrefixes: ['/registry'],
     demo: false,
     ...overrides,

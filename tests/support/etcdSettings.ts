@@ -15,6 +15,7 @@ export function clusterSettings(
     statusIntervalMs: 1_000,
     metricsIntervalMs: 5_000,
     hashIntervalMs: 60_000,
+    commitIntervalMs: 20,
     kubernetesPrefixes: [],
     demo: false,
   }
