@@ -52,7 +52,7 @@ export default memo(function Drawing(props: DrawingProps) {
   const { kind, prepared, scale, thresholds, width, height, headPx } = props
   const { lines, unit, low, high } = prepared
   const log = props.log && high > 0
-  const xTicks = useMemo(() => scale?.ticks(Math.max(2, Math.floor(width / 100))) ?? [], [scale, width])
+  const xTicks = useMemo(() => scale?.ticks(Math.max(4, Math.floor(width / 100))) ?? [], [scale, width])
   const places = useMemo(() => xTicks.map(({ place }) => place), [xTicks])
   const shown = thresholds.filter(({ value, onMove }) => onMove !== undefined || value / prepared.scale <= high * 2)
   // A threshold that can be dragged needs room above it.

@@ -1,7 +1,8 @@
 'use client'
 
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { MarkTag } from '../_ui/MarkTag'
+import { ChartDialog } from './ChartDialog'
 import { useChartScope } from './ChartScope'
 import type { ChartTable } from './chartTable'
 import { Swatch } from './Legend'
@@ -9,7 +10,9 @@ import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
 import { type LaneState, laneWords, prepareLanes } from './prepareLanes'
 import { type ChartMark, placeMarks } from './prepareMarks'
+import { Tracks } from './Tracks'
 import { useWidth } from './useWidth'
+import { ZoomButtons } from './ZoomButtons'
 
 export interface LanesProps {
   readonly label: string
@@ -27,6 +30,24 @@ export interface LanesProps {
 
 /** Leader lanes: a filled bar where a member led, a line where it followed, hatched where it did not answer. */
 export function Lanes(props: LanesProps) {
+  const [isEnlarged, setEnlarged] = useState(false)
+  return (
+    <>
+      <LaneRows {...props} onEnlarge={() => setEnlarged(true)} />
+      {isEnlarged && (
+        <ChartDialog title={props.label} actions={<ZoomButtons />} onClose={() => setEnlarged(false)}>
+          <div className="panel-body">
+            <Tracks>
+              <LaneRows {...props} />
+            </Tracks>
+          </div>
+        </ChartDialog>
+      )}
+    </>
+  )
+}
+
+function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
   const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markWords } = props
   const { scale } = useChartScope()
   const lanes = useMemo(() => prepareLanes(states, order, scale), [states, order, scale])
@@ -53,6 +74,7 @@ export function Lanes(props: LanesProps) {
         table={() => statesTable(states)}
         className="lanes-area"
         onPick={onPick}
+        onEnlarge={props.onEnlarge}
         tooltip={(ms) =>
           lanes.map(({ id, name, look }) => {
             const held = states.findLast(

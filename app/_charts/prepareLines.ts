@@ -1,4 +1,11 @@
-import { type ChartGap, type ChartKind, type ChartSeries, MAX_SERIES, prepareRows } from './prepareSeries'
+import {
+  type ChartGap,
+  type ChartKind,
+  type ChartSeries,
+  gapsOfSamples,
+  MAX_SERIES,
+  prepareRows,
+} from './prepareSeries'
 import { prepareSteps } from './prepareSteps'
 import { type PrintedUnit, printedUnit } from './printedUnit'
 import type { XScale } from './xScale'
@@ -71,7 +78,8 @@ export function prepareLines(all: readonly ChartSeries[], options: LineOptions):
 }
 
 function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readonly LinePoint[])[] {
-  const { kind, scale, gaps, stepMs = 0 } = options
+  const { kind, scale, stepMs = 0 } = options
+  const gaps = gapsOfSamples(options.gaps)
   if (kind === 'step') return series.map((one) => stepPoints(one, options))
   if (kind === 'line' || kind === 'area') {
     return series.map((one) =>

@@ -119,13 +119,26 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
   return point === undefined || ms - point[0] > reachMs ? null : point[1]
 }
 
+/** The step in which recording starts begins before it, and has values. */
+export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
+
+/** Three scrapes. */
+const CURRENT_MS = 15_000
+
+/** The newest value, unless the series has stopped before the end of the range. */
+function currentValue({ points }: ChartSeries): number | null {
+  const at = points.findLastIndex(([, value]) => value !== null)
+  const [atMs = 0, value = null] = points[at] ?? []
+  return points.length - at <= 3 || (points.at(-1)?.[0] ?? 0) - atMs <= CURRENT_MS ? value : null
+}
+
 /** A sample older than this many steps is not the value at a time any more. */
 const REACH_STEPS = 3
 
 /** The value nearest to a time, or the newest value if `ms` is null. Null if nothing was measured then. */
 export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly ChartGap[]): number | null {
-  if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : newestValue(series)
-  if (inGap(ms, gaps)) return null
+  if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : currentValue(series)
+  if (inGap(ms, series.holds === true ? gaps : gapsOfSamples(gaps))) return null
   if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
   // A missing value is a null point, so only the end of a series needs a limit.
   const [beforeMs = 0, lastMs = beforeMs] = series.points.slice(-2).map(([at]) => at)
@@ -137,13 +150,8 @@ export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly
 }
 
 /** The newest value that is not missing. */
-export function newestValue(series: ChartSeries): number | null {
-  for (let i = series.points.length - 1; i >= 0; i--) {
-    const value = series.points[i]?.[1]
-    if (value !== undefined && value !== null) return value
-  }
-  return null
-}
+export const newestValue = ({ points }: ChartSeries): number | null =>
+  points.findLast(([, value]) => value !== null)?.[1] ?? null
 
 const roundStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200, 86_400].map(
   (s) => s * 1000,

@@ -1,12 +1,11 @@
 'use client'
 
-import { formatMetric } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
-import { openWords, subjectWords } from './prepareAlerts'
+import { openWords } from './prepareAlerts'
 
 /** Conditions that hold, but not for as long as their rule asks. Nothing pending is no panel. */
 export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
@@ -21,8 +20,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
             <div>
               <a href={alertHref(alert)}>{alert.rule}</a>
               <small>
-                {subjectWords(alert.labels)}
-                {alert.value !== null && ` ${formatMetric(alert.value, alert.unit)}`}
+                {alert.severity}: {alert.summary}
               </small>
             </div>
             <time dateTime={alert.activeAt}>{openWords(alert, nowMs)}</time>

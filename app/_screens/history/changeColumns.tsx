@@ -101,8 +101,8 @@ export const changeColumns: readonly Column<LogRow>[] = [
   }),
   column({
     id: 'by',
-    head: 'Who',
-    width: 'minmax(136px, 1.1fr)',
+    head: 'Author',
+    width: 'minmax(150px, 1.5fr)',
     cell: (change) => <Writer change={change} />,
     text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
   }),

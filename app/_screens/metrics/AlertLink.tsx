@@ -3,12 +3,16 @@
 import { useRefusal } from '@/app/_client/session'
 import { Icon } from '@/app/_ui/Icon'
 import { screenHref } from '@/lib/contract/plain'
-import type { MetricQuery } from './metricPanels'
+import type { MetricPanel } from './metricPanels'
 
-/** Opens the rule editor with a chart's query. Null stands for leader changes. */
-export function AlertLink({ cluster, title, query }: { cluster: string; title: string; query: MetricQuery | null }) {
+interface AlertLinkProps extends Pick<MetricPanel, 'title' | 'query' | 'warnsAt' | 'template'> {
+  readonly cluster: string
+}
+
+/** Opens the rule editor with a chart's query, or with a template that suits the chart better. */
+export function AlertLink({ cluster, title, query, warnsAt, template }: AlertLinkProps) {
   if (useRefusal('createAlertRule') !== null) return null
-  const params = query === null ? { for: 'leader-changes' } : { ...query }
+  const params = template === undefined ? { ...query, name: title, threshold: warnsAt?.toString() } : { for: template }
   return (
     <a
       className="icon-btn"

@@ -21,7 +21,8 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
   const [name] = useUrlParam('metric')
   const [wanted, setAgg] = useUrlParam('agg')
   const [by, setBy] = useUrlParam('by')
-  const metric = metrics.find((one) => one.name === name)
+  const similar = name === null ? [] : metrics.filter((one) => one.name.includes(name.toLowerCase()))
+  const metric = metrics.find((one) => one.name === name) ?? (similar.length === 1 ? similar[0] : undefined)
   const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
   const query = metric && { metric: metric.name, agg: offered.find((one) => one === wanted) ?? offered[0] ?? 'max' }
   return (
@@ -34,11 +35,7 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
           placeholder="Search for any collected metric"
           defaultValue={name ?? ''}
           spellCheck={false}
-          onChange={({ target }) => {
-            const text = target.value.trim()
-            if (text === '' || metrics.some((one) => one.name === text))
-              writeParams({ metric: text, agg: null }, 'push')
-          }}
+          onChange={({ target }) => writeParams({ metric: target.value.trim(), agg: null }, 'replace')}
         />
         <datalist id="collected-metrics">
           {metrics.map((one) => (
@@ -59,9 +56,18 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
           </>
         )}
       </div>
+      {name !== null && metrics.length > 0 && query === undefined && (
+        <p className="metric-normal" role="status">
+          {similar.length > 1
+            ? `${similar.length} metrics match. Choose one from the list.`
+            : 'etcdscope does not collect a metric with this name.'}
+        </p>
+      )}
       {query && (
         <>
-          <p className="metric-normal">{metric.help}</p>
+          <p className="metric-normal">
+            <b>{metric.name}</b> {metric.help}
+          </p>
           <MetricChart
             {...{ cluster, members, query }}
             title={query.metric}

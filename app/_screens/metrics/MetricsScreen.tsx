@@ -93,7 +93,7 @@ const Card = memo(function Card({ cluster, members, panel }: CardProps) {
   }, [isLinked, ref])
   return (
     <div ref={ref} className="metric-card" data-linked={isLinked}>
-      <Panel title={title} actions={<AlertLink cluster={cluster} title={title} query={query} />}>
+      <Panel title={title} actions={<AlertLink cluster={cluster} {...panel} />}>
         <p className="metric-normal">{normal}</p>
         <div className="metric-chart">
           {isOnScreen &&

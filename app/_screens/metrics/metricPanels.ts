@@ -19,6 +19,8 @@ export interface MetricPanel {
   readonly warnsAt?: number
   /** How often etcd measures it, if that is less often than it is scraped. */
   readonly everyMs?: number
+  /** The rule template to offer instead of a rule on the query. */
+  readonly template?: string
   /** Why it may have no data. */
   readonly missing?: string
 }
@@ -47,12 +49,14 @@ const groups: Readonly<Record<string, readonly Row[]>> = {
       'Leader elections per day',
       null,
       'Changes observed in the previous 24 hours. Expect none outside maintenance.',
+      { template: 'leader-changes' },
     ],
     [
       'db-size',
       'DB size',
       max(memberMetrics.dbSize),
       'It levels off with compaction and should stay below 80% of the quota.',
+      { template: 'database-full' },
     ],
   ],
   Disk: [

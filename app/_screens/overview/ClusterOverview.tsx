@@ -43,7 +43,9 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
             <LatelyChanged clusters={[cluster]} isWhole={false} noise={facts.written?.noise ?? null} />
           </div>
         </div>
-        {seesGrowth && cluster.coverage.length > 0 && <GrowthPanel cluster={name} named={false} />}
+        {seesGrowth && cluster.state !== 'archived' && cluster.coverage.length > 0 && (
+          <GrowthPanel cluster={name} named={false} />
+        )}
       </Below>
     </>
   )

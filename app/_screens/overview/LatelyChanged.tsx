@@ -66,7 +66,7 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
       actions={
         held.waiting > 0 ? (
           <button type="button" className="new-rows" onClick={held.release}>
-            {formatCount(held.waiting)} new: show
+            {formatCount(held.waiting)} new, show
           </button>
         ) : (
           first !== undefined && (
@@ -110,7 +110,7 @@ function ChangeList({ changes, several }: { changes: readonly LatelyChange[]; se
             <th>Time</th>
             <th>Object</th>
             <th>Change</th>
-            <th>By</th>
+            <th>Author</th>
             <th className="num">Revision</th>
           </tr>
         </thead>

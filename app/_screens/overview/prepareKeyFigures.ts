@@ -28,10 +28,19 @@ export function prepareKeyFigures(cluster: Cluster, facts: ClusterFacts, nowMs: 
   ]
 }
 
-function leaderChanges({ leader, source }: Cluster, { leaderChanges: changes }: ClusterFacts, nowMs: number): Figure {
+function leaderChanges(
+  { leader, source, quorum }: Cluster,
+  { leaderChanges: changes }: ClusterFacts,
+  nowMs: number,
+): Figure {
   if (source === 'apiserver') return unknown('The API server does not expose etcd members')
   if (changes == null) return loading
-  const now = leader === null ? 'The current leader is unknown' : `${leader.name} is the leader`
+  const now =
+    leader === null
+      ? quorum.state === 'lost'
+        ? 'There is no leader'
+        : 'The current leader is unknown'
+      : `${leader.name} is the leader`
   if (changes.length === 0) return leader === null ? unknown(now) : { tone: 'ok', value: 'None observed', detail: now }
   const lastMs = Math.max(...changes.map(({ at }) => Date.parse(at)))
   return {

@@ -49,7 +49,7 @@ export function AboutPanel() {
               <dt>Cluster {name}</dt>
               <dd>
                 {endpoints.length === 0 ? (
-                  <span className="dim">No endpoint is configured</span>
+                  <span className="dim">Demo or API server source</span>
                 ) : (
                   <>
                     <code>{endpoints.join(', ')}</code>

@@ -52,7 +52,7 @@ function NotCurrent({ counts }: { readonly counts: readonly StatusCounts[] }) {
     >
       <StatusMark tone={sum('Failed') > 0 ? 'critical' : 'progress'} />
       {formatCount(bad)}
-      <span className="visually-hidden"> not Current</span>
+      <span className="visually-hidden"> not converged</span>
     </span>
   )
 }

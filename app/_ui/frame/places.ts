@@ -71,8 +71,7 @@ export const places: readonly Place[] = [
 ]
 
 /** Screens that show the same for every time range. */
-export const hasRange = (path: ScreenPath): boolean =>
-  !/^(settings|record|alerts\/(rules|silences|channels))/.test(path)
+export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)
 
 /** `who`: undefined or null while nobody is known to look. */
 export function placesOf(who: Grant | null | undefined): readonly Place[] {

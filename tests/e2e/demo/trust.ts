@@ -111,7 +111,7 @@ describe('a list', () => {
     await rows.nth(6).waitFor()
     await rows.nth(4).hover()
     const before = await rows.nth(2).innerText()
-    await page.getByRole('button', { name: /^\d+ new: show$/ }).waitFor()
+    await page.getByRole('button', { name: /^\d+ new, show$/ }).waitFor()
     expect(await rows.nth(2).innerText()).toBe(before)
     // They come when the reader has gone.
     await page.mouse.move(5, 5)

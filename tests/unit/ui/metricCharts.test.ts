@@ -59,6 +59,18 @@ describe('the points of a chart', () => {
     expect(points.map(({ x, y }) => `${x}:${y}`).join(' ')).toBe('0:1 0.1:1 0.1:3 0.4:3 0.4:null 0.6:3 0.8:3 0.8:null')
   })
 
+  it('show no current value for a series that has stopped', () => {
+    const stopped = (nulls: number) => ({
+      points: [7, ...Array(nulls).fill(null)].map((value, index) => [index * 5_000, value]),
+    })
+    expect([2, 9].map((nulls) => readingOf(stopped(nulls), null, []))).toEqual([7, null])
+  })
+
+  it('include the step in which recording started', () => {
+    const gaps = [{ fromMs: 0, toMs: 95, reason: '', kind: 'before' }]
+    expect(prepareLines([series([5], 90)], { ...options, gaps }).lines[0].isolated).toEqual([{ x: 0.9, y: 5 }])
+  })
+
   it('are read at the sample nearest to the cursor', () => {
     const readings = [-5, 4, 6, 19, 35, 99].map((ms) => readingOf(series([1, 2, null, 4]), ms, []))
     expect(readings).toEqual([null, 1, 2, null, 4, null])

@@ -42,7 +42,7 @@ describe('the sentence over the list', () => {
 
   it.each([
     ['all well', [item('a'), item('b')], 'ok', 'All 2 workloads are converged', ''],
-    ['one alone', [item('a')], 'ok', 'The one workload is Current', ''],
+    ['one alone', [item('a')], 'ok', 'The one workload is converged', ''],
     [
       'insights are told apart from the status',
       [item('a'), calm],

@@ -5,6 +5,7 @@ import { useMetrics } from '@/app/_client/queries'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames } from '@/lib/contract/plain'
+import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
 import { stateWords } from './measureWords'
@@ -107,6 +108,9 @@ function MetricFields({
         onChange={(across) => set({ ...measure, across })}
       />
       {measure.across !== 'each' && measure.by !== undefined && `by ${measure.by.join(', ')}`}
+      <div className="basis-full">
+        <MatcherFields matchers={measure.where} wrong={null} onChange={(where) => set({ ...measure, where })} />
+      </div>
     </>
   )
 }

@@ -18,7 +18,15 @@ export const newRule: AlertRuleInput = {
 /** Starts from the template that the URL names, or from the query of a chart. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
   const metric = search.get('metric')
-  if (metric !== null) return { ...newRule, ...metricCondition(metric, search.get('agg'), search.get('match')) }
+  if (metric !== null) {
+    const condition = metricCondition(metric, search.get('agg'), search.get('match'))
+    const thresholds = condition.thresholds.map((one) => ({
+      ...one,
+      value: Number(search.get('threshold')) || one.value,
+    }))
+    const name = search.get('name')
+    return { ...newRule, ...condition, thresholds, name: name === null || name === metric ? '' : name }
+  }
   return { ...newRule, ...templates.find(({ id }) => id === search.get('for'))?.condition }
 }
 

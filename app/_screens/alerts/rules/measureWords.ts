@@ -42,7 +42,10 @@ export function measureWords(measure: AlertMeasure, expression: string): string 
     case 'changes':
       return withWindow(`Changes${selected(measure.where)}`, measure.windowMs)
     case 'metric': {
-      const across = measure.across === 'each' ? 'each member' : `${measure.across} of all members`
+      const across =
+        measure.across === 'each'
+          ? 'each member'
+          : `${measure.across} ${measure.by?.length ? `by ${measure.by.join(', ')}` : 'of all members'}`
       const windowed = measure.agg === 'last' ? undefined : measure.windowMs
       return `${withWindow(`${measure.metric} ${measure.agg}`, windowed)}, ${across}`
     }
