@@ -12,6 +12,7 @@ export const serverBundle = {
     collector: 'lib/runtime/collectorMain.ts',
     alerts: 'lib/runtime/alertsMain.ts',
     demo: 'lib/demo/main.ts',
+    store: 'lib/store/threads/main.ts',
     postgresql: 'lib/store/sql/engine/postgresql/thread.ts',
   },
   outdir: at('dist'),

@@ -65,11 +65,8 @@ export function createPasswords(parts: {
       // Before the costly part, which a stranger must not be able to ask for.
       if (!(await store.isLink(secret, nowMs))) throw usedUp()
       const hash = await hashPassword(password)
-      const made = await operator.as('whoever opened the link').useLink(secret, nowMs, (user) => {
-        if (user !== null) return { ...user, password: hash }
-        if (name === undefined) throw new ScopeError('BAD_REQUEST', 'name is missing.', { subject: 'name' })
-        return firstAdmin(name, hash, nowMs)
-      })
+      const newUser = name === undefined ? null : firstAdmin(name, hash, nowMs)
+      const made = await operator.as('whoever opened the link').useLink(secret, nowMs, { password: hash, newUser })
       if (made === null) throw usedUp()
       return sessions.start(made, request)
     },

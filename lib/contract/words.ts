@@ -63,3 +63,13 @@ export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', 
   histogram: ['p99', 'p50', 'p90', 'rate', 'avg'],
 }
 type Aggregation = 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'
+
+const dayMs = 86_400_000
+/** The policy of a new database. */
+export const recommendedRetention = {
+  heartbeatsMs: 7 * dayMs,
+  eventsMs: 30 * dayMs,
+  statusMs: 90 * dayMs,
+  configurationMs: null,
+  maxDatabaseBytes: null,
+}

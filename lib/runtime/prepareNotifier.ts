@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { compilePolicy } from '../alerts/notify/addressRules'
 import { systemResolve } from '../alerts/notify/checkedTarget'
-import { createDeliver, sendTimeoutMs } from '../alerts/notify/deliver'
+import { createDeliver, type Deliver, sendTimeoutMs } from '../alerts/notify/deliver'
 import { loadChannels } from '../alerts/notify/loadChannels'
 import { startNotifier } from '../alerts/notify/startNotifier'
 import type { Settings } from '../config/settings'
@@ -22,6 +22,11 @@ export interface PreparedNotifier {
 /** The process has a little more than this until it is killed. */
 const stopWithinMs = 1_500
 
+export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliver {
+  const check = compilePolicy({ allowPrivate: notify.allowPrivateTargets, allow: notify.allowTargets })
+  return createDeliver({ check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca })
+}
+
 export async function prepareNotifier(options: {
   settings: Settings
   reader: RecordReader
@@ -33,14 +38,7 @@ export async function prepareNotifier(options: {
   const settings = options.settings.alerts.notify
   const writer = await openNotifyStore({ databaseUrl, clock })
   const keys = loadSecretKeys(options.settings)
-  const check = compilePolicy({ allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets })
-  const deliver = createDeliver({
-    check,
-    resolve: systemResolve,
-    timeoutMs: sendTimeoutMs,
-    nowMs: clock.nowMs,
-    ca: settings.ca,
-  })
+  const deliver = deliverOf(options.settings, clock)
   let wake = () => {}
   return {
     async run(ownership, signal) {

@@ -14,15 +14,17 @@ import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServing } from '../query/service/serving'
-import { openAccessStore, openAuditStore, openOperatorWriter, openReader, openWriter } from '../store'
+import { openServerStores, type ServerStores } from '../store'
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
 import { checkSettingsRules } from './checkSettingsRules'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
 import { createEtcdNow } from './etcdNow'
 import { keepAddressesBy } from './keptAddresses'
+import { prepareDatabase } from './prepareDatabase'
 import { renewSecrets } from './renewSecrets'
 import { type SupervisedChild, superviseChild } from './supervisedChild'
 import { tellRedaction } from './tellRedaction'
+import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
 
 export interface ServeOptions {
@@ -64,12 +66,16 @@ export async function serve(options: ServeOptions): Promise<Service> {
     checkSettingsRules(settings)
     prepareDataFolder(settings.dataDir)
     loadFingerprintKey(settings)
-    // Migrations run here, before anybody reads; a database of a newer version ends the start with its sentence.
-    await (await openWriter({ databaseUrl: settings.databaseUrl, clock })).close()
+    await prepareDatabase(settings, clock, log)
     await renewSecrets({ ...settings, keys: loadSecretKeys(settings), clock, log })
     if (settings.role !== 'web') closers.push(startAlerts(options), ...startCollection(options, watched))
-    if (settings.role !== 'web') closers.push(tellRedaction({ ...settings, clock, log }))
-    if (settings.role !== 'collector') closers.push(...(await startWeb(options, watched)))
+    const stores = await openServerStores({ databaseUrl: settings.databaseUrl, clock })
+    closers.push(stores.close)
+    if (settings.role !== 'web') {
+      const { reader } = stores
+      closers.push(tellRedaction({ ...settings, reader, clock, log }), watchStorage({ settings, reader, clock, log }))
+    }
+    if (settings.role !== 'collector') closers.push(...(await startWeb(options, watched, stores)))
     else log(dataLine(settings))
     return { stop }
   } catch (error) {
@@ -151,16 +157,15 @@ function startCollection(options: ServeOptions, watched: Watched): (() => Promis
   return [demo.stop, stopCollector]
 }
 
-async function startWeb(options: ServeOptions, watched: Watched): Promise<(() => Promise<void>)[]> {
+async function startWeb(
+  options: ServeOptions,
+  watched: Watched,
+  stores: ServerStores,
+): Promise<(() => Promise<void>)[]> {
   const { settings, clock, log } = options
-  const reader = maskedReader(
-    await openReader({ databaseUrl: settings.databaseUrl }),
-    settings.clusters,
-    loadFingerprintKey(settings),
-  )
-  const operator = await openOperatorWriter({ databaseUrl: settings.databaseUrl, clock })
-  const audit = keepAddressesBy(settings.clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock }))
-  const accessStore = await openAccessStore({ databaseUrl: settings.databaseUrl, clock })
+  const reader = maskedReader(stores.reader, settings.clusters, loadFingerprintKey(settings))
+  const { operator, access: accessStore, audit: auditStore } = await stores.openForWeb()
+  const audit = keepAddressesBy(settings.clusters, auditStore)
   const names = createOwnNames({ ...settings, machineName: hostname() })
   const rejected = new RejectedBatches(log)
   const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
@@ -182,13 +187,6 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
     },
     names,
   })
-  const closeDatabase = async () => {
-    withdraw()
-    await accessStore.close()
-    await audit.close()
-    await operator.close()
-    await reader.close()
-  }
   try {
     const web = await startWebServer({
       ...settings,
@@ -209,9 +207,9 @@ async function startWeb(options: ServeOptions, watched: Watched): Promise<(() =>
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
-    return [closeDatabase, web.stop]
+    return [async () => withdraw(), web.stop]
   } catch (error) {
-    await closeDatabase()
+    withdraw()
     throw error
   }
 }

@@ -7,30 +7,25 @@ import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
 import { snapshotOf } from '../query/common/recordedSnapshot'
 import { redactionOf } from '../query/redaction/redaction'
-import { type ClusterRow, openReader, type RecordReader } from '../store'
+import type { ClusterRow, RecordReader } from '../store'
 
 const lookEveryMs = 1_000
 
 interface Options {
-  readonly databaseUrl: string
+  readonly reader: RecordReader
   readonly clusters: readonly ClusterSettings[]
   readonly clock: Clock
   readonly log: (line: string) => void
 }
 
-/** Returns the end of it; nothing is opened when no cluster has a rule. */
-export function tellRedaction({ databaseUrl, clusters, clock, log }: Options): () => Promise<void> {
+/** Returns a function that stops the check. */
+export function tellRedaction({ reader, clusters, clock, log }: Options): () => Promise<void> {
   const ruled = clusters.filter(({ redact }) => (redact?.rules.length ?? 0) > 0)
   if (ruled.length === 0) return async () => undefined
   const abort = new AbortController()
-  const told = (async () => {
-    const reader = await openReader({ databaseUrl, clock })
-    try {
-      await Promise.all(ruled.map((cluster) => tellOne(cluster, reader, { clock, log, signal: abort.signal })))
-    } finally {
-      await reader.close()
-    }
-  })().catch((error: unknown) => {
+  const told = Promise.all(
+    ruled.map((cluster) => tellOne(cluster, reader, { clock, log, signal: abort.signal })),
+  ).catch((error: unknown) => {
     // What the pages read from the same record says the same.
     if (!abort.signal.aborted) log(`  note      the redaction rules could not be checked: ${sentenceOf(error)}`)
   })

@@ -80,10 +80,10 @@ export interface AccessOperator {
   /** A link that works once, in place of the one before it; `userId` null: it makes an admin. */
   addLink(link: { hash: string; userId: string | null; endsMs: number }): Promise<void>
   /**
-   * Uses a link up: `make` says what becomes of its user, or whom it makes. Null when there is no such link, or it ended
-   * before `nowMs`.
+   * Uses a link up and sets the password hash of its user. A link without a user creates `newUser`, and rejects with
+   * BAD_REQUEST without one. Null if there is no such link, or if it expired before `nowMs`.
    */
-  useLink(hash: string, nowMs: number, make: (user: UserRow | null) => UserRow): Promise<UserRow | null>
+  useLink(hash: string, nowMs: number, given: { password: string; newUser: UserRow | null }): Promise<UserRow | null>
   /** Rejects with BAD_REQUEST naming `name` when another token has it. */
   createToken(token: TokenRow): Promise<void>
   /** False when there was none. */

@@ -306,7 +306,8 @@ export interface RecordReader
       metric: string
       /** Only series that have all of these labels. */
       labels?: Readonly<Record<string, string>>
-      matches?: (labels: Readonly<Record<string, string>>) => boolean
+      /** Each of these labels must have one of its values. */
+      matches?: readonly { readonly name: string; readonly values: readonly string[] }[]
       /** One series per member. A counter is 0 wherever the metric was scraped and no series matches. */
       byMember?: boolean
       fromMs: number

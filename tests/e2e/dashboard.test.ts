@@ -63,7 +63,7 @@ const screens = [
   { path: '/c/default/compare?from=2', title: 'History', words: /created/ },
   { path: '/c/default/record', title: 'Settings', words: /Complete: no gap/ },
   { path: '/c/default/members/leases', title: 'Members', words: /etcd has no leases/ },
-  { path: '/c/default/settings', title: 'Settings', words: /Everything is kept/ },
+  { path: '/c/default/settings', title: 'Settings', words: /Kept: heartbeats 7 days/ },
   { path: '/c/default/settings/connect', title: 'Settings', words: /Connect your own cluster/ },
 ] as const
 

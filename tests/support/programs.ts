@@ -15,6 +15,7 @@ const searchPath = [
   ...subfolders(path.resolve(import.meta.dirname, '../../.cache'), 'bin', 'usr/bin'),
   ...(process.env.PATH ?? '').split(path.delimiter).filter(Boolean),
   // These installations are not added to PATH.
+  '/usr/sbin',
   ...subfolders('/usr/lib/postgresql', 'bin'),
   ...['/usr', '/opt/homebrew/opt', '/usr/local/opt']
     .flatMap((folder) => subfolders(folder, 'bin'))
@@ -55,6 +56,7 @@ const finders = {
   kubectl: () => withVersion(findAll('kubectl'), /Kustomize Version: v[5-9]/, ['version', '--client']),
   helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
+  pgbouncer: () => findAll('pgbouncer')[0],
 }
 
 export const isInstalled = (...names: (keyof typeof finders)[]) => names.every((name) => finders[name]() !== undefined)

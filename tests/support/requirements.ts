@@ -30,6 +30,7 @@ const requirements = (): Requirement[] => [
     conda('kubernetes', 'kubernetes-server kubernetes-client'),
   ],
   ['kubectl', 'kubectl 1.27 or later', isInstalled('kubectl'), conda('kubectl', 'kubernetes-client')],
+  ['pgbouncer', 'PgBouncer', isInstalled('pgbouncer'), install('pgbouncer')],
   ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
   [

@@ -8,8 +8,9 @@ import { Bytes } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import type { RetentionAnswer, RetentionPolicy } from '@/lib/contract'
+import { recommendedRetention } from '@/lib/contract/plain'
 import { ClassRow } from './ClassRow'
-import { choiceOf, classWords, keepsAll, limitOf, samePolicy, sizeOptions, suggested } from './prepareRetention'
+import { choiceOf, classWords, keepsAll, limitOf, samePolicy, sizeOptions } from './prepareRetention'
 import { SaveRetention } from './SaveRetention'
 
 /** Each class with its cost and how long it is kept; a draft shows what it would free before it is saved. */
@@ -27,7 +28,9 @@ export function RetentionPanel({ cluster, answer }: { cluster: string; answer: R
       note={noteOf(answer)}
       flush
       actions={
-        !fixed && keepsAll(draft) ? <Button onClick={() => setDraft(suggested)}>Suggest a policy</Button> : undefined
+        !fixed && keepsAll(draft) ? (
+          <Button onClick={() => setDraft(recommendedRetention)}>Use the recommended policy</Button>
+        ) : undefined
       }
       foot={
         fixed ? (

@@ -102,15 +102,6 @@ export function ageWords(ms: number | null): string {
   return `${formatCount(Math.round((ms / hourMs) * 10) / 10)} hours`
 }
 
-/** A start that most clusters can live with: noise goes soon, what an auditor asks for stays. */
-export const suggested: RetentionPolicy = {
-  heartbeatsMs: 7 * dayMs,
-  eventsMs: 30 * dayMs,
-  statusMs: 90 * dayMs,
-  configurationMs: null,
-  maxDatabaseBytes: null,
-}
-
 export function samePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {
   return a.maxDatabaseBytes === b.maxDatabaseBytes && classWords.every(({ field }) => a[field] === b[field])
 }

@@ -23,6 +23,21 @@ export const recordingRules: readonly BuiltInRule[] = [
     { missingData: 'fire' },
   ),
   rule(
+    'etcdscopeWatchdog',
+    { kind: 'state', state: 'source-reachable' },
+    '>=',
+    [['info', 0, 0]],
+    {
+      summary: '{{ cluster }}: etcdscope is evaluating rules and sending notifications',
+      description: 'This alert always fires. If its notifications stop, etcdscope or its database has failed.',
+      meaning: 'This alert always fires, as a heartbeat for an external monitor.',
+      impact: 'None while it fires. If its notifications stop, no other alert is sent either.',
+      diagnosis: ['If the notifications stop, check that etcdscope is running and can write to its database.'],
+      mitigation: ["Send it to a dead man's switch through a channel with a short repeat interval."],
+    },
+    { enabled: false, missingData: 'fire' },
+  ),
+  rule(
     'etcdscopeRecordingBehind',
     { kind: 'state', state: 'recording-lag-seconds' },
     '>',

@@ -27,6 +27,8 @@ export const notifiedAlert = z.object({
   startsMs: z.number(),
   endsMs: z.number().nullable(),
   runbookUrl: z.string().nullable(),
+  /** False for an alert about the database itself, which has no page. */
+  isStored: z.boolean().optional(),
   /** The cluster's health when the notification was queued. */
   health: z.string().optional(),
   /** The likely cause or related events. Payloads and channel templates use this name. */

@@ -1,4 +1,4 @@
-import { type Alert, alertHref, type ChannelInput, type ChannelTarget } from '../../contract'
+import { alertHref, type ChannelInput, type ChannelTarget } from '../../contract'
 import { runbookOf } from '../builtin'
 import type { Notification, NotifiedAlert } from './notification'
 import type { Network } from './postJson'
@@ -31,8 +31,8 @@ export type Sender<K extends ChannelTarget['kind']> = (
 ) => Promise<SendOutcome>
 
 /** Where this alert is looked at, also after its end. */
-export const alertUrl = (externalUrl: string, alert: Pick<Alert, 'cluster' | 'id'>): string =>
-  `${externalUrl}${alertHref(alert)}`
+export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluster' | 'id' | 'isStored'>): string =>
+  `${externalUrl}${alert.isStored === false ? '/' : alertHref(alert)}`
 
 /** The rule's own runbook URL, or else the built-in runbook on the alert page. */
 export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string | null {

@@ -22,13 +22,16 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<An
   const range = parseRange(input, scope.nowMs)
   const up = input.metric === 'up'
   const grid = timeGrid(range, input.step, { points: pointsByDefault, minStepMs: up ? 1_000 : scrapeMs })
+  const matches = filtersOf(input.match)
   if (up) {
     const stretches = await scope.reader.memberStates(cluster, grid.fromMs, grid.toMs)
     return {
       metric: 'up',
       unit: 'ratio',
       stepMs: grid.stepMs,
-      series: upSeries(stretches, grid, input.agg ?? 'min').filter(({ labels }) => matcherOf(input.match)(labels)),
+      series: upSeries(stretches, grid, input.agg ?? 'min').filter(({ labels }) =>
+        matches.every(({ name, values }) => values.includes(labels[name] ?? '')),
+      ),
     }
   }
   const metric = await metricOf(scope, cluster, input.metric)
@@ -42,7 +45,7 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<An
       },
     )
   }
-  const query = { metric: input.metric, agg, matches: matcherOf(input.match), byMember: input.by === 'member', ...grid }
+  const query = { metric: input.metric, agg, matches, byMember: input.by === 'member', ...grid }
   const found = metric.known ? await scope.reader.series(cluster, query) : []
   return {
     metric: input.metric,
@@ -67,13 +70,11 @@ async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof cluster
   )
 }
 
-function matcherOf(match: string | undefined) {
-  const filters = (match?.split(',') ?? []).map((filter) => {
+function filtersOf(match: string | undefined) {
+  return (match?.split(',') ?? []).map((filter) => {
     const at = filter.indexOf('=')
     return { name: filter.slice(0, at), values: filter.slice(at + 1).split('|') }
   })
-  return (labels: Readonly<Record<string, string>>) =>
-    filters.every(({ name, values }) => values.includes(labels[name] ?? ''))
 }
 
 function unitOf(metric: Metric, agg: Agg): string {

@@ -17,7 +17,7 @@ it('admin-link prints an address that makes one admin, once', async () => {
   onTestFinished(() => operator.close())
   const all = { role: 'admin', clusters: null, namespaces: null } as const
   const ada = { id: 'user-1', name: 'ada', subject: null, password: null, createdMs: 0, seenMs: null, ...all }
-  const use = () => operator.useLink(hashOfSecret(secret), systemClock.nowMs(), () => ada)
+  const use = () => operator.useLink(hashOfSecret(secret), systemClock.nowMs(), { password: 'hash', newUser: ada })
   expect(await use()).toMatchObject({ name: 'ada' })
   expect(await use()).toBeNull()
 })

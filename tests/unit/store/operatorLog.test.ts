@@ -32,7 +32,7 @@ async function changeAll() {
   await operator.saveUser({ ...user, role: 'admin' })
   await operator.endSessions(user.id)
   await operator.addLink({ hash: 'link-canary', userId: user.id, endsMs: 9 })
-  await operator.useLink('link-canary', 1, (found) => ({ ...(found ?? user), password: 'hash-canary-2' }))
+  await operator.useLink('link-canary', 1, { password: 'hash-canary-2', newUser: null })
   await operator.deleteUser(user.id)
   await operator.createToken({ ...token, usedMs: null, ...all })
   await operator.deleteToken(token.id)

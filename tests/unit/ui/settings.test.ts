@@ -8,10 +8,10 @@ import {
   retentionSentence,
   samePolicy,
   sizeOptions,
-  suggested,
   wholeSince,
 } from '@/app/_screens/settings/prepareRetention'
 import { keepAll, type RetentionAnswer, retentionPolicy } from '@/lib/contract'
+import { recommendedRetention as suggested } from '@/lib/contract/plain'
 
 const dayMs = 86_400_000
 const answer = (given: Partial<RetentionAnswer> = {}): RetentionAnswer => ({

@@ -67,13 +67,14 @@ export function createAccessOperator({ statements, change }: LoggedParts): Acces
         statements.run('DELETE FROM sign_in_link WHERE user_id IS NOT DISTINCT FROM ?').run(userId)
         statements.run('INSERT INTO sign_in_link (hash, user_id, ends_ms) VALUES (?, ?, ?)').run(hash, userId, endsMs)
       }),
-    async useLink(hash, nowMs, make) {
+    async useLink(hash, nowMs, { password, newUser }) {
       const find = () =>
         statements.raw('SELECT user_id FROM sign_in_link WHERE hash = ? AND ends_ms > ?').get(hash, nowMs)
       const link = find()
       if (link === undefined) return null
       const user = link[0] === null ? null : userWithId(String(link[0]))
-      const made = make(user)
+      const made = user === null ? newUser : { ...user, password }
+      if (made === null) throw new ScopeError('BAD_REQUEST', 'name is missing.', { subject: 'name' })
       return change({ ...ofUser(made.id), note: 'a new password, by link' }, () => {
         // Two may use it at the same moment.
         if (find() === undefined) return null

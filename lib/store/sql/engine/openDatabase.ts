@@ -100,7 +100,8 @@ function serverTrouble(url: string): string | null {
   try {
     const db = openPostgres(url, { busyTimeoutMs })
     try {
-      db.exec('CREATE TEMPORARY TABLE probe (bytes BYTEA)')
+      // This fails on a standby and without write permission, and it changes nothing.
+      db.exec('DELETE FROM upkeep WHERE false')
       return null
     } finally {
       db.close()

@@ -111,16 +111,16 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         .map((row) => ({ metric: textOf(row[0]), kind: wordOf(kindCodes, numberOf(row[1])) }))
     },
 
-    async series(
-      cluster,
-      { metric, labels: wanted = {}, matches = () => true, byMember = false, fromMs, toMs, stepMs, agg },
-    ) {
+    async series(cluster, { metric, labels: wanted = {}, matches = [], byMember = false, fromMs, toMs, stepMs, agg }) {
       const start = Math.floor(fromMs / stepMs) * stepMs
       const end = Math.ceil(toMs / stepMs) * stepMs
       const segments = segmentsOf(cluster.id, start, end, stepMs)
       const isMatch = (row: Row) => {
         const labels = knownLabels(textOf(row[2]))
-        return matches(labels) && Object.entries(wanted).every(([name, value]) => labels[name] === value)
+        return (
+          matches.every(({ name, values }) => values.includes(labels[name] ?? '')) &&
+          Object.entries(wanted).every(([name, value]) => labels[name] === value)
+        )
       }
       const kindOf = (row: Row) => wordOf(kindCodes, numberOf(row[1]))
       const read = ofMetric

@@ -13,7 +13,6 @@ import {
 
 const [answered, commits] = [0, 1]
 
-const connectSeconds = 5
 /** Our longest statement is far below; a server or a network that says nothing is not waited for. */
 const statementSeconds = 60
 /**
@@ -21,7 +20,6 @@ const statementSeconds = 60
  * when they were smaller, the planner reads a whole one for a dozen of its rows, and compiles what is answered sooner.
  */
 const asWritten = {
-  // In words: the driver leaves out what is false.
   enable_seqscan: 'off',
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
@@ -63,6 +61,12 @@ function failureOf(error: unknown): Failure {
 
 const query = (on: ReservedSql, { text, values }: Run) => on.unsafe(text, values as never[], { prepare: true }).values()
 
+/** `IF NOT EXISTS` alone needs the right to create schemas, also if the schema exists. */
+async function createSchema(on: ReservedSql, quoted: string): Promise<void> {
+  const [row] = await on.unsafe('SELECT current_schema()').values()
+  if (row?.[0] === null) await on.unsafe(`CREATE SCHEMA IF NOT EXISTS ${quoted}`)
+}
+
 function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell[][] {
   return Array.from(rows, (row) =>
     row.map((cell) => {
@@ -79,26 +83,29 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  * A store's connection, in the thread that holds those of its process. Statements without an answer are sent behind each
  * other without waiting; the first that fails is told with the next answer, and nothing of its transaction is kept.
  */
-export function holdConnection({ url, readOnly, lockTimeoutMs, counters, answers, news }: Settings): void {
+export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters, answers, news }: Settings): void {
   const counts = new Int32Array(counters)
   // For `read-write` the driver goes by the session's default alone: it would take a standby, and nothing for a reader.
   const wantsLeading = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
+  const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
+  // These are set by a statement, because PgBouncer rejects them in the startup packet. A value in the URL wins.
+  const settings = Object.entries({
+    statement_timeout: statementSeconds * 1_000,
+    lock_timeout: lockTimeoutMs,
+    default_transaction_read_only: readOnly,
+    ...asWritten,
+    ...(quotedSchema !== null && { search_path: quotedSchema }),
+  }).filter(([name]) => !new RegExp(`[?&]${name}=`).test(url))
+
   const sql = postgres(url, {
     ...(wantsLeading && { target_session_attrs: 'primary' as const }),
     max: 2,
-    connect_timeout: connectSeconds,
     fetch_types: false,
     max_lifetime: null,
     query_timeout: statementSeconds,
     onnotice: () => undefined,
-    connection: {
-      application_name: 'etcdscope',
-      statement_timeout: statementSeconds * 1_000,
-      lock_timeout: lockTimeoutMs,
-      default_transaction_read_only: readOnly,
-      ...asWritten,
-    },
+    connection: { application_name: 'etcdscope' },
     types: {
       whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: whole },
       // Sums of whole numbers are of this type, averages too.
@@ -128,6 +135,14 @@ export function holdConnection({ url, readOnly, lockTimeoutMs, counters, answers
 
   function connected(): Promise<ReservedSql> {
     held ??= sql.reserve().then(async (reserved) => {
+      try {
+        await reserved.unsafe(settings.map(([name, value]) => `SET ${name} = ${value}`).join('; ')).simple()
+        if (quotedSchema !== null && !readOnly) await createSchema(reserved, quotedSchema)
+      } catch (error) {
+        reserved.release()
+        held = null
+        throw error
+      }
       const identity = await reserved
         .unsafe(identitySql)
         .values()
@@ -227,7 +242,7 @@ export function holdConnection({ url, readOnly, lockTimeoutMs, counters, answers
       let last = ''
       looking = setInterval(() => {
         sql
-          .unsafe('SELECT max(seq)::text FROM pulse')
+          .unsafe(`SELECT max(seq)::text FROM ${quotedSchema === null ? '' : `${quotedSchema}.`}pulse`)
           .values()
           .then(([row]) => {
             const now = String(row?.[0])

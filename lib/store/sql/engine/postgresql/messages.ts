@@ -6,6 +6,8 @@ export type Cell = bigint | number | string | Uint8Array | null
 
 export interface Settings {
   readonly url: string
+  /** Null: the server's search path. */
+  readonly schema: string | null
   readonly readOnly: boolean
   /** How long to wait for a lock that another transaction holds. */
   readonly lockTimeoutMs: number

@@ -1,12 +1,10 @@
-import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
-import { ScopeError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
+import { bundleFile } from '../bundleFile'
 import type { Database, OpenOptions, Query, Row, SharedPart, Statement } from '../database'
 import { createHeldRows } from '../heldRows'
 import { insertOfArrays } from './columnArrays'
+import { connectionOf } from './connectionUrl'
 import { type TableShape, type Translated, translate } from './dialect'
 import {
   type Answer,
@@ -52,7 +50,7 @@ const runsUnanswered = 5_000
 let thread: Worker | null = null
 
 function startThread(): Worker {
-  const started = new Worker(threadFile())
+  const started = new Worker(bundleFile('postgresql.js'))
   // It ends with the process, and keeps none alive.
   started.unref()
   return started
@@ -61,11 +59,12 @@ function startThread(): Worker {
 export const isPostgres = (location: string): boolean => /^postgres(ql)?:\/\//i.test(location)
 
 export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
+  const connection = connectionOf(url, process.env)
   const counters = new SharedArrayBuffer(8)
   const counts = new Int32Array(counters)
   const { port1: port, port2: answers } = new MessageChannel()
   const { port1: commits, port2: news } = new MessageChannel()
-  const settings: Settings = { url, readOnly, lockTimeoutMs: busyTimeoutMs, counters, answers, news }
+  const settings: Settings = { ...connection, readOnly, lockTimeoutMs: busyTimeoutMs, counters, answers, news }
   thread ??= startThread()
   thread.postMessage(settings, [answers, news])
   const listeners = new Set<() => void>()
@@ -339,15 +338,4 @@ function readShapes(found: readonly Row[]): Map<string, TableShape> {
     shapes.set(String(table), shape)
   }
   return shapes
-}
-
-/** The thread's program, beside the bundle or, for what runs from its source, in the folder of bundles. */
-function threadFile(): string {
-  for (let folder = dirname(fileURLToPath(import.meta.url)); ; folder = dirname(folder)) {
-    for (const candidate of [join(folder, 'postgresql.js'), join(folder, 'dist', 'postgresql.js')]) {
-      if (existsSync(candidate)) return candidate
-    }
-    if (folder === dirname(folder))
-      throw new ScopeError('INTERNAL', 'dist/postgresql.js is missing: run npm run build.')
-  }
 }

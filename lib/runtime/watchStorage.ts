@@ -1,0 +1,84 @@
+import { statfs } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { type DirectAlert, DirectAlerts } from '../alerts/notify/directAlerts'
+import { loadChannels } from '../alerts/notify/loadChannels'
+import type { Settings } from '../config/settings'
+import type { Clock } from '../core/clock'
+import { sentenceOf } from '../core/errors'
+import type { Log } from '../core/log'
+import type { ChannelRow, RecordReader } from '../store'
+import { formatBytes } from '../words/format'
+import { loadSecretKeys } from './dataFolder'
+
+interface Options {
+  readonly settings: Settings
+  readonly reader: Pick<RecordReader, 'engine' | 'writeTrouble' | 'channels'>
+  readonly clock: Clock
+  readonly log: Log
+}
+
+const checkEveryMs = 10_000
+/** A database restart or failover is usually over by then. */
+const failingForMs = 20_000
+
+/** Notifies when etcdscope's own database fails or its disk is nearly full. Returns a function that stops it. */
+export function watchStorage({ settings, reader, clock, log }: Options): () => Promise<void> {
+  const stop = new AbortController()
+  const { externalUrl, channels: configured } = settings.alerts.notify
+  const instance = hostname()
+  const alerts = new DirectAlerts({
+    ...{ instance, externalUrl, log },
+    // Most processes never send one of these, so they do not load the senders.
+    deliver: async (...message) => (await import('./prepareNotifier')).deliverOf(settings, clock)(...message),
+  })
+  const keys = loadSecretKeys(settings)
+  let stored: ChannelRow[] = []
+  let failingSinceMs: number | null = null
+
+  async function check(): Promise<void> {
+    const startedMs = clock.nowMs()
+    const cause = await reader.writeTrouble().catch(sentenceOf)
+    // Channels from the UI are remembered for the time when they cannot be read.
+    if (cause === null) stored = await reader.channels().catch(() => stored)
+    failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)
+    const firing: DirectAlert[] = []
+    if (failingSinceMs !== null && clock.nowMs() - failingSinceMs >= failingForMs) {
+      firing.push({
+        rule: 'etcdscopeStorageFailing',
+        severity: 'critical',
+        summary: 'etcdscope cannot write to its database',
+        description: `Nothing is recorded and no other alert is sent until this is fixed. Cause: ${cause}`,
+      })
+    }
+    if (reader.engine === 'sqlite')
+      firing.push(...lowSpace(await statfs(settings.dataDir).catch(() => null), settings.dataDir))
+    const channels = await loadChannels({ channels: async () => stored }, keys, configured)
+    if (!stop.signal.aborted) await alerts.update(firing, channels, clock.nowMs())
+  }
+
+  void (async () => {
+    while (!stop.signal.aborted) {
+      await check().catch((error: unknown) => log(`The storage check failed: ${sentenceOf(error)}`, 'warn'))
+      await clock.sleep(checkEveryMs, stop.signal)
+    }
+  })()
+  return async () => stop.abort()
+}
+
+const lowShare = 0.1
+const lowBytes = 2 * 1024 ** 3
+
+export function lowSpace(
+  disk: { bsize: number; blocks: number; bavail: number } | null,
+  folder: string,
+): DirectAlert[] {
+  if (disk === null || disk.bavail >= lowShare * disk.blocks || disk.bavail * disk.bsize >= lowBytes) return []
+  return [
+    {
+      rule: 'etcdscopeDiskSpaceLow',
+      severity: 'warning',
+      summary: `The disk of etcdscope's database has ${formatBytes(disk.bavail * disk.bsize)} free`,
+      description: `Recording stops when ${folder} is full. Enlarge the volume, or set a retention policy in Settings.`,
+    },
+  ]
+}

@@ -1,0 +1,66 @@
+import { systemClock } from '../../core/clock'
+import type { RecordReader } from '../store'
+import type { StoreThread } from './storeThread'
+
+const probeEveryMs = 1_000
+/** Longer than a busy machine delays a trivial query. */
+const hungAfterMs = 10_000
+
+export interface DatabaseMonitor extends Pick<RecordReader, 'version' | 'nextCommit' | 'close'> {
+  isHung(): boolean
+}
+
+/** Follows commits in a thread of its own, and notices a database that accepts connections but does not respond. */
+export function monitorDatabase(thread: StoreThread, onHung: () => void): DatabaseMonitor {
+  const stop = new AbortController()
+  const wakers = new Set<AbortController>()
+  let [version, isHung] = [0, false]
+
+  const running = (async () => {
+    for (let seen: unknown = null, probedMs = Number.NEGATIVE_INFINITY; !stop.signal.aborted; ) {
+      const timer = setTimeout(() => {
+        isHung = true
+        onHung()
+      }, hungAfterMs)
+      try {
+        if (performance.now() - probedMs >= probeEveryMs) {
+          await thread.call('pulses')
+          probedMs = performance.now()
+        }
+        if (seen !== null && !stop.signal.aborted) await thread.call('nextCommit', [seen, probeEveryMs, stop.signal])
+        const now = stop.signal.aborted ? seen : await thread.call('version')
+        if (now !== seen) {
+          version++
+          for (const waker of wakers) waker.abort()
+        }
+        seen = now
+      } catch {
+        // A database that fails quickly is not hung. Every call reports that error itself.
+        await systemClock.sleep(probeEveryMs, stop.signal)
+      } finally {
+        clearTimeout(timer)
+        isHung = false
+      }
+    }
+  })()
+
+  return {
+    isHung: () => isHung,
+    version: () => version,
+    async nextCommit(seen, ms, signal) {
+      if (version !== seen || signal.aborted) return
+      const waker = new AbortController()
+      const wake = () => waker.abort()
+      wakers.add(waker)
+      signal.addEventListener('abort', wake)
+      await systemClock.sleep(ms, waker.signal)
+      signal.removeEventListener('abort', wake)
+      wakers.delete(waker)
+    },
+    async close() {
+      stop.abort()
+      await thread.close()
+      await running
+    },
+  }
+}

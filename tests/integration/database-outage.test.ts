@@ -1,0 +1,113 @@
+// @module-tag etcd
+// @module-tag postgresql
+
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
+import postgres from 'postgres'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { startEtcd } from '../support/etcdServer'
+import { startHttpReceiver } from '../support/httpReceiver'
+import { startPostgres } from '../support/postgresServer'
+import { startProduct } from '../support/product'
+import { startTcpProxy } from '../support/tcpProxy'
+import { until } from '../support/until'
+
+/** The built product on a PostgreSQL that is locked, and then frozen behind a proxy. */
+
+const undo: (() => unknown)[] = []
+let [etcd, server, proxy, receiver, product] = []
+
+const get = (route: string) => fetch(`${product.address}${route}`)
+const changes = async () => (await (await get('/api/v1/clusters/prod/changes?limit=100')).json()).items ?? []
+const notified = () =>
+  receiver.requests.map(({ body }) => body).filter((body) => body.includes('etcdscopeStorageFailing'))
+
+beforeAll(async () => {
+  ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
+  proxy = await startTcpProxy(server.port)
+  undo.push(etcd.stop, server.dispose, proxy.stop)
+  const file = path.join(etcd.folder, 'etcdscope.yaml')
+  writeFileSync(
+    file,
+    JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }], alerts: { allowPrivateTargets: true } }),
+  )
+  const url = `postgresql://postgres@127.0.0.1:${proxy.port}/postgres?schema=scope&connection_limit=5`
+  product = await startProduct({ ETCDSCOPE_CONFIG: file, DATABASE_URL: url })
+  undo.push(product.dispose)
+  await etcd.etcdctl('put', '/first', 'x')
+  await until('the first change', async () => (await changes()).length > 0)
+})
+afterAll(async () => {
+  for (const step of undo.reverse()) await step()
+})
+
+it('a new database has the recommended retention', async () => {
+  const { policy } = await (await get('/api/v1/clusters/prod/retention')).json()
+  expect(policy).toMatchObject({ heartbeatsMs: 7 * 86_400_000, configurationMs: null })
+})
+
+it('changes that are committed together keep their own times', async () => {
+  const client = new Etcd3({ hosts: etcd.endpoints[0] })
+  for (let i = 0; i < 20; i++)
+    await client
+      .put(`/timed/${i}`)
+      .value('x')
+      .then(() => sleep(60))
+  client.close()
+  const timed = await until('all changes', async () => {
+    const found = (await changes()).filter(({ key }) => key.startsWith('/timed/'))
+    return found.length === 20 && found
+  })
+  // They take three or four commits.
+  expect(new Set(timed.map(({ at }) => at)).size).toBeGreaterThan(8)
+})
+
+it('other requests are served while one waits for a lock', async () => {
+  const sql = postgres(server.url, { max: 1 })
+  await sql.unsafe('BEGIN; LOCK TABLE scope.silence').simple()
+  let isWaiting = true
+  const blocked = get('/api/v1/silences').finally(() => {
+    isWaiting = false
+  })
+  await until('the query to wait', async () => (await sql`SELECT FROM pg_locks WHERE NOT granted`).length > 0)
+  await sleep(300)
+  expect([(await get('/livez')).status, (await changes()).length > 0, isWaiting]).toEqual([200, true, true])
+  await sql.unsafe('ROLLBACK')
+  await sql.end()
+  expect((await blocked).status).toBe(200)
+})
+
+it('a frozen database is reported, and what happened meanwhile is recorded afterwards', async () => {
+  receiver = await startHttpReceiver()
+  const created = await fetch(`${product.address}/api/v1/channels`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
+  })
+  expect(created.status).toBeLessThan(300)
+  // The storage check reads the channels every ten seconds.
+  await sleep(10_000)
+  proxy.stall(true)
+  const frozenMs = Date.now()
+  const response = await get('/api/v1/clusters')
+  expect([response.status, response.headers.get('retry-after')]).toEqual([503, '5'])
+  expect((await response.json()).detail).toBe('The database is not responding.')
+  expect([(await get('/livez')).status, (await get('/readyz')).status]).toEqual([200, 503])
+
+  const statuses = JSON.parse((await etcd.etcdctl('endpoint', 'status', '-w', 'json')).replace(/:(\d{16,})/g, ':"$1"'))
+  const follower = statuses.find(({ Status }) => Status.leader !== Status.header.member_id)
+  await etcd.etcdctl('move-leader', BigInt(follower.Status.header.member_id).toString(16))
+  await etcd.etcdctl('put', '/during', 'x')
+  await until('a notification', () => notified().length > 0, 90_000)
+  expect(notified()[0]).toContain('The database is not responding.')
+
+  proxy.stall(false)
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/during'), 90_000)
+  await until('the leader change', async () => {
+    const { items = [] } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
+    return items.length > 0
+  })
+  await until('the resolution', () => notified().some((body) => JSON.parse(body).status === 'resolved'))
+})
