@@ -159,12 +159,12 @@ export const leaderChangesQuery = (cluster: string, range: RangeParams) =>
 export const useLeaderChanges = (cluster: string, range: RangeParams, { enabled = true }: Off = {}) =>
   useQuery({ ...leaderChangesQuery(cluster, range), enabled })
 
-export const useSeries = (cluster: string, { stepMs, ...params }: SeriesParams) =>
+export const useSeries = (cluster: string, { stepMs, ...params }: SeriesParams, minEveryMs = 0) =>
   useQuery(
     keepAnswer({
       queryKey: ['metrics', cluster, 'series', { ...params, stepMs }],
       queryFn: ({ signal }) => ask('series', { cluster, ...params, ...stepOf(stepMs) }, signal),
-      meta: { everyMs: everyStep(stepMs) },
+      meta: { everyMs: Math.max(minEveryMs, everyStep(stepMs)) },
     }),
   )
 

@@ -100,15 +100,15 @@ function useUsualRange(cluster: string | null, fits: Fits): { readonly usual: Ra
   return { usual, isKnown: !isPending }
 }
 
-export function RangeProvider({
-  cluster,
-  fits,
-  children,
-}: {
-  cluster: string | null
-  fits: Fits
-  children: ReactNode
-}) {
+interface RangeProviderProps {
+  readonly cluster: string | null
+  readonly fits: Fits
+  /** Every tick of the clock draws all charts again. */
+  readonly minTickMs: number
+  readonly children: ReactNode
+}
+
+export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProviderProps) {
   const [address, update] = useUrlState()
   const { usual, isKnown } = useUsualRange(cluster, fits)
   const [own, setOwn] = useState<Range | null>(null)
@@ -117,7 +117,7 @@ export function RangeProvider({
   // While the server is away nothing is known of now: what is shown stands still with what is known.
   const isCurrent = useContact().asOfMs === null && state.pausedAtMs === null
   // Often enough that a moving chart moves by a pixel or two.
-  const nowMs = useClock(Math.min(60_000, Math.max(2000, lengthMs / 450)), isCurrent)
+  const nowMs = useClock(Math.min(60_000, Math.max(minTickMs, lengthMs / 450)), isCurrent)
   const zoomTo = useCallback(
     (span: Span | null) => {
       if (span === null) return update({ zoom: null })

@@ -14,6 +14,7 @@ import { DAY_MS, electionsPerDay, labelledSeries } from './prepareMetrics'
 
 const CHART_PX = 130
 const SCRAPE_MS = 5_000
+const REFRESH_MS = 10_000
 
 interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'everyMs' | 'missing'> {
   readonly cluster: string
@@ -27,7 +28,7 @@ interface MetricChartProps extends Pick<MetricPanel, 'title' | 'warnsAt' | 'ever
 export function MetricChart({ cluster, members, title, query, warnsAt, byMember = true, ...props }: MetricChartProps) {
   const { params, span } = useRange()
   const stepMs = Math.max(props.everyMs ?? SCRAPE_MS, stepForSpan(span.toMs - span.fromMs))
-  const answer = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs })
+  const answer = useSeries(cluster, { ...query, by: byMember ? 'member' : undefined, ...params, stepMs }, REFRESH_MS)
   const reachMs = 3 * (props.everyMs ?? SCRAPE_MS)
   const series = useMemo(() => labelledSeries(answer.data, members, reachMs), [answer.data, members, reachMs])
   const unit = answer.data?.unit ?? ''

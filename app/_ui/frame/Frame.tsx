@@ -26,6 +26,9 @@ import { Tour } from './Tour'
 /** These screens chart what is measured at the members, so their automatic range starts when that began. */
 const measuredPlaces = ['overview', 'members', 'metrics']
 
+/** Screens with many charts move less often. */
+const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
+
 /** The sidebar and header around every screen. All charts inside share one range and one cursor. */
 export function Frame() {
   const pathname = usePathname()
@@ -57,7 +60,11 @@ export function Frame() {
   // The server responds to an unknown address with a page of its own.
   if (found === null) return null
   return (
-    <RangeProvider cluster={cluster} fits={measuredPlaces.includes(place?.id ?? '') ? 'members' : 'history'}>
+    <RangeProvider
+      cluster={cluster}
+      fits={measuredPlaces.includes(place?.id ?? '') ? 'members' : 'history'}
+      minTickMs={minTickMs[found.path] ?? 2_000}
+    >
       <CursorProvider>
         <a className="skip" href="#main">
           Skip to content
