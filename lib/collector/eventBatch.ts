@@ -6,8 +6,6 @@ export const batchLimits = {
   changes: 2_000,
   /** Bytes of keys and values in one transaction. */
   bytes: 8 * 1024 * 1024,
-  /** The wait between two transactions while the watch catches up. */
-  catchUpGatherMs: 40,
   /** A transaction starts early once this many bytes wait. */
   gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },
 } as const
@@ -23,6 +21,9 @@ export interface Delivery {
   /** Of a back-fill: the events right behind these; see `withFollowing`. */
   readonly following?: readonly KeyEvent[]
 }
+
+/** The wait after a transaction of this many changes while the watch catches up. */
+export const catchUpGatherMs = (changes: number): number => Math.min(40, 8 + changes / 2)
 
 /**
  * So many events behind a transaction are looked at before its times are stored: enough for the clocks of a cluster to

@@ -4,7 +4,7 @@ import { decodedEventBytes } from '../etcd/limits'
 import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
 import { describeEvents, type EventTiming, isOfKubernetes } from './describeEvents'
-import { batchLimits, type Delivery, joined, transactionsOf } from './eventBatch'
+import { batchLimits, catchUpGatherMs, type Delivery, joined, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
 
@@ -77,7 +77,7 @@ export async function recordSession(
       const items = await inbox.take()
       if (items === null) break
       const startedMs = performance.now()
-      let catchingUp = false
+      let [written, catchingUp] = [0, false]
       for (const item of deliveriesOf(items)) {
         if ('kind' in item) {
           if (item.kind === 'connection') context.onConnection(item)
@@ -88,6 +88,7 @@ export async function recordSession(
             if (transaction.through <= through) continue
             told = await write(transaction, told, { epoch: cursor.epoch, through }, context)
             through = transaction.through
+            written += transaction.events.length
             catchingUp = transaction.catchingUp
             // However much of one cluster waits, the others and the members have their turn.
             await new Promise(setImmediate)
@@ -96,11 +97,11 @@ export async function recordSession(
         }
       }
       // Waiting comes after a commit, so a write after a quiet period is committed at once.
-      const { catchUpGatherMs, gatherBytes } = batchLimits
-      const leftMs = (context.commitIntervalMs ?? catchUpGatherMs) - (performance.now() - startedMs)
-      await (catchingUp
-        ? inbox.gather(catchUpGatherMs, gatherBytes.catchingUp)
-        : inbox.gather(leftMs, gatherBytes.live))
+      const { gatherBytes } = batchLimits
+      const { commitIntervalMs } = context
+      if (catchingUp || written === 0 || commitIntervalMs === undefined) {
+        await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)
+      } else await inbox.gather(commitIntervalMs - (performance.now() - startedMs), gatherBytes.live)
     }
   } finally {
     // A failing store must also end the session, or its pump would wait for room forever.

@@ -213,6 +213,7 @@ describe('in a browser outside the time zone of the server', () => {
     await page.getByRole('button', { name: 'Zoom out' }).click()
     await expect.poll(share).toBeCloseTo(0.6, 1)
     await page.getByRole('button', { name: 'Reset zoom' }).click()
+    await size.locator('.plot-mark').first().waitFor({ state: 'attached' })
     await expect.poll(() => param('zoom')).toBeNull()
 
     await page.getByRole('region', { name: 'DB size' }).getByRole('button', { name: etcd.members[1].name }).click()

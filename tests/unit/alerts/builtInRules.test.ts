@@ -540,7 +540,7 @@ describe('the rules that every installation has', () => {
       expect(Object.keys(rule.annotations)).toEqual(['summary', 'description', 'runbook'])
     }
     expect(new Set(builtInRules.map((rule) => rule.name)).size).toBe(builtInRules.length)
-    expect(Object.keys(cases).sort()).toEqual(builtInRules.map((rule) => rule.name).sort())
+    expect([...Object.keys(cases), 'etcdscopeWatchdog'].sort()).toEqual(builtInRules.map((rule) => rule.name).sort())
   })
 
   test.each(Object.entries(cases))('%s fires at the exact minute', async (name, { fires, at }) => {
@@ -549,6 +549,11 @@ describe('the rules that every installation has', () => {
 
   test.each(Object.entries(cases))('%s stays silent for what is none', async (name, { silent }) => {
     expect(await firingsOf(name, silent)).toEqual([])
+  })
+
+  test.each([0, 1, null])('the watchdog fires once while the source reports %s', async (value) => {
+    const fill = (r: AlertRecord) => r.gauge('etcdscope_source_reachable', {}, () => value)
+    expect(await firingsOf('etcdscopeWatchdog', fill)).toEqual([expect.stringMatching(/^info /)])
   })
 
   test('a cluster that nobody records is unreachable too', async () => {
