@@ -210,7 +210,10 @@ describe('in a browser outside the time zone of the server', () => {
     const lengthOf = (span: string) => span.split('..').reduce((from, at) => Date.parse(at) - from, 0)
     const share = () => lengthOf(param('zoom')) / (window.toMs - window.fromMs)
     expect(share()).toBeCloseTo(0.3, 1)
+    const zoomed = await page.locator('.range-btn').innerText()
     await page.getByRole('button', { name: 'Zoom out' }).click()
+    // The URL changes before the page does.
+    await expect.poll(() => page.locator('.range-btn').innerText()).not.toBe(zoomed)
     await expect.poll(share).toBeCloseTo(0.6, 1)
     await page.getByRole('button', { name: 'Reset zoom' }).click()
     await size.locator('.plot-mark').first().waitFor({ state: 'attached' })
