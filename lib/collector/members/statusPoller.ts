@@ -272,7 +272,7 @@ export class StatusPoller {
   }
 }
 
-/** A delay that Status had too lies in the network or in this process, and is no evidence against the leader. */
+/** If the Status request was also delayed, the cause is the network or this process, not the leader. */
 function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
   if (latencyMs <= promptReadMs) return ok || null
   return latencyMs - statusMs > promptReadMs ? false : null

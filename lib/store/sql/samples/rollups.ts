@@ -1,5 +1,6 @@
-import { addHistograms, decodeHistogram, encodeHistogram, type HistogramIncrease } from '../../histogram'
+import { addHistograms, decodeHistogram, encodeHistogram } from '../../histogram'
 import { bytesOrNull, type Insert, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import type { Bucket } from './buckets'
 import { createSamplePages, looseRows, pageSpanMs } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
@@ -26,16 +27,6 @@ const rollupRows: Insert = {
   table: 'sample_rollup',
   columns: ['series_id', 'level', 't_ms', ...figures],
   update: figures.map((name) => `${name} = excluded.${name}`).join(),
-}
-
-interface Bucket {
-  min: number
-  max: number
-  sum: number
-  count: number
-  last: number
-  spanMs: number
-  histogram: HistogramIncrease | null
 }
 
 export interface SampleUpkeep {
