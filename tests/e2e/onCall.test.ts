@@ -149,8 +149,14 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   await product.start()
   await told(2)
 
-  await Promise.all([first?.start(), second?.start()])
+  expect(counts()).toEqual(each(2))
+
+  // With one member back, the two incident services replace the critical incident with a warning.
+  await first?.start()
+  await until('the warning incidents', () => counts().pagerduty === 3 && counts().opsgenie === 3, 60_000)
+  expect(JSON.parse(pages().pagerduty[2] ?? '').payload.severity).toBe('warning')
+  await second?.start()
   const ended = () => receiver.requests.filter(({ path, body }) => path === '/slack' && /RESOLVED/.test(body))
   await until('the end to be told', () => ended().length > 0, 60_000)
-  expect(counts()).toEqual(each(2))
+  expect(counts()).toEqual({ ...each(2), pagerduty: 3, opsgenie: 3 })
 })

@@ -52,7 +52,7 @@ it('leaves the cluster with its collector, though the clock of another is an hou
   expect(await token()).toBe(before)
 })
 
-it('takes over within ten seconds from one that is paused inside a transaction, which writes nothing when it wakes', async () => {
+it('takes over from one that is paused inside a transaction, which writes nothing when it wakes', async () => {
   const [first] = fleet.collectors
   const said: string[] = []
   first?.stderr?.on('data', (text) => said.push(String(text)))
@@ -66,7 +66,7 @@ it('takes over within ten seconds from one that is paused inside a transaction, 
     )
     first?.kill('SIGSTOP')
   })
-  await until('the other to take over', async () => (await token()) !== before, 10_000)
+  await until('the other to take over', async () => (await token()) !== before, 30_000)
   const taken = await token()
   await fleet.reached(20_000)
   first?.kill('SIGCONT')

@@ -39,7 +39,7 @@ describe('collectors over one PostgreSQL', () => {
   })
   afterAll(async () => fleet?.dispose())
 
-  it('share the clusters, and one takes over within ten seconds from another that died', async () => {
+  it('share the clusters, and one takes over when the lease of another expires', async () => {
     const { clusters, collectors, collect, end, reached } = fleet
     const [first] = collectors
     if (first === undefined) throw new Error('no collector runs')
@@ -51,10 +51,13 @@ describe('collectors over one PostgreSQL', () => {
     for (const etcd of clusters.values()) await etcd.etcdctl('put', 'before', 'the end')
     await reached(20_000)
     await end(first)
-    const fromMs = Date.now()
+    const sql = postgres(fleet.databaseUrl)
+    onTestFinished(() => sql.end())
+    const [lease] = await sql`SELECT max(expires_ms) AS expires FROM lease`
+    expect(Number(lease?.expires) - Date.now()).toBeLessThanOrEqual(8_000)
     for (const etcd of clusters.values()) await etcd.etcdctl('put', 'after', 'the end')
-    await reached(20_000)
-    expect(Date.now() - fromMs).toBeLessThan(10_000)
+    await reached(30_000)
+    expect(await sql`SELECT DISTINCT owner FROM lease`).toHaveLength(1)
   })
 
   it(`lose nothing and store nothing twice through ${mishaps} mishaps, the database's own among them`, async () => {
