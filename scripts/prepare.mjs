@@ -1,5 +1,5 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs'
-import { basename } from 'node:path'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { nodeVersionError } from './checkNode.mjs'
 import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
 import { ensureInstalled } from './install.mjs'
@@ -24,15 +24,20 @@ export async function prepare({ webUi }) {
 }
 
 async function ensurePrismaClient() {
-  const schemas = readdirSync(at('prisma')).filter((engine) => existsSync(at('prisma', engine, 'schema.prisma')))
   const hash = inputsHash(['prisma', 'package-lock.json'])
   const stamp = 'lib/store/generated/.inputs'
   if (isFresh(stamp, hash)) return
-  for (const engine of schemas) {
+  // The PostgreSQL schema differs only in its provider and output directory.
+  const derived = at('lib/store/generated/postgresql.prisma')
+  const source = at('prisma/sqlite/schema.prisma')
+  mkdirSync(dirname(derived), { recursive: true })
+  const text = readFileSync(source, 'utf8').replace('provider = "sqlite"', 'provider = "postgresql"')
+  writeFileSync(derived, text.replace('../../lib/store/generated/sqlite', './postgresql'))
+  for (const [engine, schema] of Object.entries({ SQLite: source, PostgreSQL: derived })) {
     await mustStep(
       `Generating the Prisma client for ${engine}`,
       process.execPath,
-      [bin('prisma/build/index.js'), 'generate', '--schema', at('prisma', engine, 'schema.prisma')],
+      [bin('prisma/build/index.js'), 'generate', '--schema', schema],
       // Without this variable, Prisma downloads a schema engine that `generate` never runs. That fails behind a firewall.
       { cwd: projectDir, env: { ...quietEnv, PRISMA_SCHEMA_ENGINE_BINARY: process.execPath } },
     )

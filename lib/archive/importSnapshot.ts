@@ -1,16 +1,9 @@
-import {
-  createCollectorStatus,
-  createEtcdSource,
-  isOwnerGone,
-  otherPast,
-  ownerName,
-  snapshotOf,
-  superviseRecording,
-} from '../collector'
+import { createCollectorStatus, createEtcdSource, otherPast, snapshotOf, superviseRecording } from '../collector'
 import type { ClusterSettings } from '../config/settings'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { ownerName } from '../core/ownerName'
 import { Troubles } from '../core/troubles'
 import { connectMember, linearizableRead, RevisionCompactedError } from '../etcd'
 import { createDescriber } from '../kubernetes'
@@ -124,7 +117,7 @@ async function record(
 ): Promise<void> {
   const { writer, clock, log } = options
   const cluster = await writer.ensureCluster(settings.name, 'etcd', false)
-  const first = await writer.acquire(cluster, ownerName(), leaseTtlMs, clock.nowMs(), isOwnerGone)
+  const first = await writer.acquire(cluster, ownerName(), leaseTtlMs, clock.nowMs())
   if (first === null) {
     throw new ScopeError(
       'NOT_OWNER',

@@ -16,7 +16,6 @@ import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import { type MembersView, startMembers } from './members'
-import { isOwnerGone } from './ownerName'
 import { recordingSamples } from './recordingSamples'
 import type { Shares } from './shares'
 import { superviseRecording } from './superviseRecording'
@@ -52,9 +51,7 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
   const cluster = await writer.ensureCluster(settings.name, sourceOf(settings), settings.demo)
   let waiting = false
   while (!signal.aborted) {
-    const ownership = shares.mayTake()
-      ? await writer.acquire(cluster, context.owner, leaseTtlMs, clock.nowMs(), isOwnerGone)
-      : null
+    const ownership = shares.mayTake() ? await writer.acquire(cluster, context.owner, leaseTtlMs, clock.nowMs()) : null
     if (ownership === null) {
       if (!waiting) log(`${settings.name}: another collector is recording this cluster, standing by`)
       waiting = true
@@ -71,11 +68,10 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
   }
 }
 
-async function collectOwned(cluster: ClusterRef, first: Ownership, context: CollectorContext): Promise<void> {
-  const { settings, writer, clock, log, troubles, owner } = context
+async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: CollectorContext): Promise<void> {
+  const { settings, writer, clock, log, troubles } = context
   const own = new AbortController()
   const signal = AbortSignal.any([context.signal, own.signal])
-  let ownership = first
   const membership = new Membership(settings.endpoints, await writer.snapshotDocument(cluster))
 
   const status = createCollectorStatus(
@@ -120,9 +116,7 @@ async function collectOwned(cluster: ClusterRef, first: Ownership, context: Coll
       log(`${settings.name}: handing the cluster over to a collector with spare capacity`)
       return own.abort()
     }
-    const renewed = await writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
-    if (renewed === null) return own.abort()
-    ownership = renewed
+    if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return own.abort()
     // The next change would show it too, but of a quiet cluster none may come.
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return

@@ -4,7 +4,6 @@ import { sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
-import { isOwnerGone } from './ownerName'
 
 /**
  * Derives the workloads of clusters that nobody records any more and that an older version recorded or imported without
@@ -39,7 +38,7 @@ export async function deriveOthers(options: DeriveOthersOptions): Promise<void> 
 }
 
 async function deriveOne(cluster: ClusterRef, { writer, owner, clock, log, signal }: DeriveOthersOptions) {
-  const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs(), isOwnerGone)
+  const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
   const first = await acquire()
   // Somebody else's: they derive it.
   if (first === null) return

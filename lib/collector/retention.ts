@@ -6,7 +6,6 @@ import type { Log } from '../core/log'
 import { Troubles } from '../core/troubles'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { classes, cutoffsOf } from '../store/retention'
-import { isOwnerGone } from './ownerName'
 
 /**
  * Runs retention beside the recording, in the process that alone writes the record: at the start, each hour, and soon
@@ -84,7 +83,7 @@ async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]
 async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
   const { writer, clock, owner, signal, log } = options
   const { cluster, policy } = due
-  const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs(), isOwnerGone)
+  const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
   let ownership: Ownership | null = await acquire()
   if (ownership === null) return false
   const watched = options.clusters.some(({ name }) => name === cluster.name)

@@ -22,7 +22,7 @@ export const answerTimeoutBoundsMs = { min: 100, max: 60_000 } as const
 
 /** etcdctl's own default endpoint, used when other ETCDCTL_ names are set but this one is not. */
 export const etcdctlDefaultEndpoint = '127.0.0.1:2379'
-export const maxClusters = 64
+export const maxClusters = 2_000
 /** Names stand in URLs and file names. */
 export const clusterNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
 /** As Kubernetes takes them, and a little more. */

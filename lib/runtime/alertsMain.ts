@@ -1,13 +1,13 @@
 import { openClusterView } from '../alerts'
 import { builtInRules } from '../alerts/builtin'
 import { runAlertEngine } from '../alerts/engine'
-import { isOwnerGone, ownerName } from '../collector'
 import { demoClusterName } from '../config/demoCluster'
 import { logFormat } from '../config/logFormat'
 import { logLine as log, openLog } from '../core/log'
+import { ownerName } from '../core/ownerName'
 import { steadyClock } from '../core/steadyClock'
 import { maskedReader } from '../query/redaction/maskedReader'
-import { openAlertStore, openReader } from '../store'
+import { openAlertStores } from '../store'
 import { runChild } from './childEntry'
 import { loadFingerprintKey } from './dataFolder'
 import { prepareNotifier } from './prepareNotifier'
@@ -23,17 +23,16 @@ runChild(async ({ signal, report }) => {
   const { settings } = readSettings(process.env)
   const { databaseUrl } = settings
   const endTracing = await startTracing('alerts', process.env)
-  const reader = maskedReader(await openReader({ databaseUrl }), settings.clusters, loadFingerprintKey(settings))
-  const store = await openAlertStore({ databaseUrl, clock: steadyClock })
-  const notifier = await prepareNotifier({ settings, reader, clock: steadyClock, log })
+  const stores = await openAlertStores(databaseUrl)
+  const reader = maskedReader(stores.reader, settings.clusters, loadFingerprintKey(settings))
+  const notifier = prepareNotifier({ settings, reader, writer: stores.outbox, clock: steadyClock, log })
   report({ type: 'ready' })
   await runAlertEngine({
     reader,
-    store,
+    store: stores.alerts,
     clock: steadyClock,
     signal,
     owner: ownerName(),
-    isOwnerGone,
     clusters: settings.demo ? [demoClusterName] : settings.clusters.map((cluster) => cluster.name),
     builtins: builtInRules,
     settingsRules: settings.alerts.rules.map(({ rule }) => rule),
@@ -43,8 +42,6 @@ runChild(async ({ signal, report }) => {
     onSteps: notifier.wake,
     log,
   })
-  await notifier.close()
-  await store.close()
-  await reader.close()
+  await stores.close()
   await endTracing()
 })

@@ -7,7 +7,7 @@ import { logFormat } from '../config/logFormat'
 import { ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock } from '../core/steadyClock'
-import { openAuditStore, openReader, openWriter, type RecordWriter } from '../store'
+import { openCollectorStores, type RecordWriter } from '../store'
 import { runChild } from './childEntry'
 import { loadFingerprintKey } from './dataFolder'
 import { keepAddressesBy } from './keptAddresses'
@@ -40,13 +40,10 @@ runChild(async ({ signal, report, greeting }) => {
       `The system clock jumped by ${Math.round(byMs / 1000)} s. The new time is accepted after it has persisted for two minutes.`,
     ),
   )
-  const writer = await openWriter({ databaseUrl: settings.databaseUrl, clock })
+  const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)
   await checkFingerprintKey(writer, fingerprintKey)
-  const audit = {
-    store: keepAddressesBy(clusters, await openAuditStore({ databaseUrl: settings.databaseUrl, clock })),
-    reader: await openReader({ databaseUrl: settings.databaseUrl }),
-  }
+  const audit = { store: keepAddressesBy(clusters, stores.audit), reader }
   const collector = startCollector({
     audit,
     clusters,
@@ -58,9 +55,7 @@ runChild(async ({ signal, report, greeting }) => {
   report({ type: 'ready' })
   await aborted
   await collector.stop()
-  await audit.store.close()
-  await audit.reader.close()
-  await writer.close()
+  await stores.close()
   await endTracing()
 })
 

@@ -7,16 +7,15 @@ import { startNotifier } from '../alerts/notify/startNotifier'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
-import { type Ownership, openNotifyStore, type RecordReader } from '../store'
+import type { NotifyWriter, Ownership, RecordReader } from '../store'
 import { loadSecretKeys } from './dataFolder'
 
-/** Sends notifications for as long as this process is the one that evaluates the rules. */
+/** Sends notifications for as long as this process coordinates alerting. */
 export interface PreparedNotifier {
   /** Resolves when the signal has aborted and no try is under way. */
   run(ownership: () => Ownership, signal: AbortSignal): Promise<void>
   /** Steps of alerts were stored. */
   wake(): void
-  close(): Promise<void>
 }
 
 /** The process has a little more than this until it is killed. */
@@ -27,16 +26,15 @@ export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliv
   return createDeliver({ check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca })
 }
 
-export async function prepareNotifier(options: {
+export function prepareNotifier(options: {
   settings: Settings
   reader: RecordReader
+  writer: NotifyWriter
   clock: Clock
   log: Log
-}): Promise<PreparedNotifier> {
-  const { reader, clock, log } = options
-  const { databaseUrl } = options.settings
+}): PreparedNotifier {
+  const { reader, writer, clock, log } = options
   const settings = options.settings.alerts.notify
-  const writer = await openNotifyStore({ databaseUrl, clock })
   const keys = loadSecretKeys(options.settings)
   const deliver = deliverOf(options.settings, clock)
   let wake = () => {}
@@ -64,6 +62,5 @@ export async function prepareNotifier(options: {
       await Promise.race([notifier.stop(), clock.sleep(stopWithinMs)])
     },
     wake: () => wake(),
-    close: () => writer.close(),
   }
 }

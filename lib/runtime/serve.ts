@@ -69,7 +69,7 @@ export async function serve(options: ServeOptions): Promise<Service> {
     await prepareDatabase(settings, clock, log)
     await renewSecrets({ ...settings, keys: loadSecretKeys(settings), clock, log })
     if (settings.role !== 'web') closers.push(startAlerts(options), ...startCollection(options, watched))
-    const stores = await openServerStores({ databaseUrl: settings.databaseUrl, clock })
+    const stores = await openServerStores({ databaseUrl: settings.databaseUrl })
     closers.push(stores.close)
     if (settings.role !== 'web') {
       const { reader } = stores
@@ -172,6 +172,7 @@ async function startWeb(
   const withdraw = provideServing({
     webhook: { externalUrl, needsToken: settings.access.signIn, rejected },
     reader,
+    cancellable: stores.cancellable,
     operator,
     audit,
     access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log }),

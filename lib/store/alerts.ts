@@ -138,28 +138,54 @@ export interface AlertReader {
   ruleFaults(): Promise<RuleFault[]>
 }
 
-/** What an engine may do. Every write but `acquireAlerts` rejects with NOT_OWNER once another engine took over. */
+/** The right to evaluate one cluster's rules. */
+export interface AlertLease extends Ownership {
+  readonly clusterId: number
+}
+
+export interface EvaluationReport {
+  /** When all rules were last evaluated. */
+  readonly evaluatedMs: number | null
+  readonly error: string | null
+}
+
+export interface AlertShare {
+  readonly leases: readonly AlertLease[]
+  /** The clusters for which any running process is configured. */
+  readonly configured: readonly number[]
+  /** The reports of the other processes that hold leases. */
+  readonly others: readonly EvaluationReport[]
+}
+
+/** A write with an ownership rejects with NOT_OWNER after another process has taken over. */
 export interface AlertWriter {
-  /** Takes or renews the one lease of evaluation; null while another owner's is alive. */
+  /** Takes or renews the coordinator's lease. Null while another process holds it. */
   acquireAlerts(owner: string, ttlMs: number, isGone?: (owner: string) => boolean): Promise<Ownership | null>
   releaseAlerts(ownership: Ownership): Promise<void>
+  /**
+   * Offers to evaluate these clusters for `ttlMs`, and returns this process's share of them. Each cluster goes to one of the
+   * processes that offer it. An empty list gives all leases back.
+   */
+  shareAlerts(
+    owner: string,
+    clusterIds: readonly number[],
+    ttlMs: number,
+    report: EvaluationReport,
+  ): Promise<AlertShare>
   /** What was pending or firing when the last evaluation ended. */
-  openAlerts(): Promise<AlertInput[]>
+  openAlerts(clusterId?: number): Promise<AlertInput[]>
   /** One evaluation's outcome in one transaction: alerts as they now are, their steps, faults that came and went. */
   writeEvaluation(
-    ownership: Ownership,
+    ownership: Ownership | AlertLease,
     outcome: {
       alerts: readonly AlertInput[]
       steps: readonly AlertStepInput[]
-      /** The whole list, when it changed; null: as it was. */
+      /** Replaces the faults of the lease's cluster, or all faults for the coordinator. Null keeps them. */
       faults: readonly RuleFault[] | null
     },
   ): Promise<void>
   /** When all rules were last evaluated and why they cannot be: what screens tell of the engine. With `ttlMs` renews the lease. */
-  reportEngine(
-    ownership: Ownership,
-    report: { evaluatedMs: number | null; error: string | null; ttlMs?: number },
-  ): Promise<void>
+  reportEngine(ownership: Ownership, report: EvaluationReport & { ttlMs?: number }): Promise<void>
   /** Makes the stored settings rules these; what the file no longer holds goes. */
   replaceSettingsRules(
     ownership: Ownership,

@@ -125,6 +125,8 @@ export interface RecordWriter
     nowMs: number,
     isGone?: (owner: string) => boolean,
   ): Promise<Ownership | null>
+  /** Extends the lease without waiting for the cluster's history. False if another collector has taken over. */
+  renew(cluster: ClusterRef, ownership: Ownership, ttlMs: number, nowMs: number): Promise<boolean>
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
    * Whether secrets are fingerprinted as in the rest of the record, whose first key counts; `check` is made of the key.
@@ -362,3 +364,6 @@ export interface RecordReader
   pulses(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
   close(): Promise<void>
 }
+
+/** The reader for code that does not follow commits. */
+export type AsyncReader = Omit<RecordReader, 'engine' | 'version' | 'nextCommit'>

@@ -1,9 +1,9 @@
 import { openClusterView } from '../../lib/alerts'
 import { builtInRules } from '../../lib/alerts/builtin'
 import { runAlertEngine } from '../../lib/alerts/engine'
-import { isOwnerGone, ownerName } from '../../lib/collector'
 import { type AlertRuleInput, alertRuleInput } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
+import { ownerName } from '../../lib/core/ownerName'
 import { type AlertStepRow, openAlertStore, openReader } from '../../lib/store'
 import { testClusterName } from './collectorHarness'
 import { until } from './until'
@@ -39,7 +39,6 @@ export async function startAlerts(
     clock: systemClock,
     signal: abort.signal,
     owner: ownerName(),
-    isOwnerGone,
     clusters: [testClusterName],
     builtins: builtInRules,
     settingsRules: rules,

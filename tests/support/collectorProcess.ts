@@ -1,6 +1,6 @@
 import { startCollector } from '../../lib/collector'
 import { systemClock } from '../../lib/core/clock'
-import { openWriter } from '../../lib/store'
+import { openCollectorStores } from '../../lib/store'
 import { clusterSettings, testClusterName } from './collectorHarness'
 
 /** A collector as a process of its own, for tests that kill it: `node <bundle> <databaseUrl> [name=]<endpoint,…> …`. */
@@ -8,7 +8,7 @@ const [databaseUrl, ...clusters] = process.argv.slice(2)
 if (databaseUrl === undefined || clusters.length === 0) throw new Error('usage: databaseUrl endpoints')
 const aheadMs = Number(process.env.CLOCK_AHEAD_MS ?? 0)
 const clock = { ...systemClock, nowMs: () => Date.now() + aheadMs }
-const writer = await openWriter({ databaseUrl, clock })
+const { writer } = await openCollectorStores(databaseUrl)
 startCollector({
   clusters: clusters.map((cluster) => {
     const [endpoints = '', name = testClusterName] = cluster.split('=').toReversed()

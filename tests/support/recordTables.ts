@@ -34,7 +34,12 @@ export function openTables(pathOrUrl: string): RecordTables {
         .map((row) => row[0]),
     rows<T>(sql: string, ...values: unknown[]) {
       const statement = db.prepare(sql)
-      const names = statement.columns().map(({ name }) => name)
+      const names =
+        statement.columns?.().map(({ name }) => name) ??
+        db
+          .prepare(`SELECT json_object_keys(row_to_json(t)) FROM (SELECT * FROM (${sql}) AS u LIMIT 1) AS t`)
+          .all(...values)
+          .flat()
       return statement.all(...values).map((row) => Object.fromEntries(names.map((name, at) => [name, row[at]])) as T)
     },
     run: (sql, ...values) => db.prepare(sql).run(...values).changes,

@@ -16,6 +16,8 @@ type Handler = (request: Request, context: { params: Promise<Record<string, stri
 type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 type Methods = Record<Method, Handler>
 
+const readDeadlineMs = 60_000
+
 /** One endpoint of the contract and how it is answered. */
 interface Answered {
   readonly name: EndpointName
@@ -44,7 +46,11 @@ export function on<N extends EndpointName>(
   query: (scope: WriteScope, input: InputOf<N>) => Promise<AnswerOf<N>>,
 ): Answered {
   return onRaw(name, async (provided, input, request) => {
-    return jsonAnswer(await query(scopeOf(provided, request.signal), input))
+    const run = () => query(scopeOf(provided, request.signal), input)
+    if (request.method !== 'GET' || provided.cancellable === undefined) return jsonAnswer(await run())
+    // Endpoints with a concurrency limit are long by design, such as a verification.
+    const { place }: Pick<Endpoint, 'path' | 'place'> = endpoints[name]
+    return jsonAnswer(await provided.cancellable(request.signal, place === undefined ? readDeadlineMs : null, run))
   })
 }
 

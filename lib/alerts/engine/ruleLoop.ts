@@ -1,40 +1,26 @@
 import type { StreamTopic } from '../../contract'
-import type { Clock } from '../../core/clock'
 import { ScopeError, sentenceOf } from '../../core/errors'
 import type { Troubles } from '../../core/troubles'
-import type { AlertInput, AlertStore, ClusterRef, Ownership, RecordReader } from '../../store'
 import { maxStepOf } from '../evaluation/step'
-import type { ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { ClusterRules } from './clusterRules'
-import type { FaultList } from './faultList'
+import type { LeasedCluster } from './clusterShare'
 import { Movements } from './movements'
-import type { RuleGroup } from './ruleBook'
+import type { EngineOptions } from './options'
+import type { RuleBook, RuleGroup } from './ruleBook'
 
 /**
- * Evaluates one group of rules on every cluster: when something moved that they read, and at least once an interval,
- * so that silence is noticed too. A failing store is tried again; only the loss of the lease ends it.
+ * Evaluates one group of rules on each leased cluster. It runs after a change to the data that the rules read, and at
+ * least once per interval.
  */
 
-export interface LoopOptions {
-  readonly reader: RecordReader
-  readonly store: AlertStore
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  readonly ownership: () => Ownership
-  readonly clusters: () => Promise<readonly ClusterRef[]>
-  readonly openView: (cluster: ClusterRef) => ClusterView
-  /** The rules of this group that apply to the cluster; a new list whenever a rule changed. */
-  readonly rules: (cluster: ClusterRef) => Promise<readonly EffectiveRule[]>
-  /** Open alerts that this group takes over at its start. */
-  readonly open: readonly AlertInput[]
+export interface LoopOptions extends EngineOptions {
+  readonly leased: () => readonly LeasedCluster[]
+  readonly book: RuleBook
   readonly topics: readonly StreamTopic[]
-  readonly intervalMs: number
   /** Evaluations that movements wake are at least this far apart. */
   readonly spacingMs: number
   readonly group: RuleGroup
-  readonly faults: FaultList
-  readonly onSteps: () => void
   /** After every evaluation of all clusters: when it began, or why it failed. */
   readonly onRound: (outcome: { evaluatedMs: number } | { error: string }) => void
   readonly troubles: Troubles
@@ -58,7 +44,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
   const { clock, signal, troubles, group } = options
   const part = `cannot evaluate ${group === 'events' ? 'key change' : 'metric and state'} rules`
   const movements = new Movements(options.reader, clock, options.topics, options.spacingMs)
-  const held = new Map<number, HeldRules>()
+  const held = new WeakMap<LeasedCluster, HeldRules>()
   while (!signal.aborted) {
     const startedMs = clock.nowMs()
     const fromMs = performance.now()
@@ -68,7 +54,6 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
       troubles.over(part)
     } catch (error) {
       if (signal.aborted) return
-      if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
       troubles.failed(part, error)
       options.onRound({ error: sentenceOf(error) })
       await clock.sleep(retryAfterMs, signal)
@@ -81,43 +66,48 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
 }
 
 /** Every cluster, also when one of them cannot be evaluated; then rejects with the first failure. */
-async function evaluateAll(options: LoopOptions, held: Map<number, HeldRules>): Promise<void> {
+async function evaluateAll(options: LoopOptions, held: WeakMap<LeasedCluster, HeldRules>): Promise<void> {
   const failures: unknown[] = []
-  for (const cluster of await options.clusters()) {
+  for (const leased of options.leased()) {
     try {
-      await evaluateCluster(options, cluster, held)
+      const entry = held.get(leased) ?? (await resume(options, leased))
+      held.set(leased, entry)
+      await evaluate(options, leased, entry)
     } catch (error) {
-      if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
-      failures.push(error)
+      // Another process has taken over the cluster.
+      if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) failures.push(error)
     }
     if (options.signal.aborted) return
   }
   if (failures.length > 0) throw failures[0]
 }
 
-async function evaluateCluster(options: LoopOptions, cluster: ClusterRef, held: Map<number, HeldRules>): Promise<void> {
-  const known = held.get(cluster.id)
-  const open = known === undefined ? options.open.filter((alert) => alert.cluster.id === cluster.id) : []
-  const entry = known ?? { rules: new ClusterRules(cluster, options.openView(cluster), open), used: null }
-  held.set(cluster.id, entry)
-  const wanted = await options.rules(cluster)
-  if (wanted !== entry.used) {
-    entry.rules.use(wanted)
-    entry.used = wanted
-  }
-  await evaluateOne(options, entry.rules)
+/** Continues the cluster's open alerts. Those of deleted rules go to the `measures` group, which ends them. */
+async function resume({ store, book, group, openView }: LoopOptions, { cluster }: LeasedCluster): Promise<HeldRules> {
+  const events = new Set((await book.rules('events', cluster)).map(({ id }) => id))
+  const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
+  return { rules: new ClusterRules(cluster, openView(cluster), open), used: null }
 }
 
-async function evaluateOne(options: LoopOptions, rules: ClusterRules): Promise<void> {
-  const { clock, signal, store, intervalMs } = options
-  const nowMs = clock.nowMs()
-  const round = await rules.round({ nowMs, maxStepMs: maxStepOf(intervalMs), signal }, refreshAfterMs)
+async function evaluate(
+  options: LoopOptions,
+  { cluster, lease, faults }: LeasedCluster,
+  held: HeldRules,
+): Promise<void> {
+  const { clock, signal, store, intervalMs, group } = options
+  const wanted = await options.book.rules(group, cluster)
+  if (wanted !== held.used) held.rules.use(wanted)
+  held.used = wanted
+  const round = await held.rules.round(
+    { nowMs: clock.nowMs(), maxStepMs: maxStepOf(intervalMs), signal },
+    refreshAfterMs,
+  )
   const { alerts, steps } = round
-  const changed = options.faults.changed(options.group, rules.cluster, round.faults)
+  const changed = faults.changed(group, round.faults)
   if (alerts.length > 0 || changed !== null) {
-    await store.writeEvaluation(options.ownership(), { alerts, steps, faults: changed?.faults ?? null })
+    await store.writeEvaluation(lease, { alerts, steps, faults: changed?.faults ?? null })
     changed?.stored()
   }
   round.commit()
-  if (steps.length > 0) options.onSteps()
+  if (steps.length > 0) options.onSteps?.()
 }

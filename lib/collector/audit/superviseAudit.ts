@@ -4,14 +4,14 @@ import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
-import type { AuditStore, ClusterRef, RecordReader } from '../../store'
+import type { AsyncReader, AuditStore, ClusterRef } from '../../store'
 import { followLog } from './followLog'
 
 /** Follows audit log files, attributes changes to the stored requests, and deletes expired requests. */
 export interface AuditOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly store: AuditStore
-  readonly reader: RecordReader
+  readonly reader: AsyncReader
   readonly clock: Clock
   readonly log: Log
   readonly signal: AbortSignal

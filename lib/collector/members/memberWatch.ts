@@ -87,6 +87,9 @@ export interface MemberWatch {
   stop(): Promise<void>
 }
 
+/** Sample writes that can wait for the database. Later samples are dropped, which leaves a gap in the charts. */
+const maxPendingSamples = 120
+
 export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { settings, cluster, writer, clock, onView, membership } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
@@ -115,6 +118,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { signal } = abort
   const seenMs = new Map<string, number>()
   const saidRestrictions = new Set<string>()
+  const storing = new Set<Promise<unknown>>()
   let poller: StatusPoller | null = null
   let latest: PollResult | null = null
   let lastClusterId: string | null = null
@@ -145,7 +149,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         const result = expired(await poller.poll(withRead))
         take(result)
         const samples = samplesOf(result)
-        if (isNews(samples)) await store(samples)
+        if (isNews(samples)) store(samples)
         troubles.over(notLooked)
       } catch (error) {
         troubles.failed(notLooked, error)
@@ -262,13 +266,16 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       const seconds = Math.round((toMs - fromMs) / 1_000)
       log(`etcdscope stalled for ${seconds} s (paused, suspended or short of CPU) and did not poll the members`, 'warn')
     }
-    await store([standstillSample(toMs - fromMs)], toMs)
+    store([standstillSample(toMs - fromMs)], toMs)
   }
 
-  async function store(samples: readonly SampleInput[], atMs = clock.nowMs()): Promise<void> {
-    if (samples.length === 0) return
+  /** Does not wait, because polling matters most when the disk is slow. */
+  function store(samples: readonly SampleInput[], atMs = clock.nowMs()): void {
+    if (samples.length === 0 || storing.size >= maxPendingSamples) return
     options.onWrite?.()
-    await troubles.during('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
+    const stored = troubles.during('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
+    storing.add(stored)
+    void stored.finally(() => storing.delete(stored))
   }
 
   async function scrapeLoop(): Promise<void> {
@@ -284,7 +291,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     await troubles.during('failed to scrape metrics', async () => {
       const members = result.census.members.filter((m) => m.name !== '' && !m.isForeign)
       const scraped = await scraper.round(members, signal)
-      await store([...samplesOf(latest ?? result), ...scraped])
+      store([...samplesOf(latest ?? result), ...scraped])
     })
   }
 
@@ -349,7 +356,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       stopped ??= (async () => {
         abort.abort()
         await loops
-        await recorder.settle()
+        await Promise.all([recorder.settle(), ...storing])
         leaderConnection.close()
         routes.close()
       })()

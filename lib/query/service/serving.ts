@@ -9,6 +9,7 @@ import { LiveHub } from '../../live'
 import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/operator'
 import type { RecordReader } from '../../store/store'
+import type { ServerStores } from '../../store/threads/serverStores'
 import type { AuditWebhook, EtcdNow, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
@@ -18,6 +19,8 @@ import { RequestCounts } from './requestCounts'
  */
 export interface ServingInput {
   readonly reader: RecordReader
+  /** Absent if the reader runs in this thread. */
+  readonly cancellable?: ServerStores['cancellable']
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
   /** Absent: this process takes no audit events. */

@@ -1,8 +1,9 @@
 import type { StreamTopic } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
+import { createMetadataClient } from '../metadata/client'
+import { createMetadataReader, type MetadataReader } from '../metadata/metadataReader'
 import type { RecordReader } from '../store'
-import { createOperatorLogReader } from './access/operatorLog'
 import { createAlertReader } from './alerts/alertReader'
 import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
@@ -40,7 +41,6 @@ import {
 import { createStatements, numberOf, textOf } from './engine/statements'
 import { createRetentionReader } from './retention/retentionReader'
 import { createThinnedState } from './retention/thinnedState'
-import { createMemberStateReader } from './samples/memberStateReader'
 import { createSeriesReader } from './samples/seriesReader'
 import { createValueAt } from './values/valueAtReader'
 import { createValueReader } from './values/valueReader'
@@ -94,23 +94,23 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
 }
 
 function createReader(db: Database, path: string, clock: Clock): RecordReader {
-  const members = createMemberStateReader(path)
+  const metadata = createMetadataClient(path)
   return Object.assign(
     madeAnew(db, () => createQueries(db)),
     {
       writeTrouble: async () => writeTroubleAt(path),
-      memberStates: members.memberStates,
+      ...createMetadataReader(metadata),
       verify: createVerify(path),
       nextCommit: createCommitWatch(db, clock),
       async close() {
-        await members.close()
+        await metadata.close()
         if (db.open) db.close()
       },
     },
   )
 }
 
-type Queries = Omit<RecordReader, 'writeTrouble' | 'memberStates' | 'verify' | 'nextCommit' | 'close'>
+type Queries = Omit<RecordReader, 'writeTrouble' | keyof MetadataReader | 'verify' | 'nextCommit' | 'close'>
 
 function createQueries(db: Database): Queries {
   const statements = createStatements(db)
@@ -150,7 +150,6 @@ function createQueries(db: Database): Queries {
     history: (cluster, key, { limit, after: position }) =>
       changes(cluster, { key }, { order: 'desc', limit, after: position }),
     ...createActivityReader({ statements, epochs, labels }),
-    ...createOperatorLogReader(statements),
     ...createRedactionReader(statements),
     ...createRetentionReader(statements),
     ...createSeriesReader(statements),

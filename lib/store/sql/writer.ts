@@ -1,5 +1,6 @@
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
+import { isOwnerGone } from '../../core/ownerName'
 import type { ClusterRef, RecordWriter, SnapshotInput } from '../store'
 import { adoptRecord, epochBody, epochColumns, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
@@ -18,7 +19,7 @@ import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createPulseWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
-import { type Database, NO_CLUSTER } from './engine/database'
+import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { madeAnew } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
@@ -114,16 +115,15 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   const agreed = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
   /**
-   * What the caches learned in a transaction that was rolled back is not true: they start anew. With `cluster`, see
-   * `immediately`.
+   * A rollback clears the caches, because they can hold its rows. For `scope`, see `Database.immediately`.
    */
-  function write<T>(work: () => T, cluster?: Pick<ClusterRef, 'id'>): T {
+  function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.immediately(() => {
         keys.begin()
         values.begin()
         return work()
-      }, cluster?.id)
+      }, scope?.id)
     } catch (error) {
       keys.forgetAll()
       labels.forgetAll()
@@ -136,7 +136,9 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     }
   }
 
-  const writeInTurn = createSharedCommits(db.engine, write)
+  const writeStatus = createSharedCommits(db.engine, (work, cluster) =>
+    write(work, cluster && { id: statusScope(cluster.id) }),
+  )
 
   /** The tally lives as long as its transaction, so that a rolled-back count is never written later. */
   function writeParts(): WriteParts {
@@ -159,8 +161,12 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       nowMs: () => agreed(clock.nowMs()),
     }),
     ensureCluster: async (name, source, demo) => write(() => ({ id: ensureCluster(name, source, demo), name })),
-    async acquire(cluster, owner, ttlMs, nowMs, isGone) {
-      const taken = await writeInTurn(() => owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone), cluster)
+    renew: (cluster, ownership, ttlMs, nowMs) =>
+      writeStatus(() => owners.renew(cluster.id, ownership, agreed(nowMs) + ttlMs), cluster),
+    async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
+      // A standby must not wait for the owner's transactions.
+      if (!owners.isAvailable(cluster.id, owner, agreed(nowMs), isGone)) return null
+      const taken = write(() => owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone), cluster)
       if (taken === null || taken.token === tokens.get(cluster.id)) return taken
       // Whoever had it meanwhile may have changed its keys, and removed some.
       if (tokens.has(cluster.id)) {
@@ -189,7 +195,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
           statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
           return numberOf(statements.raw(`SELECT count(*) FROM upkeep WHERE ${ours}`).get()?.[0])
         },
-        { id: NO_CLUSTER },
+        { id: HEARTBEAT_SCOPE },
       )
     },
     release: async (cluster, ownership) => write(() => owners.release(cluster.id, ownership), cluster),
@@ -241,20 +247,20 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       write(() => {
         owners.check(cluster.id, ownership)
         putApiResources(statements, cluster.id, rows)
-      }),
+      }, cluster),
 
     observeMembers: (cluster, states, atMs, pausedAfterMs) =>
-      writeInTurn(() => members.observe(cluster.id, states, atMs, pausedAfterMs), cluster),
-    recordLeaderChange: async (cluster, change) => write(() => members.recordLeaderChange(cluster.id, change), cluster),
+      writeStatus(() => members.observe(cluster.id, states, atMs, pausedAfterMs), cluster),
+    recordLeaderChange: (cluster, change) => writeStatus(() => members.recordLeaderChange(cluster.id, change), cluster),
     newestLeader: async (cluster) => members.newestLeader(cluster.id),
     writeSamples: (cluster, atMs, scraped, isNews) =>
-      writeInTurn(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
+      writeStatus(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
     ...createMetricImporter({ statements, samples, upkeep, pulses, write }),
     async snapshotDocument(cluster) {
       const row = statements.raw('SELECT document FROM snapshot WHERE cluster_id = ?').get(cluster.id)
       return row === undefined ? null : JSON.parse(String(row[0]))
     },
-    writeSnapshot: (cluster, snapshot) => writeInTurn(() => writeSnapshot(cluster, snapshot), cluster),
+    writeSnapshot: (cluster, snapshot) => writeStatus(() => writeSnapshot(cluster, snapshot), cluster),
     maintainSamples: upkeep.maintain,
     async maintainSummaries() {
       while (write(() => addFilters(statements))) await new Promise(setImmediate)

@@ -10,9 +10,10 @@ export interface DatabaseMonitor extends Pick<RecordReader, 'version' | 'nextCom
   isHung(): boolean
 }
 
-/** Follows commits in a thread of its own, and notices a database that accepts connections but does not respond. */
-export function monitorDatabase(thread: StoreThread, onHung: () => void): DatabaseMonitor {
+/** Follows commits through a thread, and notices a database that accepts connections but does not respond. */
+export function monitorDatabase(thread: StoreThread, onHung = () => {}): DatabaseMonitor {
   const stop = new AbortController()
+  const call = (method: string, ...args: unknown[]) => thread.call({ store: 'reader', method }, args)
   const wakers = new Set<AbortController>()
   let [version, isHung] = [0, false]
 
@@ -24,11 +25,11 @@ export function monitorDatabase(thread: StoreThread, onHung: () => void): Databa
       }, hungAfterMs)
       try {
         if (performance.now() - probedMs >= probeEveryMs) {
-          await thread.call('pulses')
+          await call('pulses')
           probedMs = performance.now()
         }
-        if (seen !== null && !stop.signal.aborted) await thread.call('nextCommit', [seen, probeEveryMs, stop.signal])
-        const now = stop.signal.aborted ? seen : await thread.call('version')
+        if (seen !== null && !stop.signal.aborted) await call('nextCommit', seen, probeEveryMs, stop.signal)
+        const now = stop.signal.aborted ? seen : await call('version')
         if (now !== seen) {
           version++
           for (const waker of wakers) waker.abort()

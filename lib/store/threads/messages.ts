@@ -2,22 +2,46 @@ import { ScopeError } from '../../core/errors'
 
 /** Messages between a store's proxy and its thread. Values use V8's serializer, which keeps Buffers and copies only their bytes. */
 
-export type StoreName = 'reader' | 'operator' | 'audit' | 'access'
+export type StoreName = 'reader' | 'writer' | 'operator' | 'audit' | 'access' | 'alerts' | 'notify'
 
-export interface Call {
-  readonly id: number
+export interface ThreadData {
+  readonly databaseUrl: string
+  /** Holds 1 while the running read should stop. A thread that waits for the database cannot receive messages. */
+  readonly cancelled: Int32Array
+}
+
+export interface Target {
+  readonly store: StoreName
   /** Null opens the store and lists its methods. */
   readonly method: string | null
-  readonly args: Uint8Array
-  /** The index of the argument that is an AbortSignal, or -1. */
-  readonly signalAt: number
   /** The user for whom the operator writes. */
   readonly actor?: string | null | undefined
 }
 
-export type Request = Call | { readonly abort: number }
+export interface Call extends Target {
+  readonly id: number
+  readonly args: Uint8Array
+  /** The index of the argument that is an AbortSignal, or -1. */
+  readonly signalAt: number
+  /** The index of the argument that is an asynchronous function, or -1. Its result is ignored. */
+  readonly callbackAt: number
+}
 
-export type Reply = { readonly id: number } & ({ readonly value: Uint8Array } | { readonly failure: Failure })
+export type Request = Call | { readonly abort: number } | { readonly resume: number } | { readonly close: number }
+
+export type Reply = { readonly id: number } & (
+  | { readonly value: Uint8Array }
+  | { readonly failure: Failure }
+  | { readonly callback: Uint8Array }
+)
+
+/** Sends the messages of one turn together. This saves wake-ups, and lets small writes share a commit. */
+export function batched<Message>(post: (messages: Message[]) => void): (message: Message) => void {
+  const queue: Message[] = []
+  return (message) => {
+    if (queue.push(message) === 1) process.nextTick(() => post(queue.splice(0)))
+  }
+}
 
 type Failure = Pick<Error, 'name' | 'message'> & Readonly<Record<string, unknown>>
 

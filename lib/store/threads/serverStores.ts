@@ -1,90 +1,90 @@
-import type { Clock } from '../../core/clock'
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { setMaxListeners } from 'node:events'
 import type { AccessStore } from '../access'
 import type { AuditStore } from '../audit'
+import { metadataReads } from '../metadata/metadataReader'
 import type { OperatorWriter } from '../operator'
-import { openAccessStore } from '../sql/access/accessStore'
-import { openOperatorWriter } from '../sql/access/operatorWriter'
-import { openAuditStore } from '../sql/audit/auditStore'
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
-import { openReader } from '../sql/reader'
 import type { RecordReader } from '../store'
 import { monitorDatabase } from './databaseMonitor'
-import type { StoreName } from './messages'
+import { type Caller, remoteReader, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
 import { ThreadPool, unavailable } from './threadPool'
 
-/** The stores of the main process. On PostgreSQL they run in threads (ADR 0025). */
+/** The stores of the main process, which run in threads (ADR 0025). */
 export interface ServerStores {
   readonly reader: RecordReader
+  /** Cancels the history reads of `work` when the signal aborts or the deadline passes. */
+  cancellable<T>(signal: AbortSignal, deadlineMs: number | null, work: () => Promise<T>): Promise<T>
   /** Only a process that serves the API opens these. */
   openForWeb(): Promise<{ operator: OperatorWriter; audit: AuditStore; access: AccessStore }>
   close(): Promise<void>
 }
 
-const maxThreads: Readonly<Record<StoreName, number>> = { reader: 8, access: 2, operator: 1, audit: 1 }
+/** PostgreSQL's threads mostly wait for the network. SQLite's are bound by CPU. */
+const maxThreads = { postgresql: 8, sqlite: 4 }
+const prismaReads = new Set<string | null>(metadataReads)
 
-export async function openServerStores(options: { databaseUrl: string; clock: Clock }): Promise<ServerStores> {
-  const opened: { close(): Promise<void> }[] = []
-  const kept = <Store extends (typeof opened)[number]>(store: Store) => {
-    opened.push(store)
-    return store
-  }
-  const close = async () => void (await Promise.all(opened.splice(0).map((store) => store.close())))
-  try {
-    if (isPostgres(options.databaseUrl)) return { ...(await inThreads(options.databaseUrl, kept)), close }
-    const openForWeb = async () => ({
-      operator: kept(await openOperatorWriter(options)),
-      audit: kept(await openAuditStore(options)),
-      access: kept(await openAccessStore(options)),
-    })
-    return { reader: kept(await openReader(options)), openForWeb, close }
-  } catch (error) {
-    await close()
-    throw error
-  }
-}
-
-async function inThreads(
-  databaseUrl: string,
-  kept: <Store extends { close(): Promise<void> }>(store: Store) => Store,
-): Promise<Omit<ServerStores, 'close'>> {
-  const pools: ThreadPool[] = []
-  const hung = () => unavailable('The database is not responding.')
-  const monitor = kept(
-    monitorDatabase(new StoreThread({ name: 'reader', databaseUrl }), () => {
-      for (const pool of pools) pool.rejectAll(hung())
-    }),
+export function openServerStores({ databaseUrl }: { databaseUrl: string }): Promise<ServerStores> {
+  const pool = new ThreadPool(
+    () => new StoreThread(databaseUrl),
+    maxThreads[isPostgres(databaseUrl) ? 'postgresql' : 'sqlite'],
   )
+  // Prisma's calls do not block each other, so they share the monitor's thread.
+  const shared = new StoreThread(databaseUrl)
+  const waiting = new Set<(error: unknown) => void>()
+  const hung = () => unavailable('The database is not responding.')
+  const monitor = monitorDatabase(shared, () => {
+    pool.rejectAll(hung())
+    for (const reject of waiting) reject(hung())
+  })
+  const requests = new AsyncLocalStorage<AbortSignal>()
 
-  /** Returns a function that builds the store's proxy, for an actor if the store has one. */
-  async function open<Store>(name: StoreName) {
-    const pool = kept(new ThreadPool(() => new StoreThread({ name, databaseUrl }), maxThreads[name]))
-    pools.push(pool)
-    const methods = (await pool.call(null)) as string[]
-    const proxy =
-      (method: string, actor?: string | null) =>
-      async (...args: unknown[]) => {
-        if (monitor.isHung()) throw hung()
-        return pool.call(method, args, actor)
-      }
-    return (actor?: string | null) =>
-      ({
-        ...Object.fromEntries(methods.map((method) => [method, proxy(method, actor)])),
-        close: () => pool.close(),
-      }) as Store
-  }
-
-  const { version, nextCommit } = monitor
-  return {
-    reader: { ...(await open<RecordReader>('reader'))(), engine: 'postgresql', version, nextCommit },
-    async openForWeb() {
-      const [operator, audit, access] = await Promise.all([
-        open<OperatorWriter>('operator'),
-        open<AuditStore>('audit'),
-        open<AccessStore>('access'),
-      ])
-      const operatorAs = (actor?: string | null): OperatorWriter => ({ ...operator(actor), as: operatorAs })
-      return { operator: operatorAs(), audit: audit(), access: access() }
+  const caller: Caller = {
+    async call(target, args) {
+      if (monitor.isHung()) throw hung()
+      if (target.store === 'audit') return pool.call(target, args)
+      if (target.store === 'reader' && !prismaReads.has(target.method))
+        return pool.call(target, args, requests.getStore())
+      return new Promise((resolve, reject) => {
+        waiting.add(reject)
+        void shared
+          .call(target, args)
+          .then(resolve, reject)
+          .finally(() => waiting.delete(reject))
+      })
     },
   }
+
+  const cancellable: ServerStores['cancellable'] = async (signal, deadlineMs, work) => {
+    const own = new AbortController()
+    setMaxListeners(0, own.signal)
+    const cancel = () => own.abort(unavailable('The client closed the request.'))
+    const expire = () =>
+      own.abort(unavailable(`The query took more than ${Number(deadlineMs) / 1_000} seconds. Narrow it or try again.`))
+    const timer = deadlineMs === null ? undefined : setTimeout(expire, deadlineMs)
+    signal.addEventListener('abort', cancel)
+    try {
+      return await requests.run(own.signal, work)
+    } finally {
+      clearTimeout(timer)
+      signal.removeEventListener('abort', cancel)
+    }
+  }
+
+  async function openForWeb() {
+    const [operator, audit, access] = await Promise.all([
+      remoteStore<OperatorWriter>(databaseUrl, 'operator', caller),
+      remoteStore<AuditStore>(databaseUrl, 'audit', caller),
+      remoteStore<AccessStore>(databaseUrl, 'access', caller),
+    ])
+    const operatorAs = (actor?: string | null): OperatorWriter => ({ ...operator(actor), as: operatorAs })
+    return { operator: operatorAs(), audit: audit(), access: access() }
+  }
+
+  return withThreads([pool, monitor], async () => ({
+    reader: await remoteReader(databaseUrl, caller, monitor),
+    cancellable,
+    openForWeb,
+  }))
 }

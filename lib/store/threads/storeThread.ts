@@ -2,52 +2,91 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import { bundleFile } from '../sql/engine/bundleFile'
-import { errorOf, type Reply, type Request, type StoreName } from './messages'
+import { batched, errorOf, type Reply, type Request, type Target, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
 
-/** One store in a thread of its own. The thread starts with the first call, and again after it has failed. */
+interface Waiting {
+  resolve(value: unknown): void
+  reject(error: unknown): void
+  readonly callback?: ((value: unknown) => Promise<unknown>) | undefined
+}
+
+/** A thread that runs store methods. It starts with the first call, and again after it has failed. */
 export class StoreThread {
   #worker: Worker | null = null
   #lastId = 0
-  readonly #waiting = new Map<number, { resolve(value: unknown): void; reject(error: unknown): void }>()
+  #isClosed = false
+  readonly #waiting = new Map<number, Waiting>()
+  readonly #cancelled = new Int32Array(new SharedArrayBuffer(4))
+  readonly #send = batched<Request>((requests) => {
+    if (!this.#isClosed) this.#worker ??= this.#start()
+    this.#worker?.postMessage(requests)
+  })
 
-  constructor(private readonly workerData: { readonly name: StoreName; readonly databaseUrl: string }) {}
+  constructor(private readonly databaseUrl: string) {}
 
-  call(method: string | null, args: readonly unknown[] = [], actor?: string | null): Promise<unknown> {
+  call(target: Target, args: readonly unknown[] = []): Promise<unknown> {
     const id = ++this.#lastId
     const signal = args.find((arg) => arg instanceof AbortSignal)
+    const callback = args.find((arg) => typeof arg === 'function') as Waiting['callback']
     const abort = () => this.#send({ abort: id })
     return new Promise((resolve, reject) => {
-      const plain = serialize(args.map((arg) => (arg === signal ? undefined : arg)))
-      this.#send({ id, method, args: plain, signalAt: signal ? args.indexOf(signal) : -1, actor })
-      this.#waiting.set(id, { resolve, reject })
+      if (this.#isClosed) throw new TypeError('The database connection is closed.')
+      this.#send({
+        ...target,
+        id,
+        args: serialize(args.map((arg) => (arg === signal || arg === callback ? undefined : arg))),
+        signalAt: signal ? args.indexOf(signal) : -1,
+        callbackAt: callback ? args.indexOf(callback) : -1,
+      })
+      this.#waiting.set(id, { resolve, reject, callback })
       if (signal?.aborted) abort()
       signal?.addEventListener('abort', abort)
     }).finally(() => signal?.removeEventListener('abort', abort))
   }
 
+  /** While this is set, every read in the thread fails at its next statement. */
+  setCancelled(isCancelled: boolean): void {
+    Atomics.store(this.#cancelled, 0, Number(isCancelled))
+  }
+
   /** Does not wait for a database that hangs. */
   async close(): Promise<void> {
     const worker = this.#worker
+    this.#isClosed = true
     if (worker === null) return
-    await Promise.race([this.call('close').catch(() => undefined), sleep(closeWithinMs, undefined, { ref: false })])
+    const id = ++this.#lastId
+    const closed = new Promise((resolve) => this.#waiting.set(id, { resolve, reject: resolve }))
+    this.#send({ close: id })
+    await Promise.race([closed, sleep(closeWithinMs, undefined, { ref: false })])
     await worker.terminate()
   }
 
-  #send(request: Request): void {
-    this.#worker ??= this.#start()
-    this.#worker.postMessage(request)
+  #receive(reply: Reply): void {
+    const { id } = reply
+    const waiting = this.#waiting.get(id)
+    if ('callback' in reply) {
+      void waiting
+        ?.callback?.(deserialize(reply.callback))
+        .catch((error: unknown) => {
+          waiting.reject(error)
+          this.#send({ abort: id })
+        })
+        .then(() => this.#send({ resume: id }))
+      return
+    }
+    this.#waiting.delete(id)
+    if ('value' in reply) waiting?.resolve(deserialize(reply.value))
+    else waiting?.reject(errorOf(reply.failure))
   }
 
   #start(): Worker {
     let cause: unknown = new Error('The database thread has stopped.')
-    return new Worker(bundleFile('store.js'), { workerData: this.workerData })
-      .on('message', (reply: Reply) => {
-        const waiting = this.#waiting.get(reply.id)
-        this.#waiting.delete(reply.id)
-        if ('value' in reply) waiting?.resolve(deserialize(reply.value))
-        else waiting?.reject(errorOf(reply.failure))
+    const workerData: ThreadData = { databaseUrl: this.databaseUrl, cancelled: this.#cancelled }
+    return new Worker(bundleFile('store.js'), { workerData })
+      .on('message', (replies: Reply[]) => {
+        for (const reply of replies) this.#receive(reply)
       })
       .on('error', (error) => {
         cause = error

@@ -1,11 +1,15 @@
 import { ScopeError } from '../../core/errors'
+import type { Target } from './messages'
 import type { StoreThread } from './storeThread'
 
-type Thread = Pick<StoreThread, 'call' | 'close'>
+type Thread = Pick<StoreThread, 'call' | 'setCancelled' | 'close'>
 
 interface Job {
-  run(thread: Thread): Promise<void>
-  reject(error: unknown): void
+  readonly target: Target
+  readonly signal: AbortSignal | undefined
+  readonly calls: { args: readonly unknown[]; resolve(value: unknown): void; reject(error: unknown): void }[]
+  thread?: Thread
+  end(): void
 }
 
 const maxQueued = 2_000
@@ -15,13 +19,15 @@ const idleMs = 120_000
 
 export const unavailable = (message: string) => new ScopeError('UNREACHABLE', message, { detail: { retryAfterS: 5 } })
 
-/** Runs one call at a time in each thread, so that a call that waits for the database delays no other. */
+/** Runs one job at a time in each thread, so that a job that waits for the database delays no other. */
 export class ThreadPool {
   readonly #all = new Set<Thread>()
   /** The most recently used thread is last. It has the warmest caches. */
   readonly #idle: { readonly thread: Thread; readonly sinceMs: number }[] = []
   readonly #queue: Job[] = []
   readonly #running = new Set<Job>()
+  /** Calls of one method in the same turn join this job. The reader can then combine their queries. */
+  #gathering: Job | null = null
   #growing: NodeJS.Timeout | null = null
   #isStarting = false
   #isClosed = false
@@ -35,20 +41,23 @@ export class ThreadPool {
     this.#idle.push({ thread: first, sinceMs: performance.now() })
   }
 
-  call(method: string | null, args: readonly unknown[] = [], actor?: string | null): Promise<unknown> {
-    if (this.#isClosed) return Promise.reject(unavailable('The database connection is closed.'))
-    if (this.#queue.length >= maxQueued)
-      return Promise.reject(unavailable('Too many requests are waiting for the database.'))
+  /** `signal` cancels the call, whether it is queued or running. Pass one only for reads. */
+  call(target: Target, args: readonly unknown[] = [], signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const run = (thread: Thread) => thread.call(method, args, actor).then(resolve, reject)
-      this.#queue.push({ run, reject })
-      this.#dispatch()
+      signal?.throwIfAborted()
+      if (this.#isClosed) throw unavailable('The database connection is closed.')
+      if (this.#queue.length >= maxQueued) throw unavailable('Too many requests are waiting for the database.')
+      const last = this.#gathering
+      const joins =
+        last?.target.store === target.store && last.target.method === target.method && last.signal === signal
+      const job = last !== null && joins ? last : this.#enqueue(target, signal)
+      job.calls.push({ args, resolve, reject })
     })
   }
 
   /** A thread with a running call stays busy until the database responds. */
   rejectAll(error: unknown): void {
-    for (const job of [...this.#queue.splice(0), ...this.#running]) job.reject(error)
+    for (const job of [...this.#queue, ...this.#running]) this.#reject(job, error)
   }
 
   async close(): Promise<void> {
@@ -57,14 +66,30 @@ export class ThreadPool {
     await Promise.all([...this.#all].map((thread) => thread.close()))
   }
 
+  #enqueue(target: Target, signal: AbortSignal | undefined): Job {
+    const cancel = () => {
+      job.thread?.setCancelled(true)
+      this.#reject(job, signal?.reason)
+    }
+    const job: Job = { target, signal, calls: [], end: () => signal?.removeEventListener('abort', cancel) }
+    signal?.addEventListener('abort', cancel)
+    this.#queue.push(job)
+    this.#gathering = job
+    process.nextTick(() => this.#dispatch())
+    return job
+  }
+
+  #reject(job: Job, error: unknown): void {
+    if (this.#gathering === job) this.#gathering = null
+    if (job.thread === undefined) this.#queue.splice(this.#queue.indexOf(job), 1)
+    job.end()
+    for (const { reject } of job.calls) reject(error)
+  }
+
   #dispatch(): void {
+    this.#gathering = null
     while (this.#queue.length > 0 && this.#idle.length > 0) {
-      const [job, { thread }] = [this.#queue.shift() as Job, this.#idle.pop() as { thread: Thread }]
-      this.#running.add(job)
-      void job.run(thread).then(() => {
-        this.#running.delete(job)
-        this.#release(thread)
-      })
+      void this.#run(this.#queue.shift() as Job, (this.#idle.pop() as { thread: Thread }).thread)
     }
     if (this.#queue.length === 0 || this.#all.size >= this.maxThreads || this.#isStarting) return
     this.#growing ??= setTimeout(() => {
@@ -73,13 +98,23 @@ export class ThreadPool {
     }, growAfterMs).unref()
   }
 
+  async #run(job: Job, thread: Thread): Promise<void> {
+    job.thread = thread
+    this.#running.add(job)
+    await Promise.all(job.calls.map(({ args, resolve, reject }) => thread.call(job.target, args).then(resolve, reject)))
+    job.end()
+    thread.setCancelled(false)
+    this.#running.delete(job)
+    this.#release(thread)
+  }
+
   async #grow(): Promise<void> {
     if (this.#isClosed) return
     const thread = this.create()
     this.#all.add(thread)
     this.#isStarting = true
     // If it cannot connect, its first call tries again and reports the error.
-    await thread.call(null).catch(() => undefined)
+    await thread.call({ store: 'reader', method: null }).catch(() => undefined)
     this.#isStarting = false
     this.#release(thread)
   }

@@ -1,6 +1,9 @@
+import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { ScopeError } from '@/lib/core/errors'
+import { ownerName } from '@/lib/core/ownerName'
 import type { AlertStore } from '@/lib/store'
+import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { change } from '../store/recordFixture'
 import { engineHarness, intervalMs, rule } from './engineHarness'
 
@@ -84,11 +87,14 @@ describe('the engine', () => {
 
   it('whose process is known to be gone is replaced at once', async () => {
     const h = await engineHarness()
-    const first = h.start()
+    const { pid } = spawnSync('true')
+    const first = h.start({ owner: ownerName().replace(`:${process.pid}:`, `:${pid}:`) })
     await h.clock.advance(1_000)
     await first.die()
-    h.start({ owner: 'two', gone: ['one'] })
+    h.measured = down
+    h.start({ owner: 'two' })
     await h.clock.advance(100)
+    expect(await h.steps()).toEqual(['pending a'])
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
   })
 
@@ -100,22 +106,35 @@ describe('the engine', () => {
     h.measured = down
     await h.clock.advance(20_000)
     expect(await h.steps()).toEqual(['pending a', 'firing a'])
-    expect(second.told).toEqual(['another process is evaluating alert rules, standing by'])
+    expect(second.told).toEqual(['another process is sending notifications, standing by'])
     await first.end()
     await h.clock.advance(5_000)
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
+  })
+
+  it('evaluates a cluster that only its own configuration lists, while another one coordinates', async () => {
+    const h = await engineHarness()
+    h.start({ clusters: ['prod'] })
+    await h.clock.advance(100)
+    h.start({ owner: 'two', clusters: ['prod', 'lab'] })
+    h.measured = down
+    await h.clock.advance(20_000)
+    const open = await h.store.openAlerts()
+    expect(open.map(({ cluster, phase }) => `${cluster.name} ${phase}`).sort()).toEqual(['lab firing', 'prod firing'])
+    expect(await h.steps()).toEqual(['pending a', 'pending a', 'firing a', 'firing a'])
   })
 
   it('that lost its lease writes nothing more', async () => {
     const h = await engineHarness()
     const first = h.start()
     await h.clock.advance(1_000)
-    const taken = await h.store.acquireAlerts('intruder', 3_600_000, () => true)
+    const db = openForWriting(h.record.path)
+    db.exec("UPDATE alert_lease SET owner = 'intruder', expires_ms = expires_ms + 3600000")
+    db.close()
     h.measured = down
     await h.clock.advance(20_000)
-    expect(taken).not.toBeNull()
     expect(await h.steps()).toEqual([])
-    expect(first.told).toContain('another process is evaluating alert rules, standing by')
+    expect(first.told).toEqual([])
   })
 
   it('whose write failed does the same round again: each step is stored once, the failure told once', async () => {

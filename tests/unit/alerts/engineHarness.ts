@@ -38,7 +38,6 @@ interface StartOptions {
   builtins?: readonly AlertRuleInput[]
   settingsRules?: readonly AlertRuleInput[]
   clusters?: readonly string[]
-  gone?: readonly string[]
 }
 
 export const intervalMs = 5_000
@@ -63,6 +62,8 @@ export async function engineHarness(): Promise<EngineHarness> {
   onTestFinished(() => store.close())
   onTestFinished(() => operator.close())
   await record.writer.ensureCluster('lab', 'etcd', false)
+  // Prisma loads in real time, which the fake clock does not wait for.
+  await record.reader.alertRules()
   const rows = await record.reader.clusters()
   const nextCommit = (_seen: number, ms: number, signal: AbortSignal) => clock.sleep(Math.min(ms, 20), signal)
   const reader = { ...record.reader, clusters: async () => rows, nextCommit }
@@ -90,7 +91,6 @@ export async function engineHarness(): Promise<EngineHarness> {
         clock,
         signal: abort.signal,
         owner: options.owner ?? 'one',
-        isOwnerGone: (owner) => options.gone?.includes(owner) ?? false,
         clusters: options.clusters ?? ['prod'],
         builtins: options.builtins ?? [rule()],
         settingsRules: options.settingsRules ?? [],

@@ -52,7 +52,7 @@ beforeAll(async () => {
     await writer.append({ cluster, epoch: 1, ownership, changes: scenario, through: 12n })
   }
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
-  const store = await openAccessStore({ databaseUrl, clock: systemClock })
+  const store = await openAccessStore({ databaseUrl })
   const silence = { author: 'ada', reason: 'night in prod', startsMs: 0, endsMs: Date.now() + 1e7, createdMs: 0 }
   const ofProd = [{ name: 'cluster', op: '=', value: 'prod' }] as const
   await operator.saveSilence({ ...silence, id: 'silence-prod', matchers: ofProd, updatedMs: 0 })

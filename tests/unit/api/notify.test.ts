@@ -5,6 +5,7 @@ import { type Channel, channelInput, type EndpointName, endpoints, type Problem,
 import { systemClock } from '@/lib/core/clock'
 import { provideServing } from '@/lib/query/service/serving'
 import { type AlertInput, openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
+import { openForReading } from '@/lib/store/sql/engine/openDatabase'
 import { noChannels, openToAll } from '../../support/fakeOperator'
 import { startHttpReceiver } from '../../support/httpReceiver'
 import { startSmtpSink } from '../../support/smtpSink'
@@ -15,14 +16,14 @@ import { ask } from './routes'
 
 const nowMs = Date.now()
 const undo: (() => Promise<void> | void)[] = []
-let folder = ''
+let databaseUrl = ''
 /** Everything that any route has answered. */
 let answered = ''
 
 beforeAll(async () => {
   const record = await openTemporaryStore()
-  const { databaseUrl, reader } = record
-  folder = dirname(databaseUrl.slice('file:'.length))
+  const { reader } = record
+  databaseUrl = record.databaseUrl
   const prod = await record.writer.ensureCluster('prod', 'etcd', false)
   const store = await openAlertStore({ databaseUrl, clock: systemClock })
   const outbox = await openNotifyStore({ databaseUrl, clock: systemClock })
@@ -108,6 +109,18 @@ async function refusal(name: EndpointName, options: Parameters<typeof ask>[2]): 
 }
 
 const hook = (url: string, more: Record<string, unknown> = {}) => ({ kind: 'webhook', url, ...more })
+
+/** The database's files, or on PostgreSQL the rows of every table. */
+function storedTexts(): string[] {
+  if (databaseUrl.startsWith('file:')) {
+    const folder = dirname(databaseUrl.slice('file:'.length))
+    return readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'))
+  }
+  const db = openForReading(databaseUrl)
+  onTestFinished(() => db.close())
+  const cells = db.tables().flatMap(({ table }) => db.prepare(`SELECT * FROM "${table}"`).all().flat())
+  return cells.map((cell) => (cell instanceof Uint8Array ? Buffer.from(cell).toString('latin1') : String(cell)))
+}
 
 describe('channels', () => {
   it('are created, read, changed and deleted; those of the settings file only read', async () => {
@@ -240,7 +253,7 @@ describe('channels', () => {
     }
     await answer('channels')
     expect(sink.mails[0]?.login).toBe(':u:canary-password')
-    const files = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'latin1'))
+    const files = storedTexts()
     expect(files.join('')).toContain('canary 0') // the names are there, so this is the right place to look
     for (const [where, text] of Object.entries({ files: files.join(''), answered, log: logged.join('') })) {
       expect(/canary-\w+/.exec(text)?.[0], where).toBeUndefined()

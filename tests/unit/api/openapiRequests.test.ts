@@ -30,7 +30,7 @@ beforeAll(async () => {
   await record.derive()
   const { databaseUrl, reader } = record
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
-  const store = await openAccessStore({ databaseUrl, clock: systemClock })
+  const store = await openAccessStore({ databaseUrl })
   const access = createAccess({ store, operator, clock: systemClock, settings: accessSettings(), log: () => {} })
   const withdraw = provideServing({
     access,

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@/lib/core/clock'
 import { type ChangeInput, openReader, openWriter, type RecordReader, type RecordWriter } from '@/lib/store'
+import { createDatabase } from '../../support/postgresServer'
 
-/** A real database in a folder of its own. */
+/** A new database: on PostgreSQL after `usePostgresql`, otherwise a SQLite file. */
 export async function openTemporaryStore(): Promise<{
   writer: RecordWriter
   reader: RecordReader
@@ -12,7 +13,8 @@ export async function openTemporaryStore(): Promise<{
   close: () => Promise<void>
 }> {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-api-'))
-  const databaseUrl = `file:${join(folder, 'record.db')}`
+  const { ETCDSCOPE_TEST_POSTGRESQL: server, ETCDSCOPE_TEST_TEMPLATE: template } = process.env
+  const databaseUrl = server ? await createDatabase(server, template) : `file:${join(folder, 'record.db')}`
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   return {

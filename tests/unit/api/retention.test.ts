@@ -130,7 +130,10 @@ describe('retention over HTTP', () => {
     const answer = await answerOf('about')
     expect(answer).toMatchObject({
       version: '1.0.0',
-      store: { engine: 'sqlite', location: 'file:/var/lib/etcdscope.db' },
+      store: {
+        engine: process.env.ETCDSCOPE_TEST_POSTGRESQL ? 'postgresql' : 'sqlite',
+        location: 'file:/var/lib/etcdscope.db',
+      },
       clusters: [{ name: 'prod', endpoints: ['https://10.0.0.1:2379'], tls: true }],
     })
   })

@@ -24,7 +24,7 @@ beforeEach(async () => {
   const opened = await openTemporaryStore()
   databaseUrl = opened.databaseUrl
   operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
-  store = await openAccessStore({ databaseUrl, clock: systemClock })
+  store = await openAccessStore({ databaseUrl })
   const access = createAccess({
     store,
     operator,
@@ -172,7 +172,7 @@ describe('a session', () => {
   it('goes on while nothing can be written', async () => {
     const admin = await signedIn('ada', 'admin')
     const tables = openTables(databaseUrl)
-    tables.exec('BEGIN IMMEDIATE')
+    tables.exec(databaseUrl.startsWith('file:') ? 'BEGIN IMMEDIATE' : 'BEGIN; LOCK TABLE session IN EXCLUSIVE MODE')
     pass(2 * minuteMs)
     expect(await admin.who()).toBe('ada')
     tables.exec('ROLLBACK')

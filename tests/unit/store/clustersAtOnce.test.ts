@@ -79,7 +79,7 @@ it('a transaction of one cluster holds up its own alone, and one of the whole re
     one.close()
     other.close()
   })
-  other.waitAtMost(20)
+  other.exec(isServer ? 'SET lock_timeout = 20' : 'PRAGMA busy_timeout = 20')
   const isFree = (cluster?: number): boolean => {
     try {
       other.immediately(() => other.prepare('SELECT 1').get(), cluster)

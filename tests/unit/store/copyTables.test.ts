@@ -31,7 +31,6 @@ function watched(db: Database, mostChanges: number) {
         get: (...values) => statement.get(...values),
         all: (...values) => statement.all(...values),
         iterate: (...values) => statement.iterate(...values),
-        columns: () => statement.columns(),
         run(...values) {
           inserted.set(table, (inserted.get(table) ?? 0) + 1)
           if (table === 'change' && (inserted.get(table) ?? 0) > mostChanges) throw new Error('the cable was pulled')

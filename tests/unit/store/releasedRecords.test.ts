@@ -114,7 +114,7 @@ describe('a record that a released version wrote', () => {
       const key = readFileSync(path.join(folder, 'channels.key'))
       expect(await loadChannels(reader, [key], [])).toMatchObject(expected.channels)
 
-      const access = await openAccessStore({ databaseUrl, clock: systemClock })
+      const access = await openAccessStore({ databaseUrl })
       onTestFinished(() => access.close())
       expect((await access.users()).map(({ name }) => name)).toEqual(expected.users)
 

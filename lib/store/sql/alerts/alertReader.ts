@@ -1,9 +1,10 @@
-import type { AlertFilter, AlertReader, AlertRuleRow } from '../../alerts'
+import type { AlertFilter, AlertReader } from '../../alerts'
+import type { MetadataReader } from '../../metadata/metadataReader'
 import { numberOf, numberOrNull, type Statements, textOf, textOrNull } from '../engine/statements'
 import { alertOfRow, selectAlerts, selectSteps, stepOfRow } from './alertRows'
 
 /** Alerts, their history and the rules, for screens and for notifications. */
-export function createAlertReader(statements: Statements): AlertReader {
+export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
   return {
     async alerts(filter, { limit, after }) {
       const { where, values } = filterOf(filter)
@@ -55,17 +56,6 @@ export function createAlertReader(statements: Statements): AlertReader {
     },
     alertStepsAfter: async (seq, limit) =>
       statements.big(`${selectSteps} WHERE step.seq > ? ORDER BY step.seq LIMIT ?`).all(seq, limit).map(stepOfRow),
-    async alertRules() {
-      return statements
-        .raw('SELECT id, name, source, document, updated_ms FROM alert_rule ORDER BY name, source')
-        .all()
-        .flatMap((row) => {
-          const source = sources.find((known) => known === row[2])
-          if (source === undefined) return []
-          const document: unknown = JSON.parse(textOf(row[3]))
-          return [{ id: textOf(row[0]), name: textOf(row[1]), source, document, updatedMs: numberOf(row[4]) }]
-        })
-    },
     async alertEngine() {
       const row = statements.raw('SELECT owner, rules_revision, evaluated_ms, error FROM alert_engine').get()
       if (row === undefined) return { owner: null, rulesRevision: 0, evaluatedMs: null, error: null }
@@ -76,21 +66,8 @@ export function createAlertReader(statements: Statements): AlertReader {
         error: textOrNull(row[3]),
       }
     },
-    async ruleFaults() {
-      return statements
-        .raw('SELECT rule_id, cluster_id, error, since_ms FROM alert_rule_fault')
-        .all()
-        .map((row) => ({
-          ruleId: textOf(row[0]),
-          clusterId: numberOf(row[1]),
-          error: textOf(row[2]),
-          sinceMs: numberOf(row[3]),
-        }))
-    },
   }
 }
-
-const sources: readonly AlertRuleRow['source'][] = ['builtin', 'database', 'settings']
 
 function filterOf({ within, phases, clusterId, rule, severity }: AlertFilter): {
   where: string[]

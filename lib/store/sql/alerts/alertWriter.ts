@@ -1,16 +1,20 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { AlertWriter } from '../../alerts'
+import { isOwnerGone } from '@/lib/core/ownerName'
+import type { AlertLease, AlertWriter } from '../../alerts'
+import type { Ownership } from '../../identity'
 import type { OperatorParts } from '../access/operatorParts'
-import type { PulseWriter } from '../clusters/pulses'
-import { NO_CLUSTER } from '../engine/database'
-import { bigOf, numberOf, type Statements, textOf } from '../engine/statements'
+import { METADATA_SCOPE } from '../engine/database'
+import { bigOf, numberOf, textOf } from '../engine/statements'
+import { createShareAlerts } from './alertLeases'
 import { cellsOf, openAlertOfRow, selectOpen, upsertAlert } from './alertRows'
 
 /** Alerts dropped in one transaction: bounds the time for which other writers wait. */
 const droppedAtOnce = 500
 
 /** The engine's writes, each one transaction. */
-export function createAlertWriter({ statements, pulses, clock, leaseMs, write }: OperatorParts): AlertWriter {
+export function createAlertWriter(parts: OperatorParts): AlertWriter {
+  const { statements, pulses, clock, leaseMs } = parts
+  const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
   const lease = statements.big('SELECT owner, token, expires_ms FROM alert_engine')
 
   const held = () => {
@@ -18,14 +22,20 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
     if (row === undefined) throw new ScopeError('INTERNAL', 'The alert engine row is missing from the database.')
     return { owner: textOf(row[0]), token: bigOf(row[1]), expiresMs: numberOf(row[2]) }
   }
-  const check = (ownership: { owner: string; token: bigint }) => {
+  const clusterLease = statements.raw('SELECT 1 FROM alert_lease WHERE cluster_id = ? AND owner = ? AND token = ?')
+  const holds = (ownership: Ownership | AlertLease) => {
+    if ('clusterId' in ownership)
+      return clusterLease.get(ownership.clusterId, ownership.owner, ownership.token) !== undefined
     const { owner, token } = held()
-    if (owner === ownership.owner && token === ownership.token) return
+    return owner === ownership.owner && token === ownership.token
+  }
+  const check = (ownership: Ownership | AlertLease) => {
+    if (holds(ownership)) return
     throw new ScopeError('NOT_OWNER', 'Another process has taken over alert rule evaluation.')
   }
 
   return {
-    acquireAlerts: async (owner, ttlMs, isGone = () => false) =>
+    acquireAlerts: async (owner, ttlMs, isGone = isOwnerGone) =>
       write(() => {
         const nowMs = leaseMs()
         const last = held()
@@ -34,15 +44,19 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         const token = mine ? last.token : last.token + 1n
         statements.run('UPDATE alert_engine SET owner = ?, token = ?, expires_ms = ?').run(owner, token, nowMs + ttlMs)
         return { owner, token }
-      }, NO_CLUSTER),
+      }),
     releaseAlerts: async (ownership) =>
       void write(() =>
         statements
           .run(`UPDATE alert_engine SET owner = '', expires_ms = 0 WHERE owner = ? AND token = ?`)
           .run(ownership.owner, ownership.token),
       ),
-    openAlerts: async () =>
-      statements.big(`${selectOpen} ORDER BY alert.active_ms, alert.id`).all().map(openAlertOfRow),
+    shareAlerts: createShareAlerts(parts),
+    openAlerts: async (clusterId) =>
+      statements
+        .big(`${selectOpen} AND alert.cluster_id = coalesce(?, alert.cluster_id) ORDER BY alert.active_ms, alert.id`)
+        .all(clusterId ?? null)
+        .map(openAlertOfRow),
 
     writeEvaluation: async (ownership, { alerts, steps, faults }) =>
       write(() => {
@@ -54,7 +68,8 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
             .run(alertId, kind, atMs, value, summary)
         }
         if (faults !== null) {
-          statements.run('DELETE FROM alert_rule_fault').run()
+          const clusterId = 'clusterId' in ownership ? ownership.clusterId : null
+          statements.run('DELETE FROM alert_rule_fault WHERE cluster_id = coalesce(?, cluster_id)').run(clusterId)
           const insert = statements.run('INSERT INTO alert_rule_fault VALUES (?, ?, ?, ?)')
           for (const fault of faults) insert.run(fault.ruleId, fault.clusterId, fault.error, fault.sinceMs)
         }
@@ -68,7 +83,7 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         statements
           .run('UPDATE alert_engine SET evaluated_ms = ?, error = ?, expires_ms = coalesce(?, expires_ms)')
           .run(evaluatedMs, error, expiresMs)
-      }, NO_CLUSTER),
+      }),
 
     replaceSettingsRules: async (ownership, rules) =>
       write(() => {
@@ -81,7 +96,8 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         statements.run(`DELETE FROM alert_rule WHERE source = 'settings'`).run()
         const insert = statements.run(`INSERT INTO alert_rule VALUES (?, ?, 'settings', ?, ?)`)
         for (const [id, name, document] of wanted) insert.run(id, name, document, clock.nowMs())
-        announceRules(statements, pulses)
+        statements.run('UPDATE alert_engine SET rules_revision = rules_revision + 1').run()
+        pulses.bumpAll('alerts')
       }),
 
     dropAlerts: async (ownership, { resolvedMs, cancelledMs }) =>
@@ -102,10 +118,4 @@ export function createAlertWriter({ statements, pulses, clock, leaseMs, write }:
         return ids.length
       }),
   }
-}
-
-/** Rules belong to no cluster; every screen that shows one must hear of it. */
-export function announceRules(statements: Statements, pulses: PulseWriter): void {
-  statements.run('UPDATE alert_engine SET rules_revision = rules_revision + 1').run()
-  for (const [id] of statements.raw('SELECT id FROM cluster').all()) pulses.bump(numberOf(id), 'alerts')
 }

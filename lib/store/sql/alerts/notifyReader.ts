@@ -1,38 +1,10 @@
-import { labelMatcher } from '@/lib/contract'
-import type { ChannelRow, NotificationState, NotifyReader, SilenceRow } from '../../notify'
-import { bytesOf, numberOf, numberOrNull, type Row, type Statements, textOf, textOrNull } from '../engine/statements'
+import type { MetadataReader } from '../../metadata/metadataReader'
+import type { NotificationState, NotifyReader } from '../../notify'
+import { numberOf, type Statements, textOf } from '../engine/statements'
 
-/** Silences, channels and what was sent, for screens and for notifications. */
-export function createNotifyReader(statements: Statements): NotifyReader {
-  const silenceColumns = 'id, matchers, author, reason, starts_ms, ends_ms, created_ms, updated_ms'
-  const channelColumns = 'id, name, document, sealed, created_ms, updated_ms'
+/** Reads the notification outbox. */
+export function createNotifyReader(statements: Statements): Omit<NotifyReader, keyof MetadataReader> {
   return {
-    silences: async (endsAfterMs) =>
-      statements
-        .raw(`SELECT ${silenceColumns} FROM silence WHERE ends_ms > ? ORDER BY ends_ms DESC, id`)
-        .all(endsAfterMs)
-        .flatMap(silenceOf),
-    async silence(id) {
-      const row = statements.raw(`SELECT ${silenceColumns} FROM silence WHERE id = ?`).get(id)
-      return row === undefined ? null : (silenceOf(row)[0] ?? null)
-    },
-    channels: async () => statements.raw(`SELECT ${channelColumns} FROM channel ORDER BY name`).all().map(channelOf),
-    async channel(id) {
-      const row = statements.raw(`SELECT ${channelColumns} FROM channel WHERE id = ?`).get(id)
-      return row === undefined ? null : channelOf(row)
-    },
-    channelHealth: async () =>
-      statements
-        .raw('SELECT channel_id, failures, last_sent_ms, last_error_ms, last_error, next_try_ms FROM channel_health')
-        .all()
-        .map((row) => ({
-          channelId: textOf(row[0]),
-          failures: numberOf(row[1]),
-          lastSentMs: numberOrNull(row[2]),
-          lastErrorMs: numberOrNull(row[3]),
-          lastError: textOrNull(row[4]),
-          nextTryMs: numberOrNull(row[5]),
-        })),
     outboxCounts: async () =>
       statements
         .raw(
@@ -61,39 +33,6 @@ export function createNotifyReader(statements: Statements): NotifyReader {
       const row = statements.raw('SELECT cursor, revision FROM notify_state').get()
       return { cursor: numberOf(row?.[0] ?? 0), revision: numberOf(row?.[1] ?? 0) }
     },
-  }
-}
-
-/** None when another build let matchers through that this one cannot use: without them it would match everything. */
-function silenceOf(row: Row): SilenceRow[] {
-  const matchers = labelMatcher
-    .array()
-    .min(1)
-    .safeParse(JSON.parse(textOf(row[1])))
-  if (!matchers.success) return []
-  return [
-    {
-      id: textOf(row[0]),
-      matchers: matchers.data,
-      author: textOf(row[2]),
-      reason: textOf(row[3]),
-      startsMs: numberOf(row[4]),
-      endsMs: numberOf(row[5]),
-      createdMs: numberOf(row[6]),
-      updatedMs: numberOf(row[7]),
-    },
-  ]
-}
-
-function channelOf(row: Row): ChannelRow {
-  const document: unknown = JSON.parse(textOf(row[2]))
-  return {
-    id: textOf(row[0]),
-    name: textOf(row[1]),
-    document,
-    sealed: bytesOf(row[3]),
-    createdMs: numberOf(row[4]),
-    updatedMs: numberOf(row[5]),
   }
 }
 

@@ -1,8 +1,8 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { NotificationRow, NotifyGroupRow, NotifyWriter } from '../../notify'
 import type { OperatorParts } from '../access/operatorParts'
+import { METADATA_SCOPE } from '../engine/database'
 import { numberOf, numberOrNull, type Row, textOf } from '../engine/statements'
-import { announceToAll } from './announceToAll'
 
 /** Rows dropped in one transaction: bounds the time for which other writers wait. */
 const droppedAtOnce = 500
@@ -10,10 +10,12 @@ const droppedAtOnce = 500
 const dueAtOnce = 500
 
 /** The outbox, for the process that evaluates the rules. */
-export function createNotifyWriter({ statements, pulses, write }: OperatorParts): Omit<NotifyWriter, 'close'> {
+export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
+  const { statements, pulses } = parts
+  const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
   const groupColumns = 'channel_id, group_key, due_ms, document'
   const among = 'channel_id IN (SELECT value FROM json_each(?))'
-  const announce = () => announceToAll(statements, pulses)
+  const announce = () => pulses.bumpAll('alerts')
 
   /** Health is upserted in parts: what an outcome does not say stays. */
   const health = (channelId: string) =>

@@ -10,8 +10,10 @@ export interface OwnershipTable {
     owner: string,
     ttlMs: number,
     nowMs: number,
-    isGone?: (owner: string) => boolean,
+    isGone: (owner: string) => boolean,
   ): Ownership | null
+  isAvailable(clusterId: number, owner: string, nowMs: number, isGone: (owner: string) => boolean): boolean
+  renew(clusterId: number, ownership: Ownership, expiresMs: number): boolean
   release(clusterId: number, ownership: Ownership): void
   /** Throws NOT_OWNER. Called inside the transaction that it guards. */
   check(clusterId: number, ownership: Ownership, lease?: readonly Row[]): void
@@ -44,13 +46,19 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
         }
   }
 
+  const isAvailable: OwnershipTable['isAvailable'] = (clusterId, owner, nowMs, isGone) => {
+    const held = read(clusterId)
+    return held.owner === owner || held.owner === NOBODY || held.expiresMs <= nowMs || isGone(held.owner)
+  }
+  const extend = statements.run('UPDATE lease SET expires_ms = ? WHERE cluster_id = ? AND owner = ? AND token = ?')
+
   return {
-    acquire(clusterId, owner, ttlMs, nowMs, isGone = () => false) {
+    isAvailable,
+    renew: (clusterId, { owner, token }, expiresMs) => extend.run(expiresMs, clusterId, owner, token).changes > 0,
+    acquire(clusterId, owner, ttlMs, nowMs, isGone) {
+      if (!isAvailable(clusterId, owner, nowMs, isGone)) return null
       const held = read(clusterId)
-      const mine = held.owner === owner
-      const alive = held.owner !== NOBODY && held.expiresMs > nowMs && !isGone(held.owner)
-      if (!mine && alive) return null
-      const token = mine ? held.token : held.token + 1n
+      const token = held.owner === owner ? held.token : held.token + 1n
       upsert.run(clusterId, owner, token, nowMs + ttlMs)
       return { owner, token }
     },

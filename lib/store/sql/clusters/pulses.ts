@@ -7,20 +7,37 @@ export interface PulseWriter {
    * sequence itself is the cursor.
    */
   bump(clusterId: number, topic: StreamTopic, cursor?: string): void
+  /** For rules, silences and channels, which belong to no cluster. */
+  bumpAll(topic: StreamTopic): void
 }
+
+/** A statement that announces a write to one cluster or to all. The caller must hold the lock on pulses. */
+export function announceSql(topic: StreamTopic, clusterId?: number): string {
+  return `INSERT INTO pulse (cluster_id, topic, seq, cursor)
+    SELECT id, '${topic}', seq, CAST(seq AS TEXT)
+    FROM (SELECT id, (SELECT coalesce(max(seq), 0) FROM pulse) + row_number() OVER (ORDER BY id) AS seq
+          FROM cluster ${clusterId === undefined ? '' : `WHERE id = ${clusterId}`}) AS next WHERE true
+    ${replacePulse}`
+}
+
+const replacePulse = 'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
 
 export function createPulseWriter(statements: Statements): PulseWriter {
   const upsert = statements.run(
     `INSERT INTO pulse (cluster_id, topic, seq, cursor)
      SELECT ?, ?, next.seq, coalesce(?, CAST(next.seq AS TEXT))
      FROM (SELECT coalesce(max(seq), 0) + 1 AS seq FROM pulse) AS next WHERE true
-     ON CONFLICT DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor`,
+     ${replacePulse}`,
   )
   return {
     bump(clusterId, topic, cursor) {
       // Readers go by the greatest number that they have seen: numbers must be committed in their order.
       statements.inTurn('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
+    },
+    bumpAll(topic) {
+      statements.inTurn('pulses')
+      statements.run(announceSql(topic)).run()
     },
   }
 }

@@ -3,8 +3,15 @@ import type { StoreUsage } from '../../retention'
 /** What transactions of different clusters have in common: the words that they share, and the order of what moved. */
 export type SharedPart = 'words' | 'pulses'
 
-/** In place of a cluster, for signs of life: they touch nothing of any, and must neither wait for one nor hold it up. */
-export const NO_CLUSTER = 0
+/**
+ * On PostgreSQL, write transactions with different scopes run at the same time. A cluster's ID is the scope of its history.
+ * This one is for the heartbeats of processes.
+ */
+export const HEARTBEAT_SCOPE = 0
+/** Users, rules, alerts, notifications and the operator log. */
+export const METADATA_SCOPE = -1
+/** A cluster's lease renewal, member states and samples, which must not wait for its history. */
+export const statusScope = (clusterId: number): number => -1 - clusterId
 
 /** What a database must do for this store. Every call is synchronous; engine/sqlite.ts and engine/postgresql do it. */
 
@@ -18,8 +25,8 @@ export interface Statement {
   get(...values: unknown[]): Row | undefined
   all(...values: unknown[]): Row[]
   iterate(...values: unknown[]): IterableIterator<Row>
-  /** What its rows are made of; `type` is the one that the table declares, null for an expression. */
-  columns(): readonly { readonly name: string; readonly type: string | null }[]
+  /** SQLite only. `type` is the declared type, or null for an expression. */
+  columns?(): readonly { readonly name: string; readonly type: string | null }[]
 }
 
 /** Rows of a table that grows with each change. Nothing in such a table refers to another of them. */
@@ -47,10 +54,10 @@ export interface Database {
   /** The rows of each: a server is asked for all at once, a file for each when its rows are wanted. */
   together(queries: readonly Query[]): Iterable<Row[]>
   /**
-   * Runs `work` as one transaction that has the write lock from its start; rolled back when it throws. With `cluster` it
-   * touches rows of that one alone, but for what {@link inTurn} guards: a server then writes those of others meanwhile.
+   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, it may write only rows of that scope and
+   * what {@link inTurn} guards. Without one, no other write transaction runs at the same time.
    */
-  immediately<T>(work: () => T, cluster?: number): T
+  immediately<T>(work: () => T, scope?: number): T
   /** Around many small reads: a file is locked once, which is half of what each costs. */
   reading<T>(work: () => T): T
   /** From here to the end of the transaction no other one does the same. */
@@ -64,8 +71,6 @@ export interface Database {
   }[]
   /** After rows came with their ids: new ones go on behind them. Inside a transaction of its own. */
   continueIds(): void
-  /** How long to wait for another process's transaction from now on. */
-  waitAtMost(ms: number): void
   /** Differs whenever another connection has committed since the last call. */
   version(): number
   /** Tells of what may be a commit until the returned function is called; throws where nothing can be heard. */

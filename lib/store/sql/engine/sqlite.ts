@@ -1,6 +1,7 @@
 import { watch } from 'node:fs'
 import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } from '@photostructure/sqlite'
 import { traced } from '@/lib/core/tracing'
+import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
 import { createHeldRows } from './heldRows'
 
@@ -75,7 +76,6 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
         }
       }),
     continueIds: () => undefined,
-    waitAtMost: (ms) => db.exec(`PRAGMA busy_timeout = ${ms}`),
     version() {
       dataVersion ??= new PreparedStatement(db, 'PRAGMA data_version', false)
       return Number(dataVersion.get()?.[0])
@@ -185,6 +185,7 @@ class PreparedStatement implements Statement {
    * and the SQL makes it text again.
    */
   #fitting(values: unknown[]): StatementSyncInstance {
+    throwIfCancelled()
     this.#beforeUse?.()
     let misses = values.length !== this.#expected
     let asBytes: Set<number> | null = null

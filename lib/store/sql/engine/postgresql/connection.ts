@@ -40,17 +40,6 @@ function truthOf(value: unknown): string {
 
 const keptCounts = 1_000
 
-const typeNames: Readonly<Record<number, string>> = {
-  16: 'BOOLEAN',
-  17: 'BLOB',
-  20: 'BIGINT',
-  21: 'BIGINT',
-  23: 'BIGINT',
-  25: 'TEXT',
-  701: 'REAL',
-  1700: 'BIGINT',
-}
-
 /** A standby that takes over begins another time line; a copy that is filled anew has another identifier. */
 const identitySql = `SELECT (pg_control_system()).system_identifier, substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)`
 
@@ -59,12 +48,16 @@ function failureOf(error: unknown): Failure {
   return { message, code }
 }
 
-const query = (on: ReservedSql, { text, values }: Run) => on.unsafe(text, values as never[], { prepare: true }).values()
-
-/** `IF NOT EXISTS` alone needs the right to create schemas, also if the schema exists. */
+/** `IF NOT EXISTS` alone needs the permission to create schemas, also if the schema exists. */
 async function createSchema(on: ReservedSql, quoted: string): Promise<void> {
-  const [row] = await on.unsafe('SELECT current_schema()').values()
+  const [row] = await on.unsafe('SELECT to_regnamespace($1)::text', [quoted]).values()
   if (row?.[0] === null) await on.unsafe(`CREATE SCHEMA IF NOT EXISTS ${quoted}`)
+}
+
+/** A pooler greets its clients with a process ID of its own. */
+async function isBehindPooler(on: ReservedSql): Promise<boolean> {
+  const result = await on.unsafe('SELECT pg_backend_pid()').values()
+  return Number(result[0]?.[0]) !== result.state.pid
 }
 
 function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell[][] {
@@ -83,7 +76,8 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  * A store's connection, in the thread that holds those of its process. Statements without an answer are sent behind each
  * other without waiting; the first that fails is told with the next answer, and nothing of its transaction is kept.
  */
-export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters, answers, news }: Settings): void {
+export function holdConnection(given: Settings): void {
+  const { url, schema, readOnly, lockTimeoutMs, counters, answers, news } = given
   const counts = new Int32Array(counters)
   // For `read-write` the driver goes by the session's default alone: it would take a standby, and nothing for a reader.
   const wantsLeading = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
@@ -93,10 +87,15 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
   const settings = Object.entries({
     statement_timeout: statementSeconds * 1_000,
     lock_timeout: lockTimeoutMs,
-    default_transaction_read_only: readOnly,
     ...asWritten,
     ...(quotedSchema !== null && { search_path: quotedSchema }),
   }).filter(([name]) => !new RegExp(`[?&]${name}=`).test(url))
+  const setSession = [...settings, ['default_transaction_read_only', readOnly]]
+    .map(([name, value]) => `SET ${name} = ${value}`)
+    .join('; ')
+  const setTransaction = [...settings, ...(readOnly ? [['transaction_read_only', true]] : [])]
+    .map(([name, value]) => `SET LOCAL ${name} = ${value}`)
+    .join('; ')
 
   const sql = postgres(url, {
     ...(wantsLeading && { target_session_attrs: 'primary' as const }),
@@ -119,6 +118,15 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
     },
   })
 
+  /** Behind a pooler, nothing may stay in the session: no settings, no prepared statements and no LISTEN. */
+  let isPooled = false
+  const reads = new Set<{ cancel(): unknown }>()
+  const query = (on: ReservedSql, { text, values }: Run) =>
+    on
+      .unsafe(text, values as never[], { prepare: !isPooled })
+      .values()
+      .execute()
+
   let held: Promise<ReservedSql> | null = null
   let servers = 0
   /** Which one answers; null where it does not say. */
@@ -133,22 +141,28 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
   let runs = 0
   let looking: ReturnType<typeof setInterval> | undefined
 
+  async function identify(on: ReservedSql): Promise<void> {
+    const identity = await on
+      .unsafe(identitySql)
+      .values()
+      .execute()
+      .then(String, () => null)
+    if (identity === null || identity !== known) servers++
+    known = identity
+  }
+
   function connected(): Promise<ReservedSql> {
     held ??= sql.reserve().then(async (reserved) => {
       try {
-        await reserved.unsafe(settings.map(([name, value]) => `SET ${name} = ${value}`).join('; ')).simple()
+        isPooled = given.isPooled ?? (await isBehindPooler(reserved))
+        if (!isPooled) await reserved.unsafe(setSession).simple()
         if (quotedSchema !== null && !readOnly) await createSchema(reserved, quotedSchema)
       } catch (error) {
         reserved.release()
         held = null
         throw error
       }
-      const identity = await reserved
-        .unsafe(identitySql)
-        .values()
-        .then(String, () => null)
-      if (identity === null || identity !== known) servers++
-      known = identity
+      await identify(reserved)
       return reserved
     })
     return held
@@ -162,11 +176,21 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
       if (ends) [broken, isOpen] = [null, false]
       throw Object.assign(new Error(message), { code })
     }
+    const wasOpen = isOpen
     if (text.startsWith('BEGIN')) isOpen = true
     const on = connected()
     try {
-      const result = await work(await on)
-      return result
+      const reserved = await on
+      const begins = text.startsWith('BEGIN')
+      const isCovered = begins ? false : wasOpen || ends || text.startsWith('VACUUM')
+      if (!isPooled || isCovered) return await work(reserved)
+      const script = (statements: string) => reserved.unsafe(statements).simple().execute()
+      const start = begins ? work(reserved) : script('BEGIN')
+      // A pooler can move to another server without closing this connection.
+      const setup = [script(setTransaction), known === null ? null : identify(reserved)]
+      const main = begins ? start : work(reserved)
+      const [result] = await Promise.all([main, start, ...setup, begins ? null : script('COMMIT')])
+      return result as T
     } catch (error) {
       const failed = failureOf(error)
       // Five characters are the server's own word: the connection stands.
@@ -198,11 +222,15 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
   }
 
   async function rowsOf(question: RowsQuestion): Promise<Cell[][]> {
-    const rows = await ask(question.text, (on) => query(on, question))
+    const rows = await ask(question.text, (on) => {
+      const running = query(on, question)
+      reads.add(running)
+      return running.finally(() => reads.delete(running))
+    })
     return cellsOf(rows as unknown as unknown[][], question.bigIntegers)
   }
 
-  async function answerTo(question: Question): Promise<Answer> {
+  async function answerTo(question: Exclude<Question, { kind: 'cancel' }>): Promise<Answer> {
     switch (question.kind) {
       case 'rows':
         return { rows: await rowsOf(question) }
@@ -210,12 +238,8 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
         return { together: await Promise.all(question.questions.map(rowsOf)) }
       case 'count':
         return { count: (await ask(question.text, (on) => query(on, question))).count }
-      case 'columns': {
-        const { columns } = await ask(question.text, (on) => on.unsafe(question.text).describe())
-        return { columns: columns.map(({ name, type }) => ({ name, type: typeNames[type] ?? String(type) })) }
-      }
       case 'script':
-        await ask(question.text, (on) => on.unsafe(question.text).simple())
+        await ask(question.text, (on) => on.unsafe(question.text).simple().execute())
         return { count: 0 }
       case 'countOf':
         return { count: changed.get(question.run) ?? 0 }
@@ -236,27 +260,24 @@ export function holdConnection({ url, schema, readOnly, lockTimeoutMs, counters,
 
   /** After a connection that broke, what came meanwhile is not known: it counts as a commit. */
   async function listen(): Promise<void> {
-    try {
-      await sql.listen('etcdscope', heard, heard)
-    } catch {
-      let last = ''
-      looking = setInterval(() => {
-        sql
-          .unsafe(`SELECT max(seq)::text FROM ${quotedSchema === null ? '' : `${quotedSchema}.`}pulse`)
-          .values()
-          .then(([row]) => {
-            const now = String(row?.[0])
-            if (now !== last) heard()
-            last = now
-          })
-          .catch(() => undefined)
-      }, lookEveryMs)
-    }
+    await connected().catch(() => undefined)
+    if (!isPooled && (await sql.listen('etcdscope', heard, heard).catch(() => null)) !== null) return
+    let last = ''
+    looking = setInterval(async () => {
+      const newest = `SELECT max(seq)::text FROM ${quotedSchema === null ? '' : `${quotedSchema}.`}pulse`
+      const now = await sql
+        .unsafe(newest)
+        .values()
+        .then(String, () => last)
+      if (now !== last) heard()
+      last = now
+    }, lookEveryMs)
   }
 
   async function take({ runs: begun, question, number }: Message): Promise<void> {
     for (const run of begun) begin(run)
     if (question === null) return
+    if (question.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
     const waited = pending
     pending = []
     // What they did is known when they are done; anything else is sent at once, behind them.

@@ -12,11 +12,12 @@ const invalid = (message: string) =>
   new ScopeError('BAD_SETTING', `DATABASE_URL: ${message}`, { subject: 'DATABASE_URL' })
 
 /** Applies libpq's defaults and variables to a URL, and takes out what the driver does not understand. */
-export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings, 'url' | 'schema'> {
+export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings, 'url' | 'schema' | 'isPooled'> {
   // The password can contain a question mark.
   const at = url.indexOf('?', url.indexOf('/', url.indexOf('//') + 2))
   const search = new URLSearchParams(at < 0 ? '' : url.slice(at + 1))
   const schema = search.get('schema') || null
+  const isPooled = search.has('pgbouncer') ? search.get('pgbouncer') !== 'false' : null
   for (const name of [...search.keys()]) if (name === 'schema' || ignored.test(name)) search.delete(name)
 
   const hasMode = search.has('sslmode') || search.has('ssl') || Boolean(env.PGSSLMODE || env.PGSSL)
@@ -37,5 +38,5 @@ export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings
   if (kind !== null && !sessionKinds.includes(kind))
     throw invalid(`target_session_attrs must be one of ${sessionKinds.join(', ')}.`)
   if (kind === 'any') search.delete('target_session_attrs')
-  return { url: `${at < 0 ? url : url.slice(0, at)}?${search}`, schema }
+  return { url: `${at < 0 ? url : url.slice(0, at)}?${search}`, schema, isPooled }
 }

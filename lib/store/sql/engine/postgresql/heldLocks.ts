@@ -12,15 +12,6 @@ const triedLock = 7_310_579_629
 export function refuseWithoutLocks(url: string, open: () => Database): void {
   const [first, second] = [open(), open()]
   try {
-    const [one, other] = [first, second].map((db) => db.prepare('SELECT pg_backend_pid()').get()?.[0])
-    if (one === other) {
-      const advice = 'Set pool_mode to session, or connect to PostgreSQL directly.'
-      throw new ScopeError(
-        'BAD_SETTING',
-        `DATABASE_URL: the connection pooler shares sessions between clients. ${advice}`,
-        { subject: 'DATABASE_URL' },
-      )
-    }
     first.exec('BEGIN')
     first.prepare(`SELECT pg_advisory_xact_lock(${triedLock})`).get()
     const taken = second.prepare(`SELECT pg_try_advisory_xact_lock(${triedLock})`).get()?.[0]

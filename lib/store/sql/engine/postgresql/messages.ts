@@ -8,6 +8,8 @@ export interface Settings {
   readonly url: string
   /** Null: the server's search path. */
   readonly schema: string | null
+  /** Whether a pooler can change the session between transactions. Null detects a pooler. */
+  readonly isPooled: boolean | null
   readonly readOnly: boolean
   /** How long to wait for a lock that another transaction holds. */
   readonly lockTimeoutMs: number
@@ -34,13 +36,14 @@ export type Question =
   /** Sent behind each other, answered together. */
   | { readonly kind: 'together'; readonly questions: readonly RowsQuestion[] }
   | ({ readonly kind: 'count' } & Run)
-  | ({ readonly kind: 'columns' } & Run)
   /** Several statements without values. */
   | { readonly kind: 'script'; readonly text: string }
   /** How many rows the run with this number changed. */
   | { readonly kind: 'countOf'; readonly run: number }
   /** To be told of commits from now on. */
   | { readonly kind: 'listen' }
+  /** Stops the running reads. It has no answer of its own. */
+  | { readonly kind: 'cancel' }
   | { readonly kind: 'close' }
 
 export interface Message {
@@ -48,11 +51,6 @@ export interface Message {
   readonly number: number
   readonly runs: readonly Run[]
   readonly question: Question | null
-}
-
-export interface Column {
-  readonly name: string
-  readonly type: string
 }
 
 export interface Answered {
@@ -66,7 +64,6 @@ export type Answer =
   | { readonly rows: Cell[][] }
   | { readonly together: Cell[][][] }
   | { readonly count: number }
-  | { readonly columns: readonly Column[] }
   | { readonly failure: Failure }
 
 export interface Failure {

@@ -1,11 +1,13 @@
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
-import type { Database, OpenOptions, Query, Row, SharedPart, Statement } from '../database'
+import { isCancelled, throwIfCancelled } from '../cancellation'
+import type { Database, OpenOptions, Query, Row, Statement } from '../database'
 import { createHeldRows } from '../heldRows'
 import { insertOfArrays } from './columnArrays'
 import { connectionOf } from './connectionUrl'
 import { type TableShape, type Translated, translate } from './dialect'
+import { lockPart, transactionPreamble } from './locks'
 import {
   type Answer,
   type Answered,
@@ -26,20 +28,9 @@ import { usageOf } from './usage'
  * before the transaction ends.
  */
 
-/**
- * Held alone by a transaction that may write anything, so that such follow each other, as SQLite's do. Those that write one
- * cluster share it and go on beside each other, each behind others of its cluster.
- */
-const writersLock = 7_310_579_628
-const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedPart, number>
-const lockOfCluster = (cluster: number) => writersLock + 1_000 + cluster
-/**
- * The server ends a transaction that says nothing for so long. A process that is paused, or whose machine is gone, would
- * keep its locks, and nobody could take its clusters over; this is before its lease ends.
- */
-const silentTransactionMs = 5_000
 /** Above the longest that a statement may take, which the thread ends. */
 const answerTimeoutMs = 90_000
+const cancelCheckMs = 200
 /** Statements sent together. */
 const runsAMessage = 64
 /** Rows that are sent on while more are made: the server stores them meanwhile. */
@@ -92,6 +83,9 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
 
   function ask(question: Question): Answer {
     if (!isOpen) throw new TypeError('The connection is closed.')
+    const isRead = readOnly && (question.kind === 'rows' || question.kind === 'together')
+    if (isRead) throwIfCancelled()
+    const untilMs = performance.now() + answerTimeoutMs
     held.release()
     asked++
     send(question)
@@ -100,9 +94,9 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       const found = receiveMessageOnPort(port) as { message: Answered } | undefined
       if (found === undefined) {
         const last = Atomics.load(counts, 0)
-        if (last !== asked && Atomics.wait(counts, 0, last, answerTimeoutMs) === 'timed-out') {
-          throw new PostgresError('the server did not respond in time', 'TIMEOUT', null)
-        }
+        if (last === asked || Atomics.wait(counts, 0, last, cancelCheckMs) !== 'timed-out') continue
+        if (performance.now() > untilMs) throw new PostgresError('the server did not respond in time', 'TIMEOUT', null)
+        if (isRead && isCancelled()) send({ kind: 'cancel' })
         continue
       }
       const { number, server: answering, answer } = found.message
@@ -188,11 +182,6 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       *iterate(...values) {
         yield* all(values)
       },
-      columns() {
-        translated ??= translate(written, shapeOf)
-        const answer = ask({ kind: 'columns', text: translated.sql, values: [] })
-        return 'columns' in answer ? answer.columns : []
-      },
     }
     questions.set(statement, question)
     return statement
@@ -213,7 +202,6 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     void ask({ kind: 'script', text: text === 'BEGIN' ? 'BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY' : text })
 
   const begin = (text: string) => runLater({ text, values: [] })
-  const lock = (number: number) => begin(`SELECT pg_advisory_xact_lock(${number})`)
 
   return {
     engine: 'postgresql',
@@ -224,20 +212,14 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     inserter: held.inserter,
     together,
     exec,
-    immediately: (work, cluster) =>
+    immediately: (work, scope) =>
       traced('store transaction', { facts: { 'db.system.name': 'postgresql' } }, () => {
         inTransaction = true
         try {
           // Each statement sees what was committed while the locks were waited for.
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
-          begin(`SET LOCAL idle_in_transaction_session_timeout = ${silentTransactionMs}`)
-          if (cluster === undefined) lock(writersLock)
-          else {
-            begin(`SELECT pg_advisory_xact_lock_shared(${writersLock})`)
-            lock(lockOfCluster(cluster))
-          }
+          for (const text of transactionPreamble(scope)) begin(text)
           const result = work()
-          begin('NOTIFY etcdscope')
           ask({ kind: 'count', text: 'COMMIT', values: [] })
           return result
         } catch (error) {
@@ -253,7 +235,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         }
       }),
     reading: (work) => work(),
-    inTurn: (part) => void lock(partLocks[part]),
+    inTurn: (part) => void begin(lockPart(part)),
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     continueIds() {
@@ -268,7 +250,6 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         rows(`SELECT setval('${sequence}', greatest(${next.join(', ')}), false) FROM ${sequence}`)
       }
     },
-    waitAtMost: (ms) => void rows(`SET lock_timeout = ${ms === 0 ? 1 : Math.round(ms)}`),
     version() {
       if (!isListening) ask({ kind: 'listen' })
       isListening = true

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { isOwnerGone, ownerName } from '@/lib/collector/ownerName'
+import { isOwnerGone, ownerName } from '@/lib/core/ownerName'
 
 describe('the owner of a lease', () => {
   it('is never the same twice', () => {

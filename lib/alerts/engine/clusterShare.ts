@@ -1,0 +1,50 @@
+import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
+import { FaultList } from './faultList'
+import type { EngineOptions } from './options'
+
+/** A cluster whose rules this process evaluates. A new lease gives a new object, so state from an older lease is dropped. */
+export interface LeasedCluster {
+  readonly cluster: ClusterRef
+  readonly lease: AlertLease
+  readonly faults: FaultList
+}
+
+/** This process's share of the clusters that its configuration lists. */
+export class ClusterShare {
+  leased: readonly LeasedCluster[] = []
+  latest: AlertShare | null = null
+  #known: readonly ClusterRef[] = []
+
+  constructor(private readonly options: EngineOptions) {}
+
+  /** False until the collector has added every configured cluster to the database. */
+  get knowsAll(): boolean {
+    return this.#known.length >= this.options.clusters.length
+  }
+
+  async renew(ttlMs: number, report: EvaluationReport): Promise<AlertShare> {
+    const { reader, store, owner, clusters } = this.options
+    if (!this.knowsAll) {
+      const rows = (await reader.clusters()).filter((row) => clusters.includes(row.name))
+      this.#known = rows.map(({ id, name }) => ({ id, name }))
+    }
+    const share = await store.shareAlerts(
+      owner,
+      this.#known.map(({ id }) => id),
+      ttlMs,
+      report,
+    )
+    this.latest = share
+    this.leased = this.#known.flatMap((cluster) => {
+      const lease = share.leases.find(({ clusterId }) => clusterId === cluster.id)
+      if (lease === undefined) return []
+      const kept = this.leased.find((one) => one.cluster.id === cluster.id && one.lease.token === lease.token)
+      return kept ?? { cluster, lease, faults: new FaultList() }
+    })
+    return share
+  }
+
+  async release(): Promise<void> {
+    await this.options.store.shareAlerts(this.options.owner, [], 0, { evaluatedMs: null, error: null })
+  }
+}

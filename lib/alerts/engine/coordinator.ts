@@ -1,0 +1,111 @@
+import { ScopeError, sentenceOf } from '../../core/errors'
+import type { Troubles } from '../../core/troubles'
+import type { EvaluationReport, Ownership } from '../../store'
+import { settingsId } from '../rules/effectiveRules'
+import type { ClusterShare } from './clusterShare'
+import { type EngineOptions, leaseRenewMs, leaseTtlMs } from './options'
+import { endedAlert, stepOf } from './outcome'
+
+/** One alert process per database is the coordinator. It stores the file's rules, sends notifications and deletes old alerts. */
+
+export interface CoordinatorOptions extends EngineOptions {
+  readonly troubles: Troubles
+  readonly share: ClusterShare
+  readonly report: () => EvaluationReport
+  /** Called when the file's rules are stored, by this process or by another coordinator. */
+  readonly onRules: () => void
+}
+
+const retryAfterMs = 2_000
+const cleanUpEveryMs = 600_000
+const dayMs = 86_400_000
+/** Alerts that fired are kept as long as the coarsest samples. */
+const resolvedKeptMs = 400 * dayMs
+const cancelledKeptMs = 7 * dayMs
+
+export const notEvaluated = 'cannot evaluate alert rules'
+
+export async function runCoordinator(options: CoordinatorOptions): Promise<void> {
+  const { store, clock, signal, log, troubles } = options
+  let isStandby = false
+  while (!signal.aborted) {
+    try {
+      const ownership = await store.acquireAlerts(options.owner, leaseTtlMs)
+      if (ownership === null && !isStandby) log('another process is sending notifications, standing by')
+      isStandby = ownership === null
+      if (ownership !== null) await coordinate(ownership, options)
+      else {
+        options.onRules()
+        await clock.sleep(leaseRenewMs, signal)
+      }
+    } catch (error) {
+      troubles.failed(notEvaluated, error)
+      await clock.sleep(retryAfterMs, signal)
+    }
+  }
+}
+
+async function coordinate(ownership: Ownership, options: CoordinatorOptions): Promise<void> {
+  const { store, clock, log, share } = options
+  const own = new AbortController()
+  const signal = AbortSignal.any([options.signal, own.signal])
+
+  async function every(intervalMs: number, work: () => Promise<unknown>) {
+    while (!signal.aborted) {
+      await clock.sleep(intervalMs, signal)
+      if (!signal.aborted) await work()
+    }
+  }
+
+  async function renew() {
+    const mine = options.report()
+    const reports = [mine, ...(share.latest?.others ?? [])]
+    const times = reports.flatMap(({ evaluatedMs }) => evaluatedMs ?? [])
+    const evaluatedMs = mine.evaluatedMs === null ? null : Math.min(...times)
+    const error = reports.find((report) => report.error !== null)?.error ?? null
+    await store.reportEngine(ownership, { evaluatedMs, error, ttlMs: leaseTtlMs })
+    options.troubles.over(notEvaluated)
+  }
+
+  async function cleanUp() {
+    const nowMs = clock.nowMs()
+    const before = { resolvedMs: nowMs - resolvedKeptMs, cancelledMs: nowMs - cancelledKeptMs }
+    while (!signal.aborted && (await store.dropAlerts(ownership, before)) > 0) await new Promise(setImmediate)
+    await endOrphans(ownership, options)
+  }
+
+  try {
+    const rules = options.settingsRules.map((rule) => ({ id: settingsId(rule.name), name: rule.name, document: rule }))
+    await store.replaceSettingsRules(ownership, rules)
+    await endOrphans(ownership, options)
+    options.onRules()
+    // The first part that fails stops the others. The lease is released after all have stopped.
+    const parts = [
+      every(leaseRenewMs, renew),
+      every(cleanUpEveryMs, cleanUp),
+      options.alongside?.(() => ownership, signal),
+    ]
+    const ends = await Promise.allSettled(parts.map((part) => part?.finally(() => own.abort())))
+    for (const end of ends) if (end.status === 'rejected') throw end.reason
+  } catch (error) {
+    if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
+    log(sentenceOf(error))
+  } finally {
+    await store.releaseAlerts(ownership)
+  }
+}
+
+/** Ends the alerts of clusters that no process is configured for. */
+async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Promise<void> {
+  const { store, reader, clock, share } = options
+  const open = await store.openAlerts()
+  // This comes second, so that it includes every process that opened one of these alerts.
+  const { configured } = await share.renew(leaseTtlMs, options.report())
+  const atMs = clock.nowMs()
+  const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))
+  const faults = await reader.ruleFaults()
+  const kept = faults.filter(({ clusterId }) => configured.includes(clusterId))
+  if (alerts.length === 0 && kept.length === faults.length) return
+  const steps = alerts.map((alert) => stepOf(alert, alert.phase, atMs))
+  await store.writeEvaluation(ownership, { alerts, steps, faults: kept.length === faults.length ? null : kept })
+}

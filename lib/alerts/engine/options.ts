@@ -1,0 +1,28 @@
+import type { AlertRuleInput } from '../../contract'
+import type { Clock } from '../../core/clock'
+import type { Log } from '../../core/log'
+import type { AlertStore, ClusterRef, Ownership, RecordReader } from '../../store'
+import type { ClusterView } from '../evaluation/view'
+
+export interface EngineOptions {
+  readonly reader: RecordReader
+  readonly store: AlertStore
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly owner: string
+  /** The names of the configured clusters. */
+  readonly clusters: readonly string[]
+  readonly builtins: readonly AlertRuleInput[]
+  readonly settingsRules: readonly AlertRuleInput[]
+  readonly intervalMs: number
+  readonly openView: (cluster: ClusterRef) => ClusterView
+  /** Runs while this process is the coordinator. It sends the notifications. */
+  readonly alongside?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>
+  /** Called after steps were stored. */
+  readonly onSteps?: () => void
+  readonly log: Log
+}
+
+/** Another machine takes over from a dead process after this time. On the same machine, it does so at once. */
+export const leaseTtlMs = 10_000
+export const leaseRenewMs = 3_000

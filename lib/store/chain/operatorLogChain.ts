@@ -1,0 +1,33 @@
+import { createLinkHasher, firstPrevious } from './linkHasher'
+
+/** An entry of the operator log as its hash covers it. The documents are the stored JSON texts. */
+export interface LogEntry {
+  readonly atMs: number
+  readonly by: string | null
+  readonly kind: string
+  readonly name: string
+  readonly note: string | null
+  readonly before: string | null
+  readonly after: string | null
+}
+
+/** No cluster's chain uses this kind, so a link cannot pass for an entry. */
+const linkKind = 255
+const hasher = createLinkHasher()
+
+/** Adds the sequence number and the hash that continue the log. */
+export function nextLogEntry(previous: { seq: number; hash: Uint8Array } | null, entry: LogEntry) {
+  const { atMs, by, kind, name, note, before, after } = entry
+  const seq = (previous?.seq ?? 0) + 1
+  const body = JSON.stringify([atMs, by, kind, name, note, before, after])
+  hasher.begin(previous?.hash ?? firstPrevious)
+  const hash = hasher.end({
+    kind: linkKind,
+    epoch: 0,
+    throughRevision: BigInt(seq),
+    throughOrdinal: null,
+    changes: 0,
+    body,
+  })
+  return { ...entry, seq, hash: new Uint8Array(hash) }
+}

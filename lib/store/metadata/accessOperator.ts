@@ -1,0 +1,83 @@
+import { ScopeError } from '@/lib/core/errors'
+import type { AccessOperator, UserRow } from '../access'
+import { findLocalUser, findUser, storedGrant, withGrant } from './accessRows'
+import { type Models, nameTaken } from './client'
+import type { LoggedChanges, Subject } from './loggedChanges'
+
+const userSubject = (id: string, note?: string): Subject => ({
+  kind: 'user',
+  note,
+  async describe(db) {
+    const user = await findUser(db, { id })
+    return user && { name: user.name, role: user.role, clusters: user.clusters, namespaces: user.namespaces }
+  },
+})
+
+const tokenSubject = (id: string): Subject => ({
+  kind: 'token',
+  async describe(db) {
+    const row = await db.apiToken.findUnique({ where: { id } })
+    if (row === null) return null
+    const { name, role, clusters, namespaces, endsMs } = withGrant(row)
+    return { name, role, clusters, namespaces, expiresAt: endsMs === null ? null : new Date(endsMs).toISOString() }
+  },
+})
+
+const endSessions = async (db: Models, userId: string) => (await db.session.deleteMany({ where: { userId } })).count
+
+async function saveUser(db: Models, user: UserRow): Promise<void> {
+  const { id, name, subject, password, createdMs, seenMs } = user
+  const namesake = subject === null ? await findLocalUser(db, name) : null
+  if (namesake !== null && namesake.id !== id) throw nameTaken('A user', name)
+  const before = await findUser(db, { id })
+  const accessOf = (one: UserRow) => JSON.stringify([one.password, storedGrant(one)])
+  if (before !== null && accessOf(before) !== accessOf(user)) await endSessions(db, id)
+  const update = { name, password, ...storedGrant(user) }
+  await db.user.upsert({ where: { id }, update, create: { ...update, id, subject, createdMs, seenMs } })
+}
+
+export function createAccessOperator({ read, change }: LoggedChanges): AccessOperator {
+  return {
+    async saveUser(user) {
+      const before = await read((db) => findUser(db, { id: user.id }))
+      const note = user.password !== null && before?.password !== user.password ? 'a new password' : undefined
+      await change(userSubject(user.id, note), (db) => saveUser(db, user))
+    },
+    deleteUser: (id) =>
+      change(userSubject(id), async (db) => {
+        await endSessions(db, id)
+        await db.signInLink.deleteMany({ where: { userId: id } })
+        return (await db.user.deleteMany({ where: { id } })).count > 0
+      }),
+    endSessions: (userId) => change(userSubject(userId, 'signed out everywhere'), (db) => endSessions(db, userId)),
+    addLink: ({ hash, userId, endsMs }) =>
+      change(userSubject(userId ?? '', 'a link to set a password'), async (db) => {
+        await db.signInLink.deleteMany({ where: { userId } })
+        await db.signInLink.create({ data: { hash, userId, endsMs } })
+      }),
+    async useLink(hash, nowMs, { password, newUser }) {
+      const where = { hash, endsMs: { gt: nowMs } }
+      const link = await read((db) => db.signInLink.findFirst({ where }))
+      if (link === null) return null
+      const owner = await read((db) => findUser(db, { id: link.userId ?? '' }))
+      const user = owner === null ? newUser : { ...owner, password }
+      if (user === null) throw new ScopeError('BAD_REQUEST', 'name is missing.', { subject: 'name' })
+      return change(userSubject(user.id, 'a new password, by link'), async (db) => {
+        // Two people can use the link at the same moment.
+        if ((await db.signInLink.deleteMany({ where })).count === 0) return null
+        await saveUser(db, user)
+        return user
+      })
+    },
+    createToken: (token) =>
+      change(tokenSubject(token.id), async (db) => {
+        const { id, name, hash, createdMs, createdBy, endsMs, usedMs } = token
+        if ((await db.apiToken.count({ where: { name } })) > 0) throw nameTaken('An API token', name)
+        await db.apiToken.create({
+          data: { id, name, hash, createdMs, createdBy, endsMs, usedMs, ...storedGrant(token) },
+        })
+      }),
+    deleteToken: (id) =>
+      change(tokenSubject(id), async (db) => (await db.apiToken.deleteMany({ where: { id } })).count > 0),
+  }
+}

@@ -1,0 +1,59 @@
+import type { AlertOperator } from '../alerts'
+import { type Models, nameTaken } from './client'
+import type { Announce, LoggedChanges, Subject } from './loggedChanges'
+
+const ruleSubject = (id: string): Subject => ({
+  kind: 'alert rule',
+  async describe(db) {
+    const rule = await db.alertRule.findUnique({ where: { id } })
+    return rule && { ...JSON.parse(rule.document), name: rule.name }
+  },
+})
+
+const alertSubject = (id: string): Subject => ({
+  kind: 'alert',
+  async describe(db) {
+    const alert = await db.alert.findUnique({ where: { id } })
+    if (alert === null) return null
+    const cluster = await db.cluster.findUnique({ where: { id: alert.clusterId } })
+    const acknowledgement = await db.alertAcknowledgement.findUnique({ where: { alertId: id } })
+    const { by = null, note = null } = acknowledgement ?? {}
+    return { name: alert.rule, cluster: cluster?.name, acknowledgedBy: by, note }
+  },
+})
+
+async function rulesChanged(db: Models, announce: Announce): Promise<void> {
+  await db.alertEngine.updateMany({ data: { rulesRevision: { increment: 1 } } })
+  announce('alerts')
+}
+
+export function createAlertOperator({ clock, change }: LoggedChanges): AlertOperator {
+  return {
+    saveAlertRule: ({ id, name, source, document }) =>
+      change(ruleSubject(id), async (db, announce) => {
+        if ((await db.alertRule.count({ where: { name, source, id: { not: id } } })) > 0)
+          throw nameTaken('A rule', name)
+        const update = { name, source, document: JSON.stringify(document), updatedMs: clock.nowMs() }
+        await db.alertRule.upsert({ where: { id }, update, create: { id, ...update } })
+        await rulesChanged(db, announce)
+      }),
+    deleteAlertRule: (id) =>
+      change(ruleSubject(id), async (db, announce) => {
+        const { count } = await db.alertRule.deleteMany({ where: { id, source: { not: 'settings' } } })
+        if (count > 0) await rulesChanged(db, announce)
+        return count > 0
+      }),
+    acknowledgeAlert: (alertId, { by, note }) =>
+      change(alertSubject(alertId), async (db, announce) => {
+        const alert = await db.alert.findUnique({ where: { id: alertId } })
+        if (alert === null) return false
+        const data = { alertId, atMs: clock.nowMs(), by, note }
+        await db.alertAcknowledgement.upsert({ where: { alertId }, update: data, create: data })
+        await db.alertTransition.create({
+          data: { ...data, kind: 'acknowledged', value: alert.value, summary: alert.summary },
+        })
+        announce('alerts', alert.clusterId)
+        return true
+      }),
+  }
+}

@@ -1,0 +1,109 @@
+import type { SqlDriverAdapter } from '@prisma/driver-adapter-utils'
+import { ScopeError } from '@/lib/core/errors'
+import { traced } from '@/lib/core/tracing'
+import type { Prisma, PrismaClient } from '../generated/sqlite/client'
+import { METADATA_SCOPE } from '../sql/engine/database'
+import { databasePath, engineOf, storeError } from '../sql/engine/openDatabase'
+import { transactionPreamble } from '../sql/engine/postgresql/locks'
+import { sqliteCodeOf } from '../sql/engine/sqlite'
+import { connectSqlite } from './sqliteAdapter'
+
+/** Both clients are generated from one schema, so their models have the same types. */
+export type Models = Prisma.TransactionClient
+
+/** Prisma, for the small tables that people edit (ADR 0026). */
+export interface MetadataClient {
+  readonly engine: 'sqlite' | 'postgresql'
+  read<T>(work: (db: Models) => Promise<T>): Promise<T>
+  /** Transactions follow each other, also across processes. Rejects with UNREACHABLE if the database stays busy. */
+  write<T>(work: (db: Models) => Promise<T>): Promise<T>
+  close(): Promise<void>
+}
+
+/** A person is waiting for the response. */
+const lockTimeoutMs = 2_000
+const transactionLimits = { maxWait: 15_000, timeout: 60_000 }
+
+interface Connection {
+  readonly prisma: PrismaClient
+  readonly preamble: string | null
+}
+
+/** Prisma is loaded with the first query. It takes 30 MB, which a collector never needs. */
+export function createMetadataClient(databaseUrl: string): MetadataClient {
+  const path = databasePath(databaseUrl)
+  const engine = engineOf(path)
+  let connection: Promise<Connection> | null = null
+
+  async function use<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+    connection ??= (engine === 'sqlite' ? sqliteClient(path) : postgresClient(path)).catch((error: unknown) => {
+      connection = null
+      throw error
+    })
+    try {
+      return await work(await connection)
+    } catch (error) {
+      if (sqliteCodeOf(error) !== 'SQLITE_BUSY') throw storeError(path, error)
+      throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
+    }
+  }
+
+  return {
+    engine,
+    read: (work) => use(({ prisma }) => work(prisma)),
+    write: (work) =>
+      traced('store transaction', { facts: { 'db.system.name': engine } }, () =>
+        use(({ prisma, preamble }) =>
+          prisma.$transaction(async (db) => {
+            if (preamble !== null) await db.$executeRawUnsafe(preamble)
+            return work(db)
+          }, transactionLimits),
+        ),
+      ),
+    async close() {
+      const opened = await connection?.catch(() => null)
+      connection = null
+      await opened?.prisma.$disconnect()
+    },
+  }
+}
+
+async function sqliteClient(path: string): Promise<Connection> {
+  const { PrismaClient } = await import('../generated/sqlite/client')
+  return { prisma: new PrismaClient(optionsOf(connectSqlite(path, lockTimeoutMs))), preamble: null }
+}
+
+async function postgresClient(url: string): Promise<Connection> {
+  const { PrismaClient } = await import('../generated/postgresql/client')
+  const adapter = await (await import('./postgresAdapter')).connectPostgres(url)
+  const preamble = [
+    `SET LOCAL search_path = "${adapter.schema.replaceAll('"', '""')}"`,
+    `SET LOCAL lock_timeout = ${lockTimeoutMs}`,
+    ...transactionPreamble(METADATA_SCOPE),
+  ].join('; ')
+  return { prisma: new PrismaClient(optionsOf(adapter)) as unknown as PrismaClient, preamble }
+}
+
+const optionsOf = (adapter: SqlDriverAdapter) => ({
+  adapter: { provider: adapter.provider, adapterName: adapter.adapterName, connect: async () => adapter },
+  // The other formats quote source code.
+  errorFormat: 'minimal' as const,
+})
+
+/** Prisma returns 64-bit columns as bigint. Times fit in a number. */
+type WithTimes<Row> = {
+  [Name in keyof Row]: Name extends `${string}Ms` ? Exclude<Row[Name], bigint> | number : Row[Name]
+}
+
+export function withTimes<Row extends object>(row: Row): WithTimes<Row> {
+  const fields = Object.entries(row).map(([name, value]) => [
+    name,
+    name.endsWith('Ms') && value !== null ? Number(value) : value,
+  ])
+  return Object.fromEntries(fields)
+}
+
+export const nameTaken = (what: string, name: string) =>
+  new ScopeError('BAD_REQUEST', `${what} named ${JSON.stringify(name)} already exists. Choose another name.`, {
+    subject: 'name',
+  })

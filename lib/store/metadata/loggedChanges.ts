@@ -1,0 +1,54 @@
+import type { StreamTopic } from '@/lib/contract'
+import type { Clock } from '@/lib/core/clock'
+import { nextLogEntry } from '../chain/operatorLogChain'
+import type { OperatorKind } from '../operatorLog'
+import { announceSql } from '../sql/clusters/pulses'
+import { lockPart } from '../sql/engine/postgresql/locks'
+import type { MetadataClient, Models } from './client'
+
+/** An object as the operator log shows it, without secrets. */
+export interface Logged {
+  readonly name: string
+  readonly [field: string]: unknown
+}
+
+export interface Subject {
+  readonly kind: OperatorKind
+  /** Called before and after the change. Null if the object does not exist. */
+  readonly describe: (db: Models) => Promise<Logged | null>
+  readonly note?: string | undefined
+}
+
+/** Tells open pages about the change. Without a cluster, it concerns all of them. */
+export type Announce = (topic: StreamTopic, clusterId?: number) => void
+
+/** Operators have no other way to write, so every change is logged in the same transaction. */
+export interface LoggedChanges extends Pick<MetadataClient, 'read'> {
+  readonly clock: Clock
+  change<T>(subject: Subject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
+}
+
+/** `by` is null if sign-in is off. */
+export function loggedChanges(client: MetadataClient, clock: Clock, by: string | null): LoggedChanges {
+  return {
+    clock,
+    read: client.read,
+    change: ({ kind, describe, note = null }, work) =>
+      client.write(async (db) => {
+        const announcements: string[] = []
+        const before = await describe(db)
+        const result = await work(db, (topic, clusterId) => announcements.push(announceSql(topic, clusterId)))
+        const after = await describe(db)
+        const name = (after ?? before)?.name
+        if (name === undefined) return result
+        const documents = { before: before && JSON.stringify(before), after: after && JSON.stringify(after) }
+        const newest = await db.operatorLog.findFirst({ orderBy: { seq: 'desc' }, select: { seq: true, hash: true } })
+        const entry = nextLogEntry(newest, { atMs: clock.nowMs(), by, kind, name, note, ...documents })
+        await db.operatorLog.create({ data: entry })
+        // This comes last, because every collector waits for the lock until the commit.
+        if (client.engine === 'postgresql') await db.$executeRawUnsafe(lockPart('pulses'))
+        for (const sql of announcements) await db.$executeRawUnsafe(sql)
+        return result
+      }),
+  }
+}

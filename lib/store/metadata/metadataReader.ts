@@ -1,0 +1,115 @@
+import { labelMatcher } from '@/lib/contract'
+import { nextLogEntry } from '../chain/operatorLogChain'
+import type { Channel, Silence } from '../generated/sqlite/client'
+import type { ChannelRow, SilenceRow } from '../notify'
+import { operatorKinds } from '../operatorLog'
+import type { RecordReader } from '../store'
+import { type MetadataClient, withTimes } from './client'
+
+export const metadataReads = [
+  'alertRules',
+  'ruleFaults',
+  'silences',
+  'silence',
+  'channels',
+  'channel',
+  'channelHealth',
+  'memberStates',
+  'operatorLog',
+  'verifyOperatorLog',
+] as const
+
+export type MetadataReader = Pick<RecordReader, (typeof metadataReads)[number]>
+
+const ruleSources = ['builtin', 'database', 'settings'] as const
+const memberStates = ['leader', 'follower', 'learner', 'no-leader', 'down'] as const
+const logPageSize = 500
+
+export function createMetadataReader({ read }: MetadataClient): MetadataReader {
+  return {
+    async alertRules() {
+      const rules = await read((db) => db.alertRule.findMany({ orderBy: [{ name: 'asc' }, { source: 'asc' }] }))
+      return rules.flatMap((rule) => {
+        const source = ruleSources.find((known) => known === rule.source)
+        return source ? { ...withTimes(rule), source, document: parse(rule.document) } : []
+      })
+    },
+    ruleFaults: async () => (await read((db) => db.alertRuleFault.findMany())).map(withTimes),
+    async silences(endsAfterMs) {
+      const where = { endsMs: { gt: Math.floor(endsAfterMs) } }
+      const rows = await read((db) => db.silence.findMany({ where, orderBy: [{ endsMs: 'desc' }, { id: 'asc' }] }))
+      return rows.flatMap((row) => silenceOf(row) ?? [])
+    },
+    async silence(id) {
+      const row = await read((db) => db.silence.findUnique({ where: { id } }))
+      return row && silenceOf(row)
+    },
+    channels: async () => (await read((db) => db.channel.findMany({ orderBy: { name: 'asc' } }))).map(channelOf),
+    async channel(id) {
+      const row = await read((db) => db.channel.findUnique({ where: { id } }))
+      return row && channelOf(row)
+    },
+    channelHealth: async () => (await read((db) => db.channelHealth.findMany())).map(withTimes),
+    async memberStates(cluster, fromMs, toMs) {
+      const rows = await read((db) =>
+        db.memberState.findMany({
+          omit: { id: true, clusterId: true },
+          where: { clusterId: cluster.id, toMs: { gte: Math.floor(fromMs) }, fromMs: { lte: Math.ceil(toMs) } },
+          orderBy: [{ memberId: 'asc' }, { fromMs: 'asc' }, { id: 'asc' }],
+        }),
+      )
+      return rows.map((row) => ({
+        ...withTimes(row),
+        state: memberStates.find((known) => known === row.state) ?? 'down',
+      }))
+    },
+    async operatorLog({ limit, beforeSeq }) {
+      const where = beforeSeq === null ? {} : { seq: { lt: Math.min(beforeSeq, 2 ** 31 - 1) } }
+      const rows = await read((db) =>
+        db.operatorLog.findMany({ omit: { hash: true }, where, orderBy: { seq: 'desc' }, take: limit }),
+      )
+      return rows.map((row) => {
+        const kind = operatorKinds.find((known) => known === row.kind)
+        if (kind === undefined) throw new TypeError(`unknown operator log entry kind: ${row.kind}`)
+        return { ...withTimes(row), kind, before: parse(row.before), after: parse(row.after) }
+      })
+    },
+    async verifyOperatorLog(knownHead) {
+      let newest: { seq: number; hash: Uint8Array } | null = null
+      let hasKnownHead = false
+      const head = () => Buffer.from(newest?.hash ?? []).toString('hex')
+      const result = (reason: string | null) => {
+        const entries = newest?.seq ?? 0
+        const firstBad = reason === null ? null : { seq: entries + 1, reason }
+        return { entries, head: head(), firstBad, holdsKnownHead: knownHead === undefined ? null : hasKnownHead }
+      }
+      for (;;) {
+        const where = { seq: { gt: result(null).entries } }
+        const rows = await read((db) => db.operatorLog.findMany({ where, orderBy: { seq: 'asc' }, take: logPageSize }))
+        for (const row of rows) {
+          const expected = nextLogEntry(newest, withTimes(row))
+          if (row.seq !== expected.seq) return result('this entry is missing')
+          if (Buffer.compare(row.hash, expected.hash) !== 0)
+            return result('this entry was altered, or an earlier entry was deleted')
+          newest = row
+          hasKnownHead ||= head() === knownHead
+        }
+        if (rows.length < logPageSize) return result(null)
+      }
+    },
+  }
+}
+
+const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
+
+/** Null if another version stored matchers that this one cannot use. Without them, the silence would match everything. */
+function silenceOf(row: Silence): SilenceRow | null {
+  const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
+  return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null
+}
+
+const channelOf = (row: Channel): ChannelRow => ({
+  ...withTimes(row),
+  document: parse(row.document),
+  sealed: Buffer.from(row.sealed),
+})

@@ -1,0 +1,41 @@
+import type { Clock } from '@/lib/core/clock'
+import type { OperatorWriter } from '../operator'
+import type { RetentionOperator } from '../retention'
+import { createAccessOperator } from './accessOperator'
+import { createAlertOperator } from './alertOperator'
+import { createMetadataClient, type Models } from './client'
+import { type LoggedChanges, loggedChanges } from './loggedChanges'
+import { createNotifyOperator } from './notifyOperator'
+
+/** Opens an existing, migrated database for the changes that people make. */
+export async function openOperatorWriter(options: { databaseUrl: string; clock: Clock }): Promise<OperatorWriter> {
+  const client = createMetadataClient(options.databaseUrl)
+  function as(by: string | null): OperatorWriter {
+    const changes = loggedChanges(client, options.clock, by)
+    return {
+      ...createAccessOperator(changes),
+      ...createAlertOperator(changes),
+      ...createNotifyOperator(changes),
+      ...createRetentionOperator(changes),
+      as,
+      close: client.close,
+    }
+  }
+  return as(null)
+}
+
+function createRetentionOperator({ change }: LoggedChanges): RetentionOperator {
+  return {
+    setRetentionPolicy({ id: clusterId, name }, policy, setMs) {
+      const describe = async (db: Models) => {
+        const row = await db.retentionPolicy.findUnique({ where: { clusterId } })
+        return row && { name, ...JSON.parse(row.policy) }
+      }
+      return change({ kind: 'retention', describe }, async (db, announce) => {
+        const data = { clusterId, policy: JSON.stringify(policy), setMs }
+        await db.retentionPolicy.upsert({ where: { clusterId }, update: data, create: data })
+        announce('state', clusterId)
+      })
+    },
+  }
+}

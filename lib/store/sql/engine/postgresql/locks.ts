@@ -1,0 +1,40 @@
+import type { SharedPart } from '../database'
+
+/**
+ * The advisory locks that keep writers apart. A transaction without a scope holds the writers' lock alone. A transaction
+ * with a scope shares it, and waits only for others of the same scope.
+ */
+
+const writersLock = 7_310_579_628
+const partLocks = { words: writersLock + 2, pulses: writersLock + 3 } as const satisfies Record<SharedPart, number>
+/** A paused process would keep its locks forever. This is shorter than a lease, so another collector can take over. */
+const idleTransactionMs = 5_000
+
+const lock = (id: number) => `SELECT pg_advisory_xact_lock(${id})`
+
+/**
+ * Later requests for a lock queue behind a waiting one. This gives up its place every half second, so one cluster's long
+ * transaction does not stall the other clusters.
+ */
+const lockAllWriters = `DO $$ DECLARE patience text := current_setting('lock_timeout'); started timestamptz := clock_timestamp();
+  BEGIN
+    PERFORM set_config('lock_timeout', '500', true);
+    LOOP BEGIN
+      PERFORM pg_advisory_xact_lock(${writersLock});
+      EXIT;
+    EXCEPTION WHEN lock_not_available THEN
+      IF patience <> '0' AND clock_timestamp() > started + patience::interval THEN RAISE; END IF;
+      PERFORM pg_sleep(0.5);
+    END; END LOOP;
+    PERFORM set_config('lock_timeout', patience, true);
+  END $$`
+
+export const lockPart = (part: SharedPart): string => lock(partLocks[part])
+
+/** The statements that follow BEGIN in every write transaction. The notification is delivered on commit. */
+export function transactionPreamble(scope: number | undefined): string[] {
+  const common = [`SET LOCAL idle_in_transaction_session_timeout = ${idleTransactionMs}`, 'NOTIFY etcdscope']
+  if (scope === undefined) return [...common, lockAllWriters]
+  const own = scope < 0 ? writersLock + scope : writersLock + 1_000 + scope
+  return [...common, `SELECT pg_advisory_xact_lock_shared(${writersLock})`, lock(own)]
+}

@@ -1,0 +1,40 @@
+import type { ClusterRef, Ownership } from '../identity'
+import type { Cutoffs } from '../retention'
+import { openWriter, type WriterOptions } from '../sql/writer'
+import type { RecordWriter } from '../store'
+import type { ObjectRow } from '../workloadStore'
+
+export type ThreadWriter = Awaited<ReturnType<typeof openThreadWriter>>
+
+type Pause = () => Promise<void>
+
+/** The writer inside a thread. Methods with nested functions or iterators take arguments that a message can carry. */
+export async function openThreadWriter(options: WriterOptions) {
+  const writer = await openWriter(options)
+  const nowMs = () => options.clock.nowMs()
+  const adapted = {
+    // A call can wait in the queue, so a lease counts from the time at which the call runs.
+    acquire: (cluster: ClusterRef, owner: string, ttlMs: number) => writer.acquire(cluster, owner, ttlMs, nowMs()),
+    renew: (cluster: ClusterRef, held: Ownership, ttlMs: number) => writer.renew(cluster, held, ttlMs, nowMs()),
+    presentCollectors: (owner: string, ttlMs: number) => writer.presentCollectors(owner, ttlMs, nowMs()),
+    retain: (cluster: ClusterRef, held: Ownership, cutoffs: Cutoffs, pause: Pause, signal: AbortSignal) =>
+      writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
+    sweepValues: (pause: Pause, signal: AbortSignal) => writer.sweepValues({ pause, signal }),
+    async objectsAt(
+      query: Parameters<RecordWriter['objectsAt']>,
+      take: (page: readonly ObjectRow[]) => Promise<void>,
+      signal: AbortSignal,
+    ) {
+      for await (const page of writer.objectsAt(...query)) {
+        if (signal.aborted) return
+        await take(page)
+      }
+    },
+  }
+  // The writer replaces its methods after a failover, so they are looked up with each call.
+  const forwarded = Object.keys(writer).map((name) => [
+    name,
+    (...args: unknown[]) => Reflect.get(writer, name)(...args),
+  ])
+  return { ...(Object.fromEntries(forwarded) as Omit<RecordWriter, keyof typeof adapted>), ...adapted }
+}
