@@ -1,7 +1,8 @@
 import type { Attribution, AuditStore, StoredRequest } from '../../audit'
 import { certaintyCodes, codeOf } from '../../codes'
-import { bigOf, numberOf, type Statements } from '../engine/statements'
-import { type PageReader, whoText } from './pages'
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { matchColumns, type PageReader, whoText } from './pages'
 
 type AttributionVerbs = Pick<
   AuditStore,
@@ -59,16 +60,13 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     requestsOf,
     async openPages(cluster, { before, limit }) {
       const { lastMs, id } = before ?? { lastMs: Number.MAX_SAFE_INTEGER, id: 0 }
-      const rows = statements
-        .raw(
-          `SELECT id, first_ms, last_ms, requests FROM audit_page
+      return statements
+        .select(
+          { id: int, firstMs: int, lastMs: int, requests: int },
+          `FROM audit_page
            WHERE cluster_id = ? AND joined = false AND (last_ms, id) < (?, ?) ORDER BY last_ms DESC, id DESC LIMIT ?`,
         )
         .all(cluster.id, lastMs, id, limit)
-      return rows.map((row) => {
-        const [id = 0, firstMs = 0, lastMs = 0, requests = 0] = row.map(numberOf)
-        return { id, firstMs, lastMs, requests }
-      })
     },
     async closePages(pages) {
       if (pages.length === 0) return
@@ -77,23 +75,30 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     },
     async requestsWithin(cluster, { fromMs, toMs }) {
       const rows = statements
-        .raw('SELECT id FROM audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL')
+        .select(
+          { id: int },
+          'FROM audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL',
+        )
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs) + longestWriteMs)
-      const found = await requestsOf(rows.map(([id]) => ({ id: numberOf(id) })))
+      const found = await requestsOf(rows)
       return found.filter(({ request }) => request.atMs <= toMs && request.atMs + request.tookMs >= fromMs)
     },
     async saveAttributions(cluster, epoch, attributions) {
-      const epochRow = statements.raw('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
-      if (epochRow === undefined) return
-      const epochId = numberOf(epochRow[0])
-      const select = statements.big(
-        `SELECT revision, page_id, place, certainty, alternatives FROM audit_match
+      const epochId = statements
+        .select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?')
+        .get(cluster.id, epoch)
+      if (epochId === undefined) return
+      const select = statements.select(
+        { revision: int64, ...matchColumns },
+        `FROM audit_match
          WHERE epoch_id = ? AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
       )
       for (let from = 0; from < attributions.length; from += rowsPerTransaction) {
         const part = attributions.slice(from, from + rowsPerTransaction)
         const rows = select.all(epochId, JSON.stringify(part.map(({ revision }) => String(revision))))
-        const stored = new Map(rows.map(([revision, ...columns]) => [bigOf(revision), columns.join()]))
+        const stored = new Map(
+          rows.map((row) => [row.revision, [row.page, row.place, row.certainty, row.alternatives].join()]),
+        )
         // A change is evaluated many times while its requests arrive, usually with the same result.
         const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
         if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))

@@ -4,7 +4,8 @@ import { type AuditRequest, type AuditStore, type NotableKind, notableKinds } fr
 import { endOf, idOf, packRequests } from '../../audit/requestPage'
 import type { ClusterRef } from '../../identity'
 import type { OperatorParts } from '../access/operatorParts'
-import { bytesOf, numberOf, type Statements } from '../engine/statements'
+import { blob, int } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { createAttributionWriter } from './attributionWriter'
 import { clientText, createPageReader, firstHash, hashOfPage, type PageReader } from './pages'
 
@@ -42,9 +43,9 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const at = words.get(text)
     if (at !== undefined) return at
     const crc = crc32(text)
-    const row = statements.raw('SELECT id FROM audit_word WHERE crc = ? AND text = ?').get(crc, text)
+    const stored = statements.select(int('id'), 'FROM audit_word WHERE crc = ? AND text = ?').get(crc, text)
     const insert = statements.run('INSERT INTO audit_word (crc, text) VALUES (?, ?)')
-    const id = row === undefined ? Number(insert.run(crc, text).lastInsertRowid) : numberOf(row[0])
+    const id = stored ?? Number(insert.run(crc, text).lastInsertRowid)
     if (words.size >= keptWords) words.clear()
     words.set(text, id)
     return id
@@ -53,12 +54,12 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   function appendPage(cluster: ClusterRef, requests: readonly AuditRequest[]): void {
     const [firstMs, lastMs] = [endOf(requests[0] as AuditRequest), endOf(requests.at(-1) as AuditRequest)]
     const before = statements
-      .raw('SELECT seq, hash FROM audit_page WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
+      .select({ seq: int, hash: blob }, 'FROM audit_page WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
       .get(cluster.id)
-    const seq = numberOf(before?.[0] ?? 0) + 1
+    const seq = (before?.seq ?? 0) + 1
     const { ids, packed } = packRequests(requests, firstMs)
     const content = createHash('sha256').update(ids).update(packed).digest()
-    const hash = hashOfPage(before === undefined ? firstHash : bytesOf(before[1]), { seq, firstMs, lastMs, content })
+    const hash = hashOfPage(before?.hash ?? firstHash, { seq, firstMs, lastMs, content })
     const { lastInsertRowid } = statements
       .run(
         `INSERT INTO audit_page (cluster_id, seq, first_ms, last_ms, requests, ids, packed, content, hash)
@@ -121,9 +122,9 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     ...createAttributionWriter({ statements, write, wordId, pageOf: (id) => pageOf(id) }),
     drop: async (cluster, beforeMs) =>
       write(() => {
-        const old = 'SELECT id FROM audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
-        const pages = statements.raw(old).all(cluster.id, beforeMs)
-        for (const [id] of pages) {
+        const old = 'FROM audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
+        const pages = statements.select(int('id'), old).all(cluster.id, beforeMs)
+        for (const id of pages) {
           statements.run('DELETE FROM audit_match WHERE page_id = ?').run(id)
           statements.run('UPDATE audit_page SET ids = NULL, packed = NULL, joined = true WHERE id = ?').run(id)
         }
@@ -167,12 +168,13 @@ class KnownIds {
 
   #within(cluster: ClusterRef, fromMs: number, toMs: number): ReadonlySet<string>[] {
     const rows = this.#statements
-      .raw(
-        `SELECT id FROM audit_page
+      .select(
+        int('id'),
+        `FROM audit_page
          WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND ids IS NOT NULL ORDER BY last_ms`,
       )
       .all(cluster.id, fromMs, toMs)
-    return rows.map((row) => this.#identitiesOf(numberOf(row[0])))
+    return rows.map((id) => this.#identitiesOf(id))
   }
 
   #identitiesOf(pageId: number): ReadonlySet<string> {

@@ -2,13 +2,15 @@ import { createHash } from 'node:crypto'
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import type { AuditRequest } from '../../audit'
 import { unpackRequests } from '../../audit/requestPage'
-import { bytesOrNull, numberOf, type Statements } from '../engine/statements'
+import { blob, int, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Empty where retention has removed it. */
 function readPage(statements: Statements, pageId: number): AuditRequest[] {
-  const row = statements.raw('SELECT ids, packed, first_ms FROM audit_page WHERE id = ?').get(pageId)
-  const [ids, packed] = [bytesOrNull(row?.[0] ?? null), bytesOrNull(row?.[1] ?? null)]
-  return ids === null || packed === null ? [] : unpackRequests(ids, packed, numberOf(row?.[2]))
+  const row = statements
+    .select({ ids: blob.orNull, packed: blob.orNull, firstMs: int }, 'FROM audit_page WHERE id = ?')
+    .get(pageId)
+  return row?.ids && row.packed ? unpackRequests(row.ids, row.packed, row.firstMs) : []
 }
 
 /** Attribution reads the last few minutes repeatedly, and a list of changes refers to a few pages. */
@@ -27,6 +29,9 @@ export function createPageReader(statements: Statements): PageReader {
     return requests
   }
 }
+
+/** A row of `audit_match`, without its revision. */
+export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
 /** Before the first page. */
 export const firstHash: Uint8Array = new Uint8Array(32)

@@ -1,5 +1,6 @@
 import type { ClusterRef } from '../../store'
-import { bigOf, numberOf, type Row, type Statements, textOf, textOrNull } from '../engine/statements'
+import { columnOf, int, int64, type RowOf, sqlOf, text } from '../engine/columns'
+import type { Row, Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
@@ -8,48 +9,51 @@ import type { ChainWriter, LinkEpoch } from './chainWriter'
  * from the same rows.
  */
 
-export const epochColumns = 'epoch, etcd_cluster_id, started_ms, reason'
-export const gapColumns = 'from_revision, to_revision, reason, at_ms, key_prefixes'
+/** The field order is part of the hashed link body. */
+export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }
+export type EpochIdentity = RowOf<typeof epochIdentity>
+export const gapColumns = {
+  from: int64('from_revision'),
+  to: int64('to_revision'),
+  reason: text,
+  atMs: int,
+  keyPrefixes: text.orNull,
+}
 
 type Body = Readonly<Record<string, unknown>>
 
-/** The name of the cluster stands in it, so that a record does not pass for another cluster's. */
-export function epochBody(cluster: Pick<ClusterRef, 'name'>, row: Row): Body {
-  return {
-    cluster: cluster.name,
-    epoch: numberOf(row[0]),
-    etcdClusterId: textOrNull(row[1] ?? null),
-    startedMs: numberOf(row[2]),
-    reason: textOrNull(row[3] ?? null),
-  }
+/** Includes the cluster name, so that one cluster's history cannot pass for another's. */
+export function epochEntry(cluster: Pick<ClusterRef, 'name'>, identity: EpochIdentity): Body {
+  return { cluster: cluster.name, ...identity }
 }
+
+/** Positional forms of {@link epochIdentity} and {@link epochEntry}. */
+export const epochColumns = sqlOf(epochIdentity)
+export const epochBody = (cluster: Pick<ClusterRef, 'name'>, row: Row) =>
+  epochEntry(cluster, columnOf(epochIdentity).read(row, 0))
 
 export function namedBody(etcdClusterId: string): Body {
   return { etcdClusterId }
 }
 
-export function gapBody(row: Row): Body {
-  const keyPrefixes = textOrNull(row[4] ?? null)
-  return {
-    from: String(bigOf(row[0])),
-    to: String(bigOf(row[1])),
-    reason: textOf(row[2]),
-    atMs: numberOf(row[3]),
-    // Named only where there are some: links over gaps of all keys stay what they were.
-    ...(keyPrefixes === null ? {} : { keyPrefixes }),
-  }
+export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof gapColumns>): Body {
+  // Omitting absent prefixes keeps the hashes of existing links valid.
+  return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
 }
 
 /** A record from before there was a chain: it is covered as it stands, once, and provable from then on. */
 export function adoptRecord(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
-    .big(`SELECT ${epochColumns}, id, cursor_revision FROM epoch WHERE cluster_id = ? ORDER BY epoch`)
+    .select(
+      { identity: epochIdentity, id: int, cursor: int64('cursor_revision') },
+      `FROM epoch WHERE cluster_id = ? ORDER BY epoch`,
+    )
     .all(cluster.id)
-  for (const row of epochs) {
-    const epoch = { id: numberOf(row[4]), epoch: numberOf(row[0]) }
-    chain.act(cluster.id, epoch, 'epoch', epochBody(cluster, row))
-    if (bigOf(row[5]) > 0n) coverStored(chain, cluster.id, epoch, bigOf(row[5]))
-    const gaps = statements.big(`SELECT ${gapColumns} FROM gap WHERE epoch_id = ? ORDER BY from_revision`).all(epoch.id)
+  for (const { identity, id, cursor } of epochs) {
+    const epoch = { id, epoch: identity.epoch }
+    chain.act(cluster.id, epoch, 'epoch', epochEntry(cluster, identity))
+    if (cursor > 0n) coverStored(chain, cluster.id, epoch, cursor)
+    const gaps = statements.select(gapColumns, `FROM gap WHERE epoch_id = ? ORDER BY from_revision`).all(epoch.id)
     for (const gap of gaps) chain.act(cluster.id, epoch, 'gap', gapBody(gap))
   }
 }

@@ -1,7 +1,6 @@
 import type { ClusterRef } from '../../store'
-import { textOrNull } from '../engine/statements'
 import { type ThinningTrail, thinningFault, thinningTrail } from '../retention/verifyThinning'
-import { epochBody, namedBody } from './chainActions'
+import { epochEntry, namedBody } from './chainActions'
 import type { EpochFacts } from './recordHead'
 
 /** Where and how the record is not as it was written. */
@@ -63,14 +62,14 @@ export function takeAction(
     if (from !== undefined) trail.gaps.set(from, body)
     return null
   }
-  const now = epochBody(cluster, trail.facts.row)
+  const now = epochEntry(cluster, trail.facts.identity)
   if (kind === 'epoch') {
     trail.opened = true
     trail.isNamed = body === JSON.stringify(now)
     const asOpened = { ...now, etcdClusterId: null }
     return trail.isNamed || body === JSON.stringify(asOpened) ? null : 'the epoch was altered after it began'
   }
-  trail.isNamed = body === JSON.stringify(namedBody(textOrNull(trail.facts.row[1] ?? null) ?? ''))
+  trail.isNamed = body === JSON.stringify(namedBody(trail.facts.identity.etcdClusterId ?? ''))
   return trail.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"
 }
 

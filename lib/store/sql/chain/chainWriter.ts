@@ -1,7 +1,8 @@
 import { type ChainedChange, createLinkHasher, firstPrevious, type LinkHasher } from '../../chain/linkHasher'
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
-import { bytesOf, numberOf, type Query, type Row, type Statements } from '../engine/statements'
+import { blob, int } from '../engine/columns'
+import type { Query, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
 
 /**
@@ -10,9 +11,9 @@ import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, 
  */
 export interface ChainWriter {
   /** What `open` reads, for who asks for more with it. */
-  query(clusterId: number): Query
+  query(clusterId: number): Query<Head>
   /** Starts a link over changes of this epoch; what an earlier, failed transaction left open is forgotten. */
-  open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, head?: readonly Row[]): void
+  open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, head?: readonly Head[]): void
   /** The next change in order. */
   add(change: ChainedChange): void
   /** Ends the link: it covers everything up to the revision. */
@@ -44,6 +45,7 @@ export interface ChainWriter {
   forget(): void
 }
 
+type Head = { readonly seq: number; readonly hash: Buffer }
 export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
 export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
@@ -78,7 +80,10 @@ interface OpenLink {
 
 export function createChainWriter(statements: Statements): ChainWriter {
   const hasher = createLinkHasher()
-  const head = statements.raw('SELECT seq, hash FROM chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
+  const head = statements.select(
+    { seq: int, hash: blob },
+    'FROM chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1',
+  )
   const insert = statements.run(
     `INSERT INTO chain_link (cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums)
      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -90,17 +95,17 @@ export function createChainWriter(statements: Statements): ChainWriter {
   )
   let link: OpenLink | null = null
 
-  const lastSeq = (clusterId: number): number => numberOf(head.get(clusterId)?.[0] ?? 0)
+  const lastSeq = (clusterId: number): number => head.get(clusterId)?.seq ?? 0
   const nextSeq = (clusterId: number): number => lastSeq(clusterId) + 1
 
   function begin(
     clusterId: number,
     epoch: LinkEpoch,
     kind: LinkKind,
-    [newest]: readonly Row[] = head.all(clusterId),
+    [newest]: readonly Head[] = head.all(clusterId),
   ): OpenLink {
-    hasher.begin(newest === undefined ? firstPrevious : bytesOf(newest[1]))
-    return { clusterId, epoch, kind, seq: numberOf(newest?.[0] ?? 0) + 1, checksums: [], last: null }
+    hasher.begin(newest?.hash ?? firstPrevious)
+    return { clusterId, epoch, kind, seq: (newest?.seq ?? 0) + 1, checksums: [], last: null }
   }
 
   function put({ clusterId, epoch, kind, seq }: LinkPlace, { to, hash, body, checksums }: SealedLink): void {
@@ -144,8 +149,8 @@ export function createChainWriter(statements: Statements): ChainWriter {
       // Another link may be written while this one waits for its turn.
       const own = createLinkHasher()
       const newest = head.get(clusterId)
-      const behind = numberOf(newest?.[0] ?? 0)
-      own.begin(newest === undefined ? firstPrevious : bytesOf(newest[1]))
+      const behind = newest?.seq ?? 0
+      own.begin(newest?.hash ?? firstPrevious)
       const links: SealedLink[] = []
       let open: OpenLink = { clusterId, epoch, kind, seq: behind + 1, checksums: [], last: null }
       const end = (revision: bigint) => {

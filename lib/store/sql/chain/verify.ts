@@ -1,7 +1,8 @@
 import { ORIGIN_RESYNC } from '../../codes'
 import type { ClusterRef, RecordReader } from '../../store'
+import { int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
-import { bigOf, createStatements, type Statements } from '../engine/statements'
+import { createStatements, type Statements } from '../engine/statements'
 import type { Finding } from './chainFaults'
 import { type EpochFacts, readRecordHead } from './recordHead'
 import { verifyChain } from './verifyChain'
@@ -77,15 +78,16 @@ async function otherFault(
 /** Nothing stands above the cursor, but for drafts of a re-sync that is still running. */
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
-    .big(
-      `SELECT c.revision, e.cursor_revision FROM epoch AS e
+    .select(
+      { revision: int64('c.revision'), cursor: int64('e.cursor_revision') },
+      `FROM epoch AS e
        CROSS JOIN change AS c ON c.epoch_id = e.id AND c.revision > e.cursor_revision
        WHERE e.id = ? AND NOT (e.resync_open AND c.origin = ${ORIGIN_RESYNC})
        ORDER BY c.revision LIMIT 1`,
     )
     .get(epoch.id)
   if (row === undefined) return null
-  const revision = bigOf(row[0])
-  const reason = `a change is stored after the last recorded revision ${bigOf(row[1])}`
+  const { revision, cursor } = row
+  const reason = `a change is stored after the last recorded revision ${cursor}`
   return { epoch: epoch.epoch, revision, toRevision: revision, key: null, reason }
 }

@@ -3,8 +3,10 @@ import { bytesAChecksum, type ChainedChange, createLinkHasher, firstPrevious } f
 import { type LinkedRow, locate } from '../../chain/locate'
 import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
 import type { ClusterRef } from '../../store'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements, textOf } from '../engine/statements'
+import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
+import { positionAt } from '../retention/linkRuns'
 import { readThinned } from '../retention/statement'
 import { statementFor, takeThinning } from '../retention/verifyThinning'
 import { type EpochTrail, epochFault, type Finding, findingAt, takeAction, trailOf } from './chainFaults'
@@ -16,12 +18,20 @@ import {
   positionOf,
   readingAhead,
   rowsAPage,
-  wholeOf,
 } from './chainRows'
 import type { RecordHead } from './recordHead'
 
 /** Between as many links the event loop gets a turn, and after each page of changes. */
 const linksAPage = 64
+
+/** The other fields are decoded while the link is checked, so that a corrupt cell becomes a finding. */
+const linkColumns = {
+  seq: int,
+  epochId: int,
+  body: unchecked,
+  fields: lazy({ code: int('kind'), throughRevision: int64, throughOrdinal: int.orNull, hash: blob, checksums: blob }),
+}
+type StoredLink = RowOf<typeof linkColumns>
 
 export interface ChainWalk {
   readonly cluster: ClusterRef
@@ -39,8 +49,9 @@ export interface ChainWalk {
  */
 export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<Finding | null> {
   const { cluster, head, signal } = walk
-  const links = statements.big(
-    `SELECT seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums FROM chain_link
+  const links = statements.select(
+    linkColumns,
+    `FROM chain_link
      WHERE cluster_id = ? AND seq > ? AND seq <= ? ORDER BY seq LIMIT ${linksAPage}`,
   )
   const trails = new Map(head.epochs.map((facts) => [facts.id, trailOf(facts)]))
@@ -51,9 +62,10 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
     if (page.length === 0) return broken(trail, `hash chain link ${seq + 1} is missing`)
     for (const row of page) {
       seq++
-      const [found, of] = [numberOf(row[0]), trails.get(numberOf(row[2]))]
+      const [found, of] = [row.seq, trails.get(row.epochId)]
       // A thinned link stands for all from its first number on.
-      if (found !== seq && readThinned(row[6])?.from !== seq) return broken(trail, `hash chain link ${seq} is missing`)
+      if (found !== seq && readThinned(row.body)?.from !== seq)
+        return broken(trail, `hash chain link ${seq} is missing`)
       seq = found
       if (of === undefined) return broken(trail, `hash chain link ${seq} refers to an epoch that does not exist`)
       trail = of
@@ -70,12 +82,12 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
 }
 
 /** A cell of another type than its column's makes the read throw: that is a finding too. */
-async function checked(walker: LinkWalker, link: Row, trail: EpochTrail): Promise<Finding | null> {
+async function checked(walker: LinkWalker, link: StoredLink, trail: EpochTrail): Promise<Finding | null> {
   try {
     return await walker.check(link, trail)
   } catch (error) {
     if (!(error instanceof TypeError || error instanceof RangeError)) throw error
-    return broken(trail, `hash chain link ${numberOf(link[0])} or one of its changes cannot be read: ${error.message}`)
+    return broken(trail, `hash chain link ${link.seq} or one of its changes cannot be read: ${error.message}`)
   }
 }
 
@@ -85,7 +97,7 @@ function broken(trail: EpochTrail | undefined, reason: string): Finding {
 }
 
 interface LinkWalker {
-  check(link: Row, trail: EpochTrail): Promise<Finding | null>
+  check(link: StoredLink, trail: EpochTrail): Promise<Finding | null>
 }
 
 function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
@@ -98,12 +110,11 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
   /** Where the epoch's links over changes have come to; an epoch's own link sets it back. */
   let position: ChainPosition = beforeAll
 
-  async function check(link: Row, trail: EpochTrail): Promise<Finding | null> {
-    const seq = numberOf(link[0])
-    const kind = linkCodes[numberOf(link[1])]
-    const [hash, checksums] = [bytesOf(link[5]), bytesOf(link[7])]
-    const [throughRevision, throughOrdinal] = [bigOf(link[3]), numberOrNull(link[4])]
-    const body = link[6] === null ? null : textOf(link[6])
+  async function check(link: StoredLink, trail: EpochTrail): Promise<Finding | null> {
+    const { seq } = link
+    const { code, throughRevision, throughOrdinal, hash, checksums } = link.fields()
+    const kind = linkCodes[code]
+    const body = textOrNull(link.body)
     const altered = (what: string) =>
       findingAt(trail, trail.through, `hash chain link ${seq} ${what}`, kindCovers(kind) ? throughRevision : undefined)
     if (kind === undefined) return altered('has an unknown kind')
@@ -137,7 +148,8 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
         lastOfThinnedMs = said.lastMs
       }
       left = purgedDigestOf({ seq, body }) ?? left
-      const read = await readRows(link, kind, trail, checksums.byteLength / bytesAChecksum)
+      const through = positionAt(throughRevision, throughOrdinal)
+      const read = await readRows(seq, through, kind, trail, checksums.byteLength / bytesAChecksum)
       if (read.finding !== null || signal?.aborted) return read.finding
       changes = read.rows.length
       const bounds = kind === 'late' ? { from: 0n, through: trail.through } : { from, through: throughRevision }
@@ -146,12 +158,11 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
       if (read.disorder !== null) return read.disorder
       if (kind !== 'late') {
         trail.through = throughRevision
-        position = { revision: throughRevision, ordinal: throughOrdinal ?? Number.MAX_SAFE_INTEGER }
+        position = through
       }
       if (kind === 'adopted') trail.adopted = true
       if (kind === 'thinned') trail.lastMs = lastOfThinnedMs ?? trail.lastMs
     }
-    const code = numberOf(link[1])
     const computed = hasher.end({
       kind: code,
       epoch: trail.facts.epoch,
@@ -168,10 +179,8 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
   }
 
   /** Hashes a link's changes on the way. Stops one behind what the link counts: then something was added. */
-  async function readRows(link: Row, kind: LinkKind, trail: EpochTrail, expected: number) {
-    const here = { epochId: trail.facts.id, seq: numberOf(link[0]) }
-    const ordinal = numberOrNull(link[4])
-    const through = ordinal === null ? wholeOf(bigOf(link[3])) : { revision: bigOf(link[3]), ordinal }
+  async function readRows(seq: number, through: ChainPosition, kind: LinkKind, trail: EpochTrail, expected: number) {
+    const here = { epochId: trail.facts.id, seq }
     const read: LinkedRow[] = []
     let disorder: Finding | null = null
     let last = kind === 'late' ? beforeAll : position

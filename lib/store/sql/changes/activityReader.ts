@@ -11,7 +11,8 @@ import {
 import type { ActivityBy, ClusterRef, RecordReader } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import { bytesOf, numberOf, type Row, type Statements } from '../engine/statements'
+import { blob, int, optional } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { activityWidths, NO_LABEL } from './activityWriter'
 
 /**
@@ -27,8 +28,7 @@ const revisionsPerStep = 5_000n
 /** The ledger of a longer time is summed from the coarse buckets. */
 const fineLedgerMs = 6 * 60 * 60 * 1000
 
-/** Rows of label id, bucket start in ms, changes, bytes, meaningless. */
-type Tallies = AsyncIterable<Row>
+type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
 
 export function createActivityReader(parts: {
   statements: Statements
@@ -37,7 +37,6 @@ export function createActivityReader(parts: {
 }): ActivityReader {
   const { statements, epochs, labels } = parts
 
-  /** `groups`: SQL of the label and of the bucket start to group by. */
   async function* rolledUp(
     cluster: ClusterRef,
     by: ActivityBy,
@@ -47,9 +46,16 @@ export function createActivityReader(parts: {
   ): Tallies {
     const widthMs = width * 1000
     const dimension = codeOf<string>(dimensionCodes, by)
-    const select = statements.raw(
-      `SELECT label_id, bucket * ${widthMs} / ${bucketMs} * ${bucketMs}, sum(changes), sum(bytes), sum(meaningless)
-       FROM activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ? GROUP BY 1, 2`,
+    const select = statements.select(
+      {
+        label: int('label_id'),
+        startMs: int(`bucket * ${widthMs} / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('sum(changes)'),
+        bytes: int('sum(bytes)'),
+        meaningless: int('sum(meaningless)'),
+      },
+      `FROM activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
+       GROUP BY label_id, start_ms`,
     )
     const end = Math.ceil(range.toMs / widthMs)
     const bounds = rollupBounds(cluster, width, dimension)
@@ -66,9 +72,8 @@ export function createActivityReader(parts: {
     const edge = (direction: 'ASC' | 'DESC') =>
       `(SELECT bucket FROM activity WHERE cluster_id = @id AND width = @width AND dimension = @dimension
         ORDER BY bucket ${direction} LIMIT 1)`
-    const [first = null, last] =
-      statements.raw(`SELECT ${edge('ASC')}, ${edge('DESC')}`).get({ id: cluster.id, width, dimension }) ?? []
-    return first === null ? null : { first: numberOf(first), last: numberOf(last) }
+    const bounds = optional({ first: int(edge('ASC')), last: int(edge('DESC')) })
+    return statements.select(bounds, '').get({ id: cluster.id, width, dimension }) ?? null
   }
 
   async function* counted(
@@ -78,11 +83,16 @@ export function createActivityReader(parts: {
     bucketMs: number,
     label = labelSql[by],
   ): Tallies {
-    const select = statements.raw(
-      `SELECT ${label}, c.at_ms / ${bucketMs} * ${bucketMs}, count(*), sum(c.value_bytes),
-         count(CASE WHEN c.significance >= ${FIRST_MEANINGLESS} THEN 1 END)
-       FROM change AS c ${by === 'resource' || by === 'namespace' ? 'CROSS JOIN key AS k ON k.id = c.key_id' : ''}
-       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY 1, 2`,
+    const select = statements.select(
+      {
+        label: int(`${label} AS label`),
+        startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
+        changes: int('count(*)'),
+        bytes: int('sum(c.value_bytes)'),
+        meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_MEANINGLESS} THEN 1 END)`),
+      },
+      `FROM change AS c ${by === 'resource' || by === 'namespace' ? 'CROSS JOIN key AS k ON k.id = c.key_id' : ''}
+       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`,
     )
     for (const epoch of epochs.all(cluster.id)) {
       const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
@@ -98,16 +108,13 @@ export function createActivityReader(parts: {
     if (by === 'op') return ids.map((id) => wordOf(opCodes, id))
     if (by === 'significance') return ids.map((id) => wordOf(significanceCodes, id))
     if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
-    const select = statements.raw('SELECT key FROM key WHERE id = ?')
-    return statements
-      .each(ids, (id) => [select, id])
-      .map(([row]) => (row === undefined ? '' : keyText(bytesOf(row[0]))))
+    const select = statements.select(blob('key'), 'FROM key WHERE id = ?')
+    return statements.each(ids, (id) => [select, id]).map(([key]) => (key === undefined ? '' : keyText(key)))
   }
 
   return {
     async activity(cluster, { metric, by, fromMs, toMs, stepMs, top }) {
       const range = { fromMs: Math.floor(fromMs / stepMs) * stepMs, toMs: Math.ceil(toMs / stepMs) * stepMs }
-      const amount = metric === 'changes' ? 2 : 3
       const width = by === 'key' ? undefined : activityWidths.findLast((seconds) => stepMs % (seconds * 1000) === 0)
       const tallies = (bucketMs: number, label?: string) =>
         width === undefined
@@ -116,13 +123,13 @@ export function createActivityReader(parts: {
 
       // Twice over the range: labels (keys!) times buckets would not fit the memory, the top ones times buckets do.
       const totals = new Map<number, number>()
-      for await (const row of tallies(wholeMs)) addTo(totals, numberOf(row[0]), numberOf(row[amount]))
+      for await (const row of tallies(wholeMs)) addTo(totals, row.label, row[metric])
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
       const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
       const rest = new Map<number, number>()
       const label = `CASE WHEN ${labelSql[by]} IN (${[...points.keys()].join(', ')}) THEN ${labelSql[by]} ELSE ${REST} END`
       for await (const row of tallies(stepMs, label)) {
-        addTo(points.get(numberOf(row[0])) ?? rest, numberOf(row[1]), numberOf(row[amount]))
+        addTo(points.get(row.label) ?? rest, row.startMs, row[metric])
       }
       const series: { label: string | null; points: [number, number][] }[] = []
       const names = namesOf(by, [...points.keys()])
@@ -138,11 +145,11 @@ export function createActivityReader(parts: {
       // One bucket over everything: only the sums count here.
       const tallies = by === 'key' ? counted(cluster, by, range, wholeMs) : rolledUp(cluster, by, width, range, wholeMs)
       for await (const row of tallies) {
-        const sum = sums.get(numberOf(row[0])) ?? { changes: 0, bytes: 0, meaningless: 0 }
-        sum.changes += numberOf(row[2])
-        sum.bytes += numberOf(row[3])
-        sum.meaningless += numberOf(row[4])
-        sums.set(numberOf(row[0]), sum)
+        const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
+        sum.changes += row.changes
+        sum.bytes += row.bytes
+        sum.meaningless += row.meaningless
+        sums.set(row.label, sum)
       }
       const most = [...sums]
         .sort(([a, x], [b, y]) => y.bytes - x.bytes || y.changes - x.changes || a - b)

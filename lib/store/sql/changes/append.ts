@@ -26,7 +26,11 @@ export interface WriteParts {
 export function appendInTransaction(parts: WriteParts, batch: AppendBatch): AppendResult {
   const { statements, owners, epochs, rows, summaries, tally, pulses, chain } = parts
   const clusterId = batch.cluster.id
-  const [lease, newest, head] = statements.together([owners, epochs, chain].map((part) => part.query(clusterId)))
+  const [lease, newest, head] = statements.together([
+    owners.query(clusterId),
+    epochs.query(clusterId),
+    chain.query(clusterId),
+  ])
   owners.check(clusterId, batch.ownership, lease)
   const state = epochs.present(clusterId, batch.epoch, newest)
   summaries.begin(state.id, state.cursor, batch.changes.length)

@@ -1,20 +1,34 @@
-import { atSourceCodes, opCodes, originCodes, significanceCodes, wordOf } from '../../codes'
+import { atSourceCodes, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ChangeRow, ValueRow } from '../../store'
 import type { LabelReader } from '../clusters/labels'
-import { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, type Row, textOrNull } from '../engine/statements'
-import { nameFrom } from './keys'
+import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf } from '../engine/columns'
+import { describeKey, keyColumns } from './keys'
 import type { SummaryReader } from './summaryReader'
 
-/** Columns of a change `c` with its key `k`, in the order that {@link changeOfRow} reads. */
-export const changeColumns = `c.revision, c.ordinal, c.op, c.significance, c.origin, c.at_source, c.at_ms,
-  c.create_revision, c.version, c.value_bytes, c.manager_id, c.lease_id, c.fingerprint, c.summary_id,
-  k.key, k.resource_id, k.namespace_id, k.name_tail, k.name, c.value_id, c.epoch_id`
+/** NULL stands for no lease. */
+export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
 
-/** Where columns behind {@link changeColumns} begin. */
-export const columnsOfChange = 21
-
-/** Index of value_id in {@link changeColumns}. */
-const VALUE_ID = 19
+/** A change `c` with its key `k`. Merging histories reads many rows that it never returns, so most fields are lazy. */
+export const changeColumns = {
+  ...ofTable('c', { epochId: int, revision: int64, ordinal: int }),
+  ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
+  key: lazy(keyColumns),
+  fields: lazy(
+    ofTable('c', {
+      op: code(opCodes),
+      significance: code(significanceCodes),
+      origin: code(originCodes),
+      atSource: code(atSourceCodes),
+      atMs: int,
+      createRevision: int64,
+      version: int64,
+      valueBytes: int,
+      leaseId: leaseColumn,
+      fingerprint: blob.orNull,
+    }),
+  ),
+}
+export type StoredChange = RowOf<typeof changeColumns>
 
 /** What ids in the rows stand for. */
 export interface RowWords {
@@ -22,45 +36,18 @@ export interface RowWords {
   readonly summaries: SummaryReader
 }
 
-/** Before rows of one epoch become changes; answers them. */
-export function withSummaries(rows: readonly Row[], { summaries }: RowWords): readonly Row[] {
-  const [first] = rows
-  if (first === undefined) return rows
-  summaries.fetch(
-    numberOf(first[20]),
-    rows.map((row) => ({ revision: bigOf(row[0]), id: numberOrNull(row[13]) })),
-  )
+/** Prefetches the summaries of rows from one epoch, and returns the rows. */
+export function withSummaries<T extends StoredChange>(rows: readonly T[], { summaries }: RowWords): readonly T[] {
+  const wanted = rows.map(({ revision, summaryId }) => ({ revision, id: summaryId }))
+  if (rows[0] !== undefined) summaries.fetch(rows[0].epochId, wanted)
   return rows
 }
 
-export function changeOfRow(row: Row, epoch: number, { labels, summaries }: RowWords): ChangeRow {
-  const key = bytesOf(row[14])
-  const revision = bigOf(row[0])
-  return {
-    epoch,
-    revision,
-    ordinal: numberOf(row[1]),
-    op: wordOf(opCodes, numberOf(row[2])),
-    significance: wordOf(significanceCodes, numberOf(row[3])),
-    origin: wordOf(originCodes, numberOf(row[4])),
-    atSource: wordOf(atSourceCodes, numberOf(row[5])),
-    atMs: numberOf(row[6]),
-    createRevision: bigOf(row[7]),
-    version: bigOf(row[8]),
-    valueBytes: numberOf(row[9]),
-    manager: labels.textOf(numberOrNull(row[10])),
-    leaseId: row[11] === null ? 0n : bigOf(row[11]),
-    fingerprint: bytesOrNull(row[12]),
-    summary: summaries.textOf(numberOf(row[20]), revision, numberOrNull(row[13])),
-    key,
-    resource: labels.textOf(numberOrNull(row[15])),
-    namespace: labels.textOf(numberOrNull(row[16])),
-    name: nameFrom(key, numberOrNull(row[17]), textOrNull(row[18])),
-  }
-}
-
-export function valueIdOfRow(row: Row): number | null {
-  return numberOrNull(row[VALUE_ID])
+export function changeOfRow(row: StoredChange, epoch: number, { labels, summaries }: RowWords): ChangeRow {
+  const { revision, ordinal } = row
+  const manager = labels.textOf(row.managerId)
+  const summary = summaries.textOf(row.epochId, revision, row.summaryId)
+  return Object.assign(row.fields(), { epoch, revision, ordinal, manager, summary }, describeKey(row.key(), labels))
 }
 
 export function withValue(change: ChangeRow, value: Uint8Array | null): ValueRow {

@@ -2,7 +2,8 @@ import type { ChainedChange } from '../../chain/linkHasher'
 import { atSourceCodes, codeOf, OP_DELETE, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ChangeInput } from '../../store'
 import type { LabelWriter } from '../clusters/labels'
-import { type Insert, numberOf, numberOrNull, type Statements } from '../engine/statements'
+import { int } from '../engine/columns'
+import type { Insert, Statements } from '../engine/statements'
 import type { ValueWriter } from '../values/valueWriter'
 import type { ActivityTally } from './activityWriter'
 import type { Keyed, KeyWriter } from './keys'
@@ -45,18 +46,23 @@ export function createChangeRowWriter(
 ): ChangeRowWriter {
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
-  const newestValue = statements.raw(
-    'SELECT value_id FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
+  const newestValue = statements.select(
+    int.orNull('value_id'),
+    'FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
   )
-  const newestValues = statements.raw(
-    `SELECT k.id, (SELECT value_id FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?
-       ORDER BY revision DESC LIMIT 1) FROM key AS k WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+  const newestValues = statements.select(
+    {
+      keyId: int('k.id'),
+      valueId: int.orNull(`(SELECT value_id FROM change INDEXED BY change_key
+        WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
+    },
+    `FROM key AS k WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
   )
   /** Ids of the values that keys had before these changes, as far as they were asked for together. */
   const previous = new Map<number, number | null>()
   function previousValue(keyId: number, epochId: number): number | null {
     const known = previous.get(keyId)
-    return known === undefined ? numberOrNull(newestValue.get(keyId, epochId)?.[0] ?? null) : known
+    return known === undefined ? (newestValue.get(keyId, epochId) ?? null) : known
   }
 
   function prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Keyed<ChangeInput>[] {
@@ -73,7 +79,7 @@ export function createChangeRowWriter(
     }
     labels.fetch(words)
     for (const row of missing.length === 0 ? [] : newestValues.all(epochId, JSON.stringify(missing))) {
-      previous.set(numberOf(row[0]), numberOrNull(row[1] ?? null))
+      previous.set(row.keyId, row.valueId)
     }
     values.fetch(
       returning,

@@ -1,8 +1,9 @@
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef } from '../../store'
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
-import { bigOf, numberOf, type Row, type Statements } from '../engine/statements'
+import { int } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
-import { changeColumns, changeOfRow, type RowWords, withSummaries } from './changeReader'
+import { changeColumns, changeOfRow, type RowWords, type StoredChange, withSummaries } from './changeReader'
 import { keyStep, NO_END } from './keyRange'
 import { searched } from './textSearch'
 import { createTurns } from './turns'
@@ -99,9 +100,9 @@ export function createChangesReader(parts: {
 
   function selectKeys(sql: FilterSql, bounds: string, values: readonly Uint8Array[]): number[] | null {
     const rows = statements
-      .raw(`SELECT k.id FROM key AS k WHERE true ${bounds} ${sql.key.sql} LIMIT ${mergedKeys + 1}`)
+      .select(int('k.id'), `FROM key AS k WHERE true ${bounds} ${sql.key.sql} LIMIT ${mergedKeys + 1}`)
       .all(...values, ...sql.key.values)
-    return rows.length > mergedKeys ? null : rows.map((row) => numberOf(row[0]))
+    return rows.length > mergedKeys ? null : rows
   }
 
   function rowsOf(
@@ -110,7 +111,7 @@ export function createChangesReader(parts: {
     keyIds: readonly number[] | null,
     order: 'asc' | 'desc',
     limit: number,
-  ): Iterable<Row[]> | AsyncIterable<Row[]> {
+  ): Iterable<StoredChange[]> | AsyncIterable<StoredChange[]> {
     const { text } = sql
     // What is found is looked at for the text, so there is no knowing how many rows make a page.
     if (keyIds !== null) return mergedHistories(statements, span, sql, keyIds, order, text === null ? limit : Infinity)
@@ -158,8 +159,9 @@ function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unk
 async function* scanned(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
-  const select = statements.big(
-    `SELECT ${changeColumns} FROM change AS c ${sql.meantOnly ? 'INDEXED BY change_meant' : ''}
+  const select = statements.select(
+    changeColumns,
+    `FROM change AS c ${sql.meantOnly ? 'INDEXED BY change_meant' : ''}
      CROSS JOIN key AS k ON k.id = c.key_id
      WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
        ${sql.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
@@ -193,11 +195,12 @@ function* mergedHistories(
   keyIds: readonly number[],
   order: 'asc' | 'desc',
   limit: number,
-): Generator<Row[]> {
+): Generator<StoredChange[]> {
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
-  const select = statements.big(
-    `SELECT ${changeColumns} FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+  const select = statements.select(
+    changeColumns,
+    `FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`,
   )
@@ -206,7 +209,7 @@ function* mergedHistories(
     keyId,
     from: span.from,
     to: span.to,
-    rows: [] as Row[],
+    rows: [] as StoredChange[],
     at: 0,
     ended: false,
   }))
@@ -221,25 +224,25 @@ function* mergedHistories(
     ...sql.change.values,
     step,
   ]
-  const take = (history: History, rows: Row[]) => {
+  const take = (history: History, rows: StoredChange[]) => {
     history.rows = rows
     history.at = 0
     history.ended = rows.length < step
     const last = rows.at(-1)
     // A key changes at most once a revision, so the next step starts one further.
-    if (last !== undefined && order === 'desc') history.to = bigOf(last[0]) - 1n
-    if (last !== undefined && order === 'asc') history.from = bigOf(last[0]) + 1n
+    if (last !== undefined && order === 'desc') history.to = last.revision - 1n
+    if (last !== undefined && order === 'asc') history.from = last.revision + 1n
   }
-  const head = (history: History): Row | undefined => {
+  const head = (history: History): StoredChange | undefined => {
     if (history.at === history.rows.length && !history.ended) take(history, select.all(...stepOf(history)))
     return history.rows[history.at]
   }
 
   const firstSteps = statements.each(histories, (history) => [select, ...stepOf(history)])
   for (const [at, history] of histories.entries()) take(history, firstSteps[at] ?? [])
-  const merged: Row[] = []
+  const merged: StoredChange[] = []
   for (let left = limit; left > 0; left--) {
-    let best: { row: Row; history: (typeof histories)[number] } | null = null
+    let best: { row: StoredChange; history: History } | null = null
     for (const history of histories) {
       const row = head(history)
       if (row !== undefined && (best === null || precedes(row, best.row, order))) best = { row, history }
@@ -251,8 +254,7 @@ function* mergedHistories(
   yield merged
 }
 
-function precedes(a: Row, b: Row, order: 'asc' | 'desc'): boolean {
-  const [revisionA, revisionB] = [bigOf(a[0]), bigOf(b[0])]
-  if (revisionA !== revisionB) return order === 'desc' ? revisionA > revisionB : revisionA < revisionB
-  return order === 'desc' ? numberOf(a[1]) > numberOf(b[1]) : numberOf(a[1]) < numberOf(b[1])
+function precedes(a: StoredChange, b: StoredChange, order: 'asc' | 'desc'): boolean {
+  if (a.revision !== b.revision) return order === 'desc' ? a.revision > b.revision : a.revision < b.revision
+  return order === 'desc' ? a.ordinal > b.ordinal : a.ordinal < b.ordinal
 }

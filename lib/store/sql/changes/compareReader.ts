@@ -1,10 +1,11 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeRow, ClusterRef, DifferenceRow, RecordReader, RevisionAt } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
-import { bytesOf, type Cell, numberOf, type Row, type Statements } from '../engine/statements'
+import { blob, int, int64, type RowOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import type { ValueReader } from '../values/valueReader'
-import { changeColumns, changeOfRow, columnsOfChange, type RowWords, valueIdOfRow, withSummaries } from './changeReader'
+import { changeColumns, changeOfRow, type RowWords, withSummaries } from './changeReader'
 import { keyStep } from './keyRange'
 
 /**
@@ -27,16 +28,14 @@ interface Side {
   readonly isThinned: boolean
 }
 
-interface Candidate {
-  readonly keyId: number
-  readonly key: Uint8Array
-}
+const candidateColumns = { keyId: int('k.id'), key: blob('k.key') }
+type Candidate = RowOf<typeof candidateColumns>
 
 /** A key on one side. */
 interface Found {
   readonly change: ChangeRow | null
   readonly valueId: number | null
-  readonly hash: Cell
+  readonly hash: bigint | null
   readonly exists: boolean
   /** Whether no other change of the key lies between the two revisions. */
   readonly isOnlyOne: boolean
@@ -58,11 +57,15 @@ export function createCompareReader(parts: {
   thinned: ThinnedState
 }): Pick<RecordReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
   const { statements, epochs, words, values, thinned } = parts
-  const newest = statements.big(
-    `SELECT ${changeColumns}, k.id, (SELECT hash FROM value WHERE id = c.value_id),
-       (SELECT count(*) FROM (SELECT 1 FROM change INDEXED BY change_key
-          WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)
-     FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ?
+  const newest = statements.select(
+    {
+      ...changeColumns,
+      keyId: int('k.id'),
+      hash: int64.orNull('(SELECT hash FROM value WHERE id = c.value_id)'),
+      between: int(`(SELECT count(*) FROM (SELECT 1 FROM change INDEXED BY change_key
+        WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)`),
+    },
+    `FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ?
        AND c.revision = (SELECT revision FROM change INDEXED BY change_key
          WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)
      WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
@@ -94,11 +97,9 @@ export function createCompareReader(parts: {
     const found = new Map<number, Found>()
     for (const row of withSummaries(newest.all(behind, side.epochId, side.epochId, side.revision, keyIds), words)) {
       const change = changeOfRow(row, side.epoch, words)
-      const valueId = valueIdOfRow(row)
+      const { keyId, valueId, hash, between } = row
       valueIds.set(change, valueId)
-      const [keyId, hash = null, between] = row.slice(columnsOfChange)
-      const isOnlyOne = numberOf(between) === 1
-      found.set(numberOf(keyId), { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne })
+      found.set(keyId, { change, valueId, hash, exists: change.op !== 'delete', isOnlyOne: between === 1 })
     }
     return found
   }
@@ -130,18 +131,18 @@ export function createCompareReader(parts: {
     const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
     const inWindow = 'epoch_id = ? AND revision > ? AND revision <= ?'
     const count = (sql: string, ...binds: unknown[]) =>
-      numberOf(statements.raw(`SELECT count(*) FROM (${sql} LIMIT ?) AS changed`).get(...binds)?.[0])
+      statements.select(int('count(*)'), `FROM (${sql} LIMIT ?) AS changed`).get(...binds) ?? 0
     const changes = count(`SELECT 1 FROM change WHERE ${inWindow}`, ...window, maxGatheredChanges + 1)
     if (changes > maxGatheredChanges) return null
     const keys = count(`SELECT 1 FROM key WHERE ${inRange(range.to)}`, ...bindsOf(range), changes + 1)
     if (keys <= changes) return null
     return statements
-      .raw(
-        `SELECT k.id, k.key FROM (SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
+      .select(
+        candidateColumns,
+        `FROM (SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
          CROSS JOIN key AS k ON k.id = c.key_id WHERE ${inRange(range.to)} ORDER BY k.key`,
       )
       .all(...window, ...bindsOf(range))
-      .map(candidateOf)
   }
 
   /** Candidates of one step over the keys: those whose newest change is another one at the two revisions. */
@@ -156,7 +157,7 @@ export function createCompareReader(parts: {
     const thinnedSides = [from, to].filter((side) => side.isThinned)
     const unknown = thinnedSides.map(() => `OR ${unknownSql}`).join(' ')
     return statements
-      .raw(`SELECT id, key FROM key AS k WHERE ${inRange(range.to)} AND (${moved} ${unknown}) ORDER BY key`)
+      .select(candidateColumns, `FROM key AS k WHERE ${inRange(range.to)} AND (${moved} ${unknown}) ORDER BY key`)
       .all(
         ...bindsOf(range),
         from.epochId,
@@ -165,7 +166,6 @@ export function createCompareReader(parts: {
         to.revision,
         ...thinnedSides.flatMap((side) => [side.epochId, side.revision, side.revision]),
       )
-      .map(candidateOf)
   }
 
   const differences: RecordReader['differences'] = async (
@@ -216,5 +216,3 @@ const wholeOf = (change: ChangeRow | null): Uint8Array =>
 const inRange = (to: Uint8Array): string => `cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}`
 const bindsOf = ({ clusterId, from, to }: Range): unknown[] =>
   to.byteLength === 0 ? [clusterId, from] : [clusterId, from, to]
-
-const candidateOf = (row: Row): Candidate => ({ keyId: numberOf(row[0]), key: bytesOf(row[1]) })

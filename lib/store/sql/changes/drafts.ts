@@ -3,7 +3,8 @@ import { type TimeClaim, timesInOrder } from '@/lib/core/timesInOrder'
 import type { GapInput } from '../../store'
 import { wholeOf } from '../chain/chainRows'
 import type { EpochState } from '../clusters/epochs'
-import { bigOf, numberOf, type Statements } from '../engine/statements'
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import type { Turns } from './turns'
 
 /** The rows of a re-sync above the cursor, and times for them that never fall as revisions grow. */
@@ -28,8 +29,9 @@ export async function readDrafts(
   end: { readonly through: bigint; readonly gap: GapInput | null },
   turns: Turns,
 ): Promise<Drafts> {
-  const select = statements.big(
-    `SELECT revision, ordinal, at_ms, version FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
+  const select = statements.select(
+    { revision: int64, ordinal: int64, atMs: int, version: int64 },
+    `FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
      ORDER BY revision, ordinal LIMIT ${draftsAStep}`,
   )
   const claims: (TimeClaim | null)[] = []
@@ -42,11 +44,9 @@ export async function readDrafts(
   const cursor = wholeOf(state.cursor)
   for (let after = [cursor.revision, cursor.ordinal]; ; after = positionOf(claims.length - 1)) {
     const rows = select.all(state.id, ...after)
-    steps.push(BigInt64Array.from(rows.flatMap((row) => [bigOf(row[0]), bigOf(row[1])])))
-    for (const row of rows) {
-      claims.push(
-        row[2] === 0n ? null : { ms: numberOf(row[2]), weight: row[3] === 1n ? weights.first : weights.later },
-      )
+    steps.push(BigInt64Array.from(rows.flatMap(({ revision, ordinal }) => [revision, ordinal])))
+    for (const { atMs, version } of rows) {
+      claims.push(atMs === 0 ? null : { ms: atMs, weight: version === 1n ? weights.first : weights.later })
     }
     if (rows.length < draftsAStep) break
     await turns.next()

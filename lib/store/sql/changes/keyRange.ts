@@ -1,4 +1,5 @@
-import { bytesOf, type Statements } from '../engine/statements'
+import { blob } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Ranges over raw key bytes. An empty end means "to the last key", as everywhere in the store. */
 
@@ -34,11 +35,12 @@ export function keyStep(
   from: Uint8Array,
   to: Uint8Array,
 ): { end: Uint8Array; last: boolean } {
-  const row = statements
-    .raw(
-      `SELECT key FROM key WHERE cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}
+  const end = statements
+    .select(
+      blob('key'),
+      `FROM key WHERE cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}
        ORDER BY key LIMIT 1 OFFSET ${keysPerStep}`,
     )
     .get(clusterId, from, ...(to.byteLength === 0 ? [] : [to]))
-  return row === undefined ? { end: to, last: true } : { end: bytesOf(row[0]), last: false }
+  return end === undefined ? { end: to, last: true } : { end, last: false }
 }

@@ -1,9 +1,10 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { byteText } from '@/lib/core/byteText'
 import type { ChangeInput } from '../../store'
-import type { LabelWriter } from '../clusters/labels'
+import type { LabelReader, LabelWriter } from '../clusters/labels'
+import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
 import { createNumbers } from '../engine/numbers'
-import { bytesOf, type Insert, numberOf, numberOrNull, type Statements, textOrNull } from '../engine/statements'
+import type { Insert, Statements } from '../engine/statements'
 
 /** Key bytes to small ids, with what the key's path says of its object. */
 export interface KeyWriter {
@@ -52,8 +53,9 @@ export function createKeyWriter(
   const cache = createBoundedCache<string, KeyRow>(cacheBytes)
   const insert = statements.inserter(keyRows)
   // Each by itself and in order: a PostgreSQL that knows the table as small reads all keys of the cluster otherwise.
-  const among = statements.raw(
-    `SELECT k.key, k.id, k.resource_id, k.namespace_id, k.name_tail, k.name FROM json_each(?) AS wanted
+  const among = statements.select(
+    { id: int('k.id'), ...keyColumns },
+    `FROM json_each(?) AS wanted
      CROSS JOIN key AS k ON k.id = (SELECT own.id FROM key AS own
        WHERE own.cluster_id = ? AND own.key BETWEEN unhex(wanted.value) AND unhex(wanted.value) ORDER BY own.key LIMIT 1)`,
   )
@@ -86,14 +88,9 @@ export function createKeyWriter(
         }
         return { item, key }
       })
-      for (const cells of missing.length === 0 ? [] : among.all(hexList(missing), clusterId)) {
-        const row = rows.get(byteText(bytesOf(cells[0])))
-        if (row === undefined) continue
-        row.id = numberOf(cells[1])
-        row.resourceId = numberOrNull(cells[2])
-        row.namespaceId = numberOrNull(cells[3])
-        row.nameTail = numberOrNull(cells[4])
-        row.name = textOrNull(cells[5])
+      for (const { key, ...stored } of missing.length === 0 ? [] : among.all(hexList(missing), clusterId)) {
+        const row = rows.get(byteText(key))
+        if (row !== undefined) Object.assign(row, stored)
       }
       return found
     },
@@ -148,7 +145,17 @@ function tailOf(key: string, name: string | null): number | null {
   return key.endsWith(bytes) ? bytes.length : null
 }
 
-/** The object's name from a row's key, name_tail and name. */
-export function nameFrom(key: Buffer, tail: number | null, name: string | null): string | null {
-  return tail === null ? name : key.subarray(key.length - tail).toString('utf8')
+/** A key `k` and the object that it names. */
+export const keyColumns = ofTable('k', {
+  key: blob,
+  resourceId: int.orNull,
+  namespaceId: int.orNull,
+  nameTail: int.orNull,
+  name: text.orNull,
+})
+
+export function describeKey(row: RowOf<typeof keyColumns>, labels: LabelReader) {
+  const { key, nameTail } = row
+  const name = nameTail === null ? row.name : key.subarray(key.length - nameTail).toString('utf8')
+  return { key, resource: labels.textOf(row.resourceId), namespace: labels.textOf(row.namespaceId), name }
 }

@@ -3,20 +3,13 @@ import { OP_DELETE } from '../../codes'
 import type { ClusterRef, FoundKey, KeyAtRow, RecordReader } from '../../store'
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import {
-  bigOf,
-  bytesOf,
-  numberOf,
-  numberOrNull,
-  type Query,
-  type Row,
-  type Statements,
-  textOrNull,
-} from '../engine/statements'
+import { blob, flag, int, int64, mapped, ofTable } from '../engine/columns'
+import type { Query, Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import { NO_LABEL } from './activityWriter'
+import { leaseColumn } from './changeReader'
 import { justAfter, keyStep, NO_END, prefixEnd } from './keyRange'
-import { nameFrom } from './keys'
+import { describeKey, keyColumns } from './keys'
 
 /** The keyspace at a revision: for each key one seek to its newest change at or below it. */
 export type KeysReader = Pick<RecordReader, 'findKeys' | 'growth' | 'keysAt' | 'treeAt'>
@@ -53,17 +46,24 @@ export function createKeysReader(parts: {
     ranges: readonly (readonly [from: Uint8Array, to: Uint8Array])[],
     limit: number,
     whose: string,
-  ): Row[][] {
+  ): KeyAtRow[][] {
     if (ranges.length === 0) return []
     const isThinned = revision <= thinned.horizonOf(bounds.id)
+    const columns = {
+      key: blob('k.key'),
+      modRevision: int64('c.revision'),
+      ...ofTable('c', { createRevision: int64, version: int64, leaseId: leaseColumn, valueBytes: int }),
+    }
+    const shape = isThinned
+      ? mapped(
+          { row: columns, unknown: flag(unknownSql) },
+          ({ row, unknown }): KeyAtRow => (unknown ? { ...row, unknown } : row),
+        )
+      : columns
     return statements.each(
       ranges,
-      ([from, to]): Query => [
-        statements.big(
-          `SELECT k.key, c.revision, c.create_revision, c.version, c.lease_id, c.value_bytes,
-           ${isThinned ? unknownSql : '0'}
-         ${newestPerKey(to)} ${whose} ORDER BY k.key LIMIT ?`,
-        ),
+      ([from, to]): Query<KeyAtRow> => [
+        statements.select(shape, `${newestPerKey(to)} ${whose} ORDER BY k.key LIMIT ?`),
         ...(isThinned ? [bounds.id, revision, revision] : []),
         ...[bounds.id, bounds.id, revision, clusterId, from, ...boundOf(to), limit],
       ],
@@ -80,8 +80,14 @@ export function createKeysReader(parts: {
   ) {
     // One scalar a key, null for a deleted or later one: half the seeks of a join, and this runs over every key.
     return statements
-      .raw(
-        `SELECT branch, max(cut) = 0, count(size), sum(size) FROM
+      .select(
+        {
+          prefix: blob('branch'),
+          isLeaf: flag('max(cut) = 0'),
+          count: int('count(size)'),
+          valueBytes: int('sum(size)'),
+        },
+        `FROM
            (SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${step.prefixLength} + cut) END AS branch, cut,
               ${sizeSql} AS size
             FROM (SELECT id, key, instr(substr(key, ${step.prefixLength + 1}), ?) AS cut FROM key
@@ -101,7 +107,7 @@ export function createKeysReader(parts: {
       for (let last = false; !last && found.length < limit; ) {
         const step = keyStep(statements, cluster.id, from, range.to)
         const [rows = []] = liveRows(cluster.id, at, [[from, step.end]], limit - found.length, whose)
-        for (const row of rows) found.push(keyAtOf(row))
+        for (const row of rows) found.push(row)
         from = step.end
         last = step.last
         if (!last) await new Promise(setImmediate)
@@ -120,24 +126,18 @@ export function createKeysReader(parts: {
       for (let last = false; !last; ) {
         const step = keyStep(statements, cluster.id, from, NO_END)
         const rows = statements
-          .raw(
-            `SELECT key, resource_id, namespace_id, name_tail, name,
-               coalesce((SELECT op <> ${OP_DELETE} FROM change INDEXED BY change_key
-                         WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives
-             FROM (SELECT *, lower(CAST(key AS TEXT)) AS text FROM key
-                   WHERE cluster_id = ? AND key >= ? ${below(step.end)} ${ofNamespaces(namespaces)}) AS named
+          .select(
+            {
+              ...keyColumns,
+              isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change INDEXED BY change_key
+                WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
+            },
+            `FROM (SELECT *, lower(CAST(key AS TEXT)) AS text FROM key
+                   WHERE cluster_id = ? AND key >= ? ${below(step.end)} ${ofNamespaces(namespaces)}) AS k
              WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${foundPerStep}`,
           )
           .all(epoch.id, cluster.id, from, ...boundOf(step.end), ...terms.map(({ text }) => text))
-        for (const row of rows) {
-          found.push({
-            key: bytesOf(row[0]),
-            resource: labels.textOf(numberOrNull(row[1])),
-            namespace: labels.textOf(numberOrNull(row[2])),
-            name: nameFrom(bytesOf(row[0]), numberOrNull(row[3]), textOrNull(row[4])),
-            isLive: numberOf(row[5]) === 1,
-          })
-        }
+        for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
         from = step.end
         last = step.last
         if (!last) await new Promise(setImmediate)
@@ -154,22 +154,24 @@ export function createKeysReader(parts: {
       for (let last = false; !last; ) {
         const step = keyStep(statements, cluster.id, fromKey, NO_END)
         const rows = statements
-          .raw(
-            `SELECT label, count(size), coalesce(sum(size), 0), count(before), coalesce(sum(before), 0) FROM
+          .select(
+            {
+              id: int('label'),
+              keys: int('count(size)'),
+              bytes: int('coalesce(sum(size), 0)'),
+              keysBefore: int('count(before)'),
+              bytesBefore: int('coalesce(sum(before), 0)'),
+            },
+            `FROM
                (SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
                 WHERE cluster_id = ? AND key >= ? ${below(step.end)}) AS sized
              GROUP BY label`,
           )
           .all(at.bounds.id, at.revision, at.bounds.id, from, cluster.id, fromKey, ...boundOf(step.end))
-        for (const [id, ...figures] of rows) {
-          const sum = sums.get(numberOf(id)) ?? { keys: 0, bytes: 0, keysBefore: 0, bytesBefore: 0 }
-          const [keys = 0, bytes = 0, keysBefore = 0, bytesBefore = 0] = figures.map(numberOf)
-          sums.set(numberOf(id), {
-            keys: sum.keys + keys,
-            bytes: sum.bytes + bytes,
-            keysBefore: sum.keysBefore + keysBefore,
-            bytesBefore: sum.bytesBefore + bytesBefore,
-          })
+        for (const { id, ...figures } of rows) {
+          const sum = sums.get(id)
+          if (sum === undefined) sums.set(id, figures)
+          else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += figures[field]
         }
         fromKey = step.end
         last = step.last
@@ -192,11 +194,11 @@ export function createKeysReader(parts: {
         const step = keyStep(statements, cluster.id, from, to)
         const range = { from, to: step.end, prefixLength: prefix.byteLength, delimiter }
         const groups = groupedRows(cluster.id, at.bounds, at.revision, range, whose)
-        const leaves = groups.filter((row) => branchOf(row) === null).slice(0, limit - items.length)
-        const ranges = leaves.map(([key]) => [bytesOf(key), justAfter(bytesOf(key))] as const)
+        const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
+        const ranges = leaves.map(({ prefix: key }) => [key, justAfter(key)] as const)
         const leafRows = liveRows(cluster.id, at, ranges, 1, whose)
-        for (const row of groups) {
-          const branch = branchOf(row)
+        for (const { isLeaf, ...group } of groups) {
+          const branch = isLeaf ? null : group
           // A branch may go on in the next step.
           if (open !== null && branch !== null && Buffer.compare(open.prefix, branch.prefix) === 0) {
             open.count += branch.count
@@ -206,7 +208,7 @@ export function createKeysReader(parts: {
           if (items.length >= limit) return items
           const details = branch === null ? leafRows.shift()?.[0] : undefined
           if (branch !== null) items.push(branch)
-          else if (details !== undefined) items.push(keyAtOf(details))
+          else if (details !== undefined) items.push(details)
           open = branch
         }
         from = step.end
@@ -235,23 +237,6 @@ function newestPerKey(to: Uint8Array): string {
       (SELECT revision FROM change INDEXED BY change_key
        WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)
     WHERE k.cluster_id = ? AND k.key >= ? ${to.byteLength === 0 ? '' : 'AND k.key < ?'} AND c.op <> ${OP_DELETE}`
-}
-
-function keyAtOf(row: Row): KeyAtRow {
-  return {
-    key: bytesOf(row[0]),
-    modRevision: bigOf(row[1]),
-    createRevision: bigOf(row[2]),
-    version: bigOf(row[3]),
-    leaseId: row[4] === null ? 0n : bigOf(row[4]),
-    valueBytes: numberOf(row[5]),
-    ...(numberOf(row[6]) === 1 ? { unknown: true } : {}),
-  }
-}
-
-function branchOf(row: Row): Branch | null {
-  if (numberOf(row[1]) === 1) return null
-  return { prefix: bytesOf(row[0]), count: numberOf(row[2]), valueBytes: numberOf(row[3]) }
 }
 
 /** Where a page goes on: behind the whole branch when the last item was one. */

@@ -1,7 +1,8 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../codes'
 import type { KeyVersion, LastChange, RecordWriter } from '../../store'
-import { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { blob, flag, int, int64, ofTable, optional, type RowOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import type { ValueWriter } from '../values/valueWriter'
 import type { Keyed, KeyWriter } from './keys'
 
@@ -20,9 +21,12 @@ export async function liveKeys(
   toKey: Uint8Array,
 ): Promise<LiveKey[]> {
   const bounded = toKey.byteLength > 0
-  const step = statements.big(
-    `SELECT k.key, c.revision, c.create_revision, c.version, c.op
-     FROM (SELECT id, key FROM key WHERE cluster_id = ? AND key >= ? ${bounded ? 'AND key < ?' : ''}
+  const step = statements.select(
+    {
+      key: blob('k.key'),
+      newest: optional(ofTable('c', { revision: int64, createRevision: int64, version: int64, op: int })),
+    },
+    `FROM (SELECT id, key FROM key WHERE cluster_id = ? AND key >= ? ${bounded ? 'AND key < ?' : ''}
            ORDER BY key LIMIT ${keysPerStep}) AS k
      LEFT JOIN change AS c ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
        (SELECT max(revision) FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?)
@@ -32,18 +36,13 @@ export async function liveKeys(
   for (let from = fromKey; ; ) {
     const range = bounded ? [clusterId, from, toKey] : [clusterId, from]
     const rows = step.all(...range, epochId, epochId)
-    for (const row of rows) {
-      if (row[1] === null || numberOf(row[4]) === OP_DELETE) continue
-      live.push({
-        key: bytesOf(row[0]),
-        modRevision: bigOf(row[1]),
-        createRevision: bigOf(row[2]),
-        version: bigOf(row[3]),
-      })
+    for (const { key, newest } of rows) {
+      if (newest === null || newest.op === OP_DELETE) continue
+      live.push({ key, modRevision: newest.revision, createRevision: newest.createRevision, version: newest.version })
     }
     const last = rows.at(-1)
     if (last === undefined || rows.length < keysPerStep) return live
-    from = Buffer.concat([bytesOf(last[0]), Buffer.of(0)])
+    from = Buffer.concat([last.key, Buffer.of(0)])
     await new Promise(setImmediate)
   }
 }
@@ -58,9 +57,15 @@ export function lastChanged(
   count: number,
 ): LastChange[] {
   const rows = parts.statements
-    .big(
-      `SELECT k.id, k.key, c.revision, c.create_revision, c.version, c.op, c.value_bytes, c.value_id, c.fingerprint
-       FROM (SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
+    .select(
+      {
+        keyId: int('k.id'),
+        key: blob('k.key'),
+        isDelete: flag(`c.op = ${OP_DELETE}`),
+        ...ofTable('c', { revision: int64, createRevision: int64, version: int64, valueBytes: int }),
+        ...ofTable('c', { valueId: int.orNull, fingerprint: blob.orNull }),
+      },
+      `FROM (SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
              ORDER BY revision DESC, ordinal DESC LIMIT ${lastChanges}) AS c
        CROSS JOIN key AS k ON k.id = c.key_id ORDER BY c.revision DESC, c.ordinal DESC`,
     )
@@ -68,24 +73,11 @@ export function lastChanged(
   const seen = new Set<number>()
   const taken = { live: 0, deleted: 0 }
   const found: LastChange[] = []
-  for (const row of rows) {
-    const keyId = numberOf(row[0])
-    const isDelete = numberOf(row[5]) === OP_DELETE
-    const kind = isDelete ? 'deleted' : 'live'
+  for (const { keyId, valueId, ...change } of rows) {
     if (seen.has(keyId)) continue
     seen.add(keyId)
-    if (taken[kind]++ >= count) continue
-    const valueId = numberOrNull(row[7])
-    found.push({
-      key: bytesOf(row[1]),
-      revision: bigOf(row[2]),
-      createRevision: bigOf(row[3]),
-      version: bigOf(row[4]),
-      isDelete,
-      valueBytes: numberOf(row[6]),
-      value: valueId === null ? null : parts.values.newestOfKey(keyId, valueId).raw,
-      fingerprint: bytesOrNull(row[8]),
-    })
+    if (taken[change.isDelete ? 'deleted' : 'live']++ >= count) continue
+    found.push({ ...change, value: valueId === null ? null : parts.values.newestOfKey(keyId, valueId).raw })
   }
   return found
 }
@@ -105,37 +97,45 @@ export function newestVersions(
   const missing = [...rows].filter(([keyId]) => !values.isAtHand(keyId))
   values.fetch(
     [],
-    missing.flatMap(([, row]) => numberOrNull(row[3]) ?? []),
+    missing.flatMap(([, row]) => row.valueId ?? []),
   )
   const newest: KeyVersion[] = []
   for (const { item, key } of found) {
     const keyId = key.id
     const row = keyId === null ? undefined : rows.get(keyId)
-    if (keyId === null || row === undefined || numberOf(row[2]) === OP_DELETE) continue
-    const valueId = numberOrNull(row[3])
-    newest.push({
-      key: item.key,
-      modRevision: bigOf(row[0]),
-      version: bigOf(row[1]),
-      value: valueId === null ? null : values.newestOfKey(keyId, valueId).raw,
-      fingerprint: bytesOrNull(row[4]),
-      isLeased: row[5] !== null,
-    })
+    if (keyId === null || row === undefined || row.op === OP_DELETE) continue
+    const { revision, version, valueId, fingerprint, leaseId } = row
+    const value = valueId === null ? null : values.newestOfKey(keyId, valueId).raw
+    newest.push({ key: item.key, modRevision: revision, version, value, fingerprint, isLeased: leaseId !== null })
   }
   return newest
 }
 
-/** The newest change of each key that has one, by the key's id, in one statement. */
-export function newestRows(statements: Statements, epochId: number, keys: readonly Keyed<unknown>[]): Map<number, Row> {
+const newestColumns = {
+  keyId: int,
+  revision: int64,
+  version: int64,
+  op: int,
+  valueId: int.orNull,
+  fingerprint: blob.orNull,
+  leaseId: int64.orNull,
+}
+
+/** The newest change of each key that has one, by key ID, in one statement. */
+export function newestRows(
+  statements: Statements,
+  epochId: number,
+  keys: readonly Keyed<unknown>[],
+): Map<number, RowOf<typeof newestColumns>> {
   const ids = keys.map(({ key }) => key.id).filter((id) => id !== null)
   if (ids.length === 0) return new Map()
   const rows = statements
-    .big(
-      `SELECT revision, version, op, value_id, fingerprint, lease_id, key_id
-       FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+    .select(
+      newestColumns,
+      `FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
          (SELECT max(revision) FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?)
        WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
     )
     .all(epochId, epochId, JSON.stringify(ids))
-  return new Map(rows.map((row) => [numberOf(row[6]), row]))
+  return new Map(rows.map((row) => [row.keyId, row]))
 }

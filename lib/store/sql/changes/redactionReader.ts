@@ -2,7 +2,8 @@ import { OP_DELETE } from '../../codes'
 import type { KeySelection, RedactionReader, StoredValues } from '../../redaction'
 import { createEpochReader } from '../clusters/epochReader'
 import { createLabelReader } from '../clusters/labels'
-import { bytesOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { blob, flag, int, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { justAfter, prefixEnd } from './keyRange'
 import { createTurns } from './turns'
 
@@ -18,52 +19,61 @@ const maxExamples = 100
 export function createRedactionReader(statements: Statements): RedactionReader {
   const labels = createLabelReader(statements)
   const epochs = createEpochReader(statements)
-  const resources = statements.raw(
+  const resources = statements.select(
+    text('text'),
+    'FROM found JOIN label ON label.id = found.id ORDER BY text',
     `WITH RECURSIVE found (id) AS (
        SELECT min(resource_id) FROM key WHERE cluster_id = ?
        UNION ALL
        SELECT (SELECT min(resource_id) FROM key WHERE cluster_id = ? AND resource_id > found.id)
        FROM found WHERE found.id IS NOT NULL
-     ) SELECT text FROM found JOIN label ON label.id = found.id ORDER BY text`,
+     ) SELECT`,
   )
-  const ofResource = statements.raw(
-    `SELECT id, key FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}`,
+  const ofResource = statements.select(
+    { id: int, key: blob },
+    `FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}`,
   )
-  const newest = statements.raw(
-    `SELECT op, value_id IS NOT NULL AND fingerprint IS NOT NULL FROM change INDEXED BY change_key
+  const newest = statements.select(
+    { op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') },
+    `FROM change INDEXED BY change_key
      WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1`,
   )
-  const versions = statements.raw(
-    `SELECT count(*), count(value_id), count(CASE WHEN fingerprint IS NULL THEN value_id END)
-     FROM (SELECT value_id, fingerprint FROM change INDEXED BY change_key WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
+  const versions = statements.select(
+    {
+      all: int('count(*)'),
+      kept: int('count(value_id)'),
+      unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
+    },
+    `FROM (SELECT value_id, fingerprint FROM change INDEXED BY change_key WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
   )
 
-  function* keysOf(clusterId: number, selection: KeySelection): Generator<Row> {
+  function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {
     for (const resource of labels.idsOf(selection.resources)) {
       for (let last = 0; ; ) {
         const rows = ofResource.all(clusterId, resource, last)
         yield* rows
         if (rows.length < keysAStep) break
-        last = numberOf(rows.at(-1)?.[0])
+        last = rows.at(-1)?.id ?? last
       }
     }
     for (const prefix of selection.prefixes) {
       const end = prefixEnd(prefix)
-      const select = statements.raw(
-        `SELECT id, key FROM key WHERE cluster_id = ? AND key >= ? ${end.byteLength === 0 ? '' : 'AND key < ?'}
+      const select = statements.select(
+        { id: int, key: blob },
+        `FROM key WHERE cluster_id = ? AND key >= ? ${end.byteLength === 0 ? '' : 'AND key < ?'}
          ORDER BY key LIMIT ${keysAStep}`,
       )
       for (let from = prefix; ; ) {
         const rows = select.all(clusterId, from, ...(end.byteLength === 0 ? [] : [end]))
         yield* rows
         if (rows.length < keysAStep) break
-        from = justAfter(bytesOf(rows.at(-1)?.[1]))
+        from = justAfter(rows.at(-1)?.key ?? from)
       }
     }
   }
 
   return {
-    resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id).map((row) => textOf(row[0])),
+    resourcesOf: async (cluster) => resources.all(cluster.id, cluster.id),
     async storedValues(cluster, selection, signal) {
       const epoch = epochs.all(cluster.id).at(-1)
       const turns = createTurns()
@@ -72,17 +82,17 @@ export function createRedactionReader(statements: Statements): RedactionReader {
       let [seenKeys, seenVersions, cut] = [0, 0, false]
       const answer = (more: boolean): StoredValues => ({ ...sum, examples, more })
       if (epoch === undefined) return answer(false)
-      for (const [id, key] of keysOf(cluster.id, selection)) {
+      for (const { id, key } of keysOf(cluster.id, selection)) {
         if (seenKeys++ >= maxKeys || seenVersions >= maxVersions) return answer(true)
-        const [all = 0, kept = 0, unredacted = 0] = (versions.get(id) ?? []).map(numberOf)
-        const [op, inPart] = newest.get(id, epoch.id, epoch.cursor) ?? []
+        const { all = 0, kept = 0, unredacted = 0 } = versions.get(id) ?? {}
+        const { op, isPartlyRedacted } = newest.get(id, epoch.id, epoch.cursor) ?? {}
         seenVersions += all
         cut ||= all === maxVersionsOfKey && kept > 0
         sum.versions += kept
-        if (inPart === 1) sum.unredacted += unredacted
+        if (isPartlyRedacted) sum.unredacted += unredacted
         if (op !== undefined && op !== OP_DELETE) {
           sum.keys++
-          if (examples.length < maxExamples) examples.push(bytesOf(key))
+          if (examples.length < maxExamples) examples.push(key)
         }
         signal?.throwIfAborted()
         await turns.next()

@@ -1,6 +1,6 @@
 import { OP_DELETE } from '../../codes'
 import type { AppendBatch, ChangeInput } from '../../store'
-import { bigOf, numberOf, numberOrNull } from '../engine/statements'
+import { int, int64 } from '../engine/columns'
 import type { WriteParts } from './append'
 import type { KeyRow, KeyWriter } from './keys'
 import { newestRows } from './liveKeys'
@@ -43,8 +43,9 @@ function notStored(
   epochId: number,
   batch: Omit<AppendBatch, 'through'>,
 ): ChangeInput[] {
-  const sameRevision = statements.raw(
-    'SELECT 1 FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision = ?',
+  const sameRevision = statements.select(
+    int('1'),
+    'FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision = ?',
   )
   const found = keys.find(batch.cluster.id, batch.changes)
   const stored = newestRows(statements, epochId, found)
@@ -55,7 +56,7 @@ function notStored(
     const { revision } = change
     const isDelete = change.op === 'delete'
     const row = key.id === null ? undefined : stored.get(key.id)
-    const known = taken.get(key) ?? (row ? [{ revision: bigOf(row[0]), isDelete: numberOf(row[2]) === OP_DELETE }] : [])
+    const known = taken.get(key) ?? (row ? [{ revision: row.revision, isDelete: row.op === OP_DELETE }] : [])
     const newest = known.at(-1)
     if (isDelete && (newest?.isDelete ?? true)) continue
     const isNewest = newest === undefined || revision > newest.revision
@@ -72,24 +73,26 @@ function notStored(
 /** By revision; null where it has no rows yet. */
 function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: readonly ChangeInput[]) {
   const rows = statements
-    .big(
-      `SELECT CAST(value AS INTEGER),
-         (SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS INTEGER))
-       FROM json_each(?) AS wanted`,
+    .select(
+      {
+        revision: int64('CAST(value AS INTEGER)'),
+        ordinal: int.orNull(
+          '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS INTEGER))',
+        ),
+      },
+      `FROM json_each(?) AS wanted`,
     )
     .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
-  return new Map(rows.map((row) => [bigOf(row[0]), numberOrNull(row[1])]))
+  return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))
 }
 
 function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
   const before = statements
-    .raw('SELECT at_ms FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
+    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
     .get(epochId, change.revision)
   const after = statements
-    .raw('SELECT at_ms FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
+    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
     .get(epochId, change.revision)
-  const floor = before === undefined ? Number.NEGATIVE_INFINITY : numberOf(before[0])
-  const ceiling = after === undefined ? Number.POSITIVE_INFINITY : numberOf(after[0])
-  if (change.atMs === 0 && before === undefined && after !== undefined) return ceiling
-  return Math.min(ceiling, Math.max(floor, change.atMs))
+  if (change.atMs === 0 && before === undefined && after !== undefined) return after
+  return Math.min(after ?? Number.POSITIVE_INFINITY, Math.max(before ?? Number.NEGATIVE_INFINITY, change.atMs))
 }

@@ -1,8 +1,9 @@
 import { byteText } from '@/lib/core/byteText'
 import { codeOf, significanceCodes } from '../../codes'
 import { packFilter } from '../../summary/textFilter'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
-import { unpacked } from './summaryReader'
+import { blob, int, int64, type RowOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { pageStart, unpacked } from './summaryReader'
 
 /** The filters beside the pages of summaries: written with each page, and afterwards for pages of earlier versions. */
 
@@ -11,22 +12,9 @@ const pagesAtOnce = 32
 const addedMark = 'summary-filters'
 const meant = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'metadata')]
 
-export interface FilteredChange {
-  readonly keyId: number
-  readonly summaryId: number | null
-  readonly isMeant: boolean
-}
-
-/** What {@link filteredOf} reads. */
-export const filteredColumns = 'key_id, summary_id, significance'
-
-export function filteredOf([keyId, summaryId, significance]: Row): FilteredChange {
-  return {
-    keyId: numberOf(keyId),
-    summaryId: numberOrNull(summaryId ?? null),
-    isMeant: meant.includes(numberOf(significance)),
-  }
-}
+/** The fields of a change that a filter is built from. */
+export const filteredColumns = { keyId: int, summaryId: int.orNull, significance: int }
+export type FilteredChange = RowOf<typeof filteredColumns>
 
 /** `texts` by id, of these changes; `atHand`: keys by id, as far as they are known. */
 export function putFilter(
@@ -38,9 +26,12 @@ export function putFilter(
   atHand: ReadonlyMap<number, string> = new Map(),
 ): void {
   const missing = changes.map(({ keyId }) => keyId).filter((id) => !atHand.has(id))
-  const among = statements.raw('SELECT id, key FROM key WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
+  const among = statements.select(
+    { id: int, key: blob },
+    'FROM key WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
+  )
   const rows = missing.length === 0 ? [] : among.all(JSON.stringify(missing))
-  const read = new Map(rows.map((row) => [numberOf(row[0]), byteText(bytesOf(row[1]))]))
+  const read = new Map(rows.map(({ id, key }) => [id, byteText(key)]))
   const filterOf = (of: readonly FilteredChange[]) => {
     const ownKeys = new Set(of.map(({ keyId }) => keyId))
     const ownTexts = new Set(of.map(({ summaryId }) => summaryId ?? 0))
@@ -50,7 +41,7 @@ export function putFilter(
     ])
   }
   const every = filterOf(changes)
-  const meantOnes = changes.filter(({ isMeant }) => isMeant)
+  const meantOnes = changes.filter(({ significance }) => meant.includes(significance))
   statements
     .run(
       `INSERT INTO summary_filter (epoch_id, through_revision, every, meant) VALUES (?, ?, ?, ?)
@@ -65,25 +56,22 @@ export function dropFilter(statements: Statements, epochId: number, through: big
 
 /** For some pages that have none, in the transaction around it; false when every page has one. */
 export function addFilters(statements: Statements): boolean {
-  if (statements.raw('SELECT 1 FROM upkeep WHERE name = ?').get(addedMark) !== undefined) return false
+  if (statements.select(int('1'), 'FROM upkeep WHERE name = ?').get(addedMark) !== undefined) return false
   const pages = statements
-    .big(
-      `SELECT p.epoch_id, p.through_revision, p.texts,
-         (SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
-          WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)
-       FROM summary_page AS p
+    .select(
+      { epochId: int('p.epoch_id'), through: int64('p.through_revision'), texts: blob('p.texts'), after: pageStart },
+      `FROM summary_page AS p
        WHERE NOT EXISTS (SELECT 1 FROM summary_filter AS f
                          WHERE f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision)
        ORDER BY p.epoch_id, p.through_revision LIMIT ${pagesAtOnce}`,
     )
     .all()
-  const changes = statements.raw(
-    `SELECT ${filteredColumns} FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`,
+  const changes = statements.select(
+    filteredColumns,
+    `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`,
   )
-  for (const [epoch, end, texts, after] of pages) {
-    const [epochId, through] = [numberOf(epoch), bigOf(end)]
-    const rows = changes.all(epochId, after, through).map(filteredOf)
-    putFilter(statements, epochId, through, rows, unpacked(bytesOf(texts), through).texts())
+  for (const { epochId, through, texts, after } of pages) {
+    putFilter(statements, epochId, through, changes.all(epochId, after, through), unpacked(texts, through).texts())
   }
   if (pages.length === pagesAtOnce) return true
   statements.run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO NOTHING').run(addedMark)

@@ -1,6 +1,7 @@
 import { ScopeError } from '@/lib/core/errors'
 import { type SummaryPage, unpackSummaries } from '../../summary/page'
-import { bigOf, bytesOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { blob, int, int64, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Reads what changes are said to be: from the page that covers the revision, or from the fresh ones. */
 export interface SummaryReader {
@@ -24,18 +25,22 @@ interface Covering {
 /** A page of the log lies in a few of them, a comparison in many; each takes some ten kilobytes. */
 const keptPages = 48
 
+/** The revision after which the summary page `p` starts, or -1 for the first page. */
+export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
+  WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)`)
+
 export function createSummaryReader(statements: Statements): SummaryReader {
   /** The one used last stands first. */
   let kept: Covering[] = []
   /** Of the last that were fetched together. */
   let fetched = new Map<string, string | null>()
-  const freshTexts = statements.raw(
-    'SELECT id, text FROM summary_fresh WHERE epoch_id = ? AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
+  const freshTexts = statements.select(
+    { id: int, text },
+    'FROM summary_fresh WHERE epoch_id = ? AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
   )
-  const coveringPages = statements.big(
-    `SELECT p.texts, p.through_revision,
-       (SELECT max(through_revision) FROM summary_page WHERE epoch_id = p.epoch_id AND through_revision < p.through_revision)
-     FROM (SELECT DISTINCT
+  const coveringPages = statements.select(
+    { texts: blob('p.texts'), through: int64('p.through_revision'), after: pageStart },
+    `FROM (SELECT DISTINCT
              (SELECT min(through_revision) FROM summary_page
               WHERE epoch_id = ? AND through_revision >= CAST(wanted.value AS INTEGER)) AS through_revision
            FROM json_each(?) AS wanted) AS w
@@ -62,12 +67,17 @@ export function createSummaryReader(statements: Statements): SummaryReader {
     }
     if (missing.length === 0) return texts
     // The fresh ones first: a page that takes them in meanwhile is seen then, and counts.
-    const [freshRows = [], pageRows = []] = statements.together([
+    const [freshRows, pageRows] = statements.together([
       [freshTexts, epochId, `[${missing.map(({ id }) => id).join()}]`],
       [coveringPages, epochId, `[${missing.map(({ revision }) => revision).join()}]`, epochId],
     ])
-    const fresh = new Map(freshRows.map((row) => [numberOf(row[0]), textOf(row[1])]))
-    const pages = pageRows.map((row) => coveringOf(epochId, row))
+    const fresh = new Map(freshRows.map(({ id, text }) => [id, text]))
+    const pages = pageRows.map(({ texts, after, through }) => ({
+      epochId,
+      after,
+      through,
+      page: unpacked(texts, through),
+    }))
     for (const { revision, id } of missing) {
       const page =
         id > 0 ? pages.find(({ after, through }) => after < revision && revision <= through)?.page : undefined
@@ -95,11 +105,6 @@ export function createSummaryReader(statements: Statements): SummaryReader {
 }
 
 const nameOf = (epochId: number, revision: bigint, id: number) => `${epochId} ${revision} ${id}`
-
-function coveringOf(epochId: number, [texts, end, before]: Row): Covering {
-  const through = bigOf(end)
-  return { epochId, after: before === null ? -1n : bigOf(before), through, page: unpacked(bytesOf(texts), through) }
-}
 
 export function unpacked(texts: Buffer, revision: bigint): SummaryPage {
   try {

@@ -1,8 +1,9 @@
 import { codeOf, significanceCodes } from '../../codes'
 import type { ChangeInput } from '../../store'
 import { packSummaries } from '../../summary/page'
-import { bigOf, type Insert, numberOf, type Row, type Statements, textOf } from '../engine/statements'
-import { type FilteredChange, filteredColumns, filteredOf, putFilter } from './summaryFilters'
+import { int, int64, type RowOf, text } from '../engine/columns'
+import type { Insert, Statements } from '../engine/statements'
+import { type FilteredChange, filteredColumns, putFilter } from './summaryFilters'
 
 /**
  * Summaries of changes, each text once: fresh ones as rows, and as soon as some hundred changes have come together as
@@ -32,12 +33,15 @@ const pagesAtOnce = 4
 
 const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
 
+const unsealedColumns = { revision: int64, ...filteredColumns }
+type Unsealed = RowOf<typeof unsealedColumns>
+
 interface EpochSummaries {
   readonly ids: Map<string, number>
   /** So that a page need not read them back. */
   readonly keys: Map<number, string>
   /** As `unsealed` reads them, of a transaction that fills pages by itself: its texts need never be rows. */
-  held: Row[] | null
+  held: Unsealed[] | null
   nextId: number
   cursor: bigint
   sealed: bigint
@@ -51,23 +55,25 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     'INSERT INTO summary_page (epoch_id, through_revision, late, texts) VALUES (?, ?, 0, ?)',
   )
 
-  const unsealed = statements.big(
-    `SELECT revision, ${filteredColumns} FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?
+  const unsealed = statements.select(
+    unsealedColumns,
+    `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?
      ORDER BY revision, ordinal LIMIT ${longestPage}`,
   )
-  const oneRevision = statements.big(
-    `SELECT revision, ${filteredColumns} FROM change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal`,
+  const oneRevision = statements.select(
+    unsealedColumns,
+    `FROM change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal`,
   )
 
   function load(epochId: number, cursor: bigint): EpochSummaries {
-    const last = statements.raw('SELECT max(id) FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const last = statements.select(int.orNull('max(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
     const sealed = sealedThrough(statements, epochId)
     const count = statements
-      .raw('SELECT count(*) FROM (SELECT 1 FROM change WHERE epoch_id = ? AND revision > ? LIMIT ?) AS newest')
+      .select(int('count(*)'), 'FROM (SELECT 1 FROM change WHERE epoch_id = ? AND revision > ? LIMIT ?) AS newest')
       .get(epochId, sealed, changesAPage)
-    const lastId = Math.max(0, numberOf(last?.[0] ?? 0))
+    const lastId = Math.max(0, last ?? 0)
     const ids = new Map<string, number>()
-    return { ids, keys: new Map(), held: null, nextId: lastId + 1, cursor, sealed, unsealed: numberOf(count?.[0] ?? 0) }
+    return { ids, keys: new Map(), held: null, nextId: lastId + 1, cursor, sealed, unsealed: count ?? 0 }
   }
 
   function of(epochId: number): EpochSummaries {
@@ -96,8 +102,8 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       )
       .run(epochId, epochId, revision)
     if (text === null) return null
-    const first = statements.raw('SELECT min(id) FROM summary_fresh WHERE epoch_id = ?').get(epochId)
-    const id = Math.min(0, numberOf(first?.[0] ?? 0)) - 1
+    const first = statements.select(int.orNull('min(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const id = Math.min(0, first ?? 0) - 1
     insertFresh([epochId, id, text])
     return id
   }
@@ -108,22 +114,21 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     if (rows.length === 0) return false
     const isRest = rows.length < longestPage
     const page = isRest ? rows : wholeRevisions(epochId, rows)
-    const revision = isRest ? through : bigOf(page.at(-1)?.[0])
-    const changes = page.map((row) => filteredOf(row.slice(1)))
-    const texts = textsOf(epochId, changes)
+    const revision = isRest ? through : (page.at(-1)?.revision ?? through)
+    const texts = textsOf(epochId, page)
     insertPage.run(epochId, revision, packSummaries(texts))
-    putFilter(statements, epochId, revision, changes, new Map(texts), epoch.keys)
+    putFilter(statements, epochId, revision, page, new Map(texts), epoch.keys)
     epoch.sealed = revision
     epoch.held?.splice(0, page.length)
     return !isRest
   }
 
   /** A page ends with a whole revision; one that is larger than a page is one. */
-  function wholeRevisions(epochId: number, rows: readonly Row[]): readonly Row[] {
-    const cut = bigOf(rows[changesAPage]?.[0])
-    const last = rows.findLastIndex((row) => bigOf(row[0]) < cut)
+  function wholeRevisions(epochId: number, rows: readonly Unsealed[]): readonly Unsealed[] {
+    const cut = rows[changesAPage]?.revision ?? 0n
+    const last = rows.findLastIndex(({ revision }) => revision < cut)
     if (last >= 0) return rows.slice(0, last + 1)
-    return of(epochId).held?.filter(([revision]) => revision === cut) ?? oneRevision.all(epochId, cut)
+    return of(epochId).held?.filter(({ revision }) => revision === cut) ?? oneRevision.all(epochId, cut)
   }
 
   function textsOf(epochId: number, changes: readonly FilteredChange[]): [id: number, text: string][] {
@@ -132,15 +137,14 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const epoch = of(epochId)
     if (epoch.held !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
     // Given out one after the other: few between the first and the last are of other changes.
-    const between = statements.raw(
-      'SELECT id, text FROM summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id',
+    const between = statements.select(
+      { id: int, text },
+      'FROM summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id',
     )
     if (ids.size === 0) return []
     const sorted = [...ids].sort((a, b) => a - b)
-    return between.all(epochId, sorted[0], sorted.at(-1)).flatMap((row): [number, string][] => {
-      const id = numberOf(row[0])
-      return ids.has(id) ? [[id, textOf(row[1])]] : []
-    })
+    const rows = between.all(epochId, sorted[0], sorted.at(-1))
+    return rows.filter(({ id }) => ids.has(id)).map(({ id, text }) => [id, text])
   }
 
   return {
@@ -154,7 +158,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       const id = idOf(epochId, revision, summary)
       if (keys.size >= pagesAtOnce * longestPage) keys.clear()
       keys.set(keyId, key)
-      held?.push([revision, keyId, id, codeOf(significanceCodes, significance)])
+      held?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
       return id
     },
     advance(epochId, through, changes) {
@@ -179,6 +183,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
 
 /** Pages reach up to this revision; -1 when there are none. */
 export function sealedThrough(statements: Statements, epochId: number): bigint {
-  const row = statements.big('SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?').get(epochId)
-  return row === undefined || row[0] === null ? -1n : bigOf(row[0])
+  return (
+    statements.select(int64.orNull('max(through_revision)'), 'FROM summary_page WHERE epoch_id = ?').get(epochId) ?? -1n
+  )
 }

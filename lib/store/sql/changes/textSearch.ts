@@ -1,10 +1,11 @@
 import { minBigInt } from '@/lib/core/int64'
 import { needleOf } from '../../summary/page'
 import { filterBits } from '../../summary/textFilter'
-import { bigOf, bytesOf, type Query, type Row, type Statements } from '../engine/statements'
+import { blob, flag, int64, type RowOf } from '../engine/columns'
+import type { Query, Statements } from '../engine/statements'
 import type { FilterSql } from './changeFilters'
-import { changeColumns } from './changeReader'
-import { unpacked } from './summaryReader'
+import { changeColumns, type StoredChange } from './changeReader'
+import { pageStart, unpacked } from './summaryReader'
 import { createTurns, type Turns } from './turns'
 
 /**
@@ -46,22 +47,24 @@ export async function* searched(
   filter: FilterSql & { text: string },
   conditions: RowConditions,
   order: 'asc' | 'desc',
-): AsyncGenerator<Row[]> {
+): AsyncGenerator<StoredChange[]> {
   const down = order === 'desc'
   const turns = createTurns()
   const needle = needleOf(filter.text)
-  const ends = statements
-    .big(
-      `SELECT (SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?),
-         (SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)`,
-    )
-    .get(span.epochId, span.epochId, span.to)
-  const sealed = bigOf(ends?.[0] ?? -1n)
-  const paged = { ...span, to: bigOf(ends?.[1] ?? sealed) }
+  const endColumns = {
+    newest: int64.orNull('(SELECT max(through_revision) FROM summary_page WHERE epoch_id = ?)'),
+    covering: int64.orNull(
+      '(SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)',
+    ),
+  }
+  const ends = statements.select(endColumns, '').get(span.epochId, span.epochId, span.to)
+  const sealed = ends?.newest ?? -1n
+  const paged = { ...span, to: ends?.covering ?? sealed }
 
-  const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query => [
-    statements.big(
-      `SELECT ${changeColumns} FROM change AS c ${filter.meantOnly ? 'INDEXED BY change_meant' : ''}
+  const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
+    statements.select(
+      changeColumns,
+      `FROM change AS c ${filter.meantOnly ? 'INDEXED BY change_meant' : ''}
        CROSS JOIN key AS k ON k.id = c.key_id
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
          ${filter.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
@@ -74,7 +77,7 @@ export async function* searched(
     ...more.values,
   ]
 
-  async function* withoutPages(): AsyncGenerator<Row[]> {
+  async function* withoutPages(): AsyncGenerator<StoredChange[]> {
     const low = span.from > sealed ? span.from : sealed + 1n
     const fresh = { sql: freshSql, values: [filter.text, filter.text] }
     for (const [from, to] of stepsOf(low, span.to, revisionsPerStep, down)) {
@@ -83,12 +86,12 @@ export async function* searched(
     }
   }
 
-  async function* throughPages(): AsyncGenerator<Row[]> {
+  async function* throughPages(): AsyncGenerator<StoredChange[]> {
     for await (const opened of pages(statements, paged, { needle, ...filter }, down, turns)) {
       const queries = opened.map(({ after, through, hits }) =>
         rowsOf(after >= span.from ? after + 1n : span.from, minBigInt(through, span.to), hits),
       )
-      yield* statements.together(queries)
+      yield* statements.stream(queries)
     }
   }
 
@@ -103,6 +106,8 @@ const everything: RowConditions = { sql: '', values: [] }
 const keySql = 'instr(lower(CAST(k.key AS TEXT)), ?) > 0'
 const freshSql = `AND (${keySql} OR EXISTS (SELECT 1 FROM summary_fresh AS f
   WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
+
+const pageColumns = { through: int64('p.through_revision'), hasLate: flag('p.late'), after: pageStart }
 
 interface Wanted {
   readonly text: string
@@ -123,21 +128,20 @@ async function* pages(
   const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
   const inOrder = `ORDER BY p.through_revision ${down ? 'DESC' : 'ASC'}`
   const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
-  const stepEnd = statements.big(
-    `SELECT p.through_revision FROM summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`,
+  const stepEnd = statements.select(
+    int64('p.through_revision'),
+    `FROM summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`,
   )
-  const select = statements.big(
-    `SELECT p.through_revision, p.late,
-       (SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
-        WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)
-     FROM summary_page AS p
+  const select = statements.select(
+    pageColumns,
+    `FROM summary_page AS p
      LEFT JOIN summary_filter AS f ON f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision
      WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesAStep}`,
   )
   let { from: low, to: high } = span
   let together = 1
   while (low <= high) {
-    const far = bigOf(stepEnd.get(span.epochId, low, high)?.[0] ?? (down ? low : high))
+    const far = stepEnd.get(span.epochId, low, high) ?? (down ? low : high)
     const step = down ? [far, high] : [low, far]
     const candidates = select.all(span.epochId, ...step, ...bits.flatMap(({ among, byte }) => [among, byte]))
     for (let from = 0; from < candidates.length; together = Math.min(2 * together, mostPages)) {
@@ -145,26 +149,31 @@ async function* pages(
       yield opened(statements, span.epochId, next, wanted)
       from += next.length
     }
-    const end = bigOf(candidates[pagesAStep - 1]?.[0] ?? far)
+    const end = candidates[pagesAStep - 1]?.through ?? far
     if (down) high = end - 1n
     else low = end + 1n
     await turns.next()
   }
 }
 
-function opened(statements: Statements, epochId: number, rows: readonly Row[], { text, needle }: Wanted): PageRow[] {
+function opened(
+  statements: Statements,
+  epochId: number,
+  rows: readonly RowOf<typeof pageColumns>[],
+  { text, needle }: Wanted,
+): PageRow[] {
   const texts = statements
-    .big(
-      `SELECT through_revision, texts FROM summary_page
+    .select(
+      { through: int64('through_revision'), texts: blob },
+      `FROM summary_page
        WHERE epoch_id = ? AND through_revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
     )
-    .all(epochId, `[${rows.map(([through]) => String(through)).join()}]`)
-  const textsOf = new Map(texts.map((row) => [bigOf(row[0]), bytesOf(row[1])]))
-  return rows.map((row) => {
-    const [through, after] = [bigOf(row[0]), bigOf(row[2])]
+    .all(epochId, `[${rows.map(({ through }) => through).join()}]`)
+  const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
+  return rows.map(({ through, after, hasLate }) => {
     const packed = textsOf.get(through)
     // Late changes have their texts elsewhere. A page that retention took away meanwhile has nothing any more.
-    if (row[1] === 1n || packed === undefined) return { after, through, hits: everything }
+    if (hasLate || packed === undefined) return { after, through, hits: everything }
     const summaryIds = unpacked(packed, through).find(needle)
     return {
       after,

@@ -1,5 +1,6 @@
 import type { ApiResourceRow } from '../../apiResources'
-import { numberOf, type Statements, textOf } from '../engine/statements'
+import { flag, json, mapped, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** See `ApiResourceWriter`; the transaction is the caller's. */
 export function putApiResources(statements: Statements, clusterId: number, rows: readonly ApiResourceRow[]): void {
@@ -16,21 +17,14 @@ export function putApiResources(statements: Statements, clusterId: number, rows:
 
 export function readApiResources(statements: Statements, clusterId: number): ApiResourceRow[] {
   return statements
-    .raw(
-      `SELECT resource, api_version, kind, namespaced, short_names FROM api_resource
+    .select(
+      { resource: text, apiVersion: text, kind: text, namespaced: flag, shortNames: mapped(json, namesOf) },
+      `FROM api_resource
        WHERE cluster_id = ? ORDER BY resource`,
     )
     .all(clusterId)
-    .map((row) => ({
-      resource: textOf(row[0]),
-      apiVersion: textOf(row[1]),
-      kind: textOf(row[2]),
-      namespaced: numberOf(row[3]) === 1,
-      shortNames: namesOf(textOf(row[4])),
-    }))
 }
 
-function namesOf(text: string): string[] {
-  const parsed: unknown = JSON.parse(text)
+function namesOf(parsed: unknown): string[] {
   return Array.isArray(parsed) ? parsed.filter((name) => typeof name === 'string') : []
 }

@@ -1,4 +1,5 @@
-import { bigOf, numberOf, numberOrNull, type Statements } from '../engine/statements'
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** What every read needs of an epoch: its row id, and the cursor above which nothing is part of the record. */
 export interface EpochBounds {
@@ -23,68 +24,66 @@ export interface EpochReader {
 }
 
 export function createEpochReader(statements: Statements): EpochReader {
-  const select = statements.big(
-    'SELECT id, epoch, cursor_revision, last_ms FROM epoch WHERE cluster_id = ? ORDER BY epoch',
+  const select = statements.select(
+    { id: int, epoch: int, cursor: int64('cursor_revision'), lastMs: int.orNull },
+    'FROM epoch WHERE cluster_id = ? ORDER BY epoch',
   )
-  const first = statements.big('SELECT revision, at_ms FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1')
-  const atOrBelow = statements.big(
-    'SELECT revision, at_ms FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1',
+  const first = statements.select(
+    { revision: int64, atMs: int },
+    'FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1',
   )
-  const above = statements.big(
-    'SELECT revision FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1',
+  const atOrBelow = statements.select(
+    { revision: int64, atMs: int },
+    'FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1',
+  )
+  const above = statements.select(
+    int64('revision'),
+    'FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1',
   )
   /** Times never decrease with revisions: about 20 index seeks for a million of them, with one way to the database. */
-  const bisected = statements.big(
+  const bisected = statements.select(
+    int64('revision'),
+    'FROM change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half) ORDER BY revision DESC LIMIT 1',
     `WITH RECURSIVE half (low, step) AS (
        SELECT CAST(? AS INTEGER), CAST(? AS INTEGER) UNION ALL
        SELECT low + CASE WHEN step >= ? - low THEN 0
          WHEN (SELECT at_ms FROM change WHERE epoch_id = ? AND revision <= low + step
                ORDER BY revision DESC LIMIT 1) <= ? THEN step ELSE 0 END, step / 2
        FROM half WHERE step > 0
-     ) SELECT revision FROM change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half)
-     ORDER BY revision DESC LIMIT 1`,
+     ) SELECT`,
   )
-  const horizon = statements.big('SELECT max(revision) FROM horizon WHERE epoch_id = ?')
-  const next = statements.big(
-    'SELECT revision FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1',
+  const horizon = statements.select(int64.orNull('max(revision)'), 'FROM horizon WHERE epoch_id = ?')
+  const next = statements.select(
+    int64('revision'),
+    'FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1',
   )
 
   /** Of a revision found among the kept ones: it stands for those removed behind it. */
   function withRemoved(epoch: EpochBounds, revision: bigint): bigint {
-    const thinnedTo = horizon.get(epoch.id)?.[0] ?? null
-    if (thinnedTo === null || revision > bigOf(thinnedTo)) return revision
-    const row = next.get(epoch.id, revision)
-    return row === undefined ? revision : bigOf(row[0]) - 1n
+    const thinnedTo = horizon.get(epoch.id) ?? null
+    if (thinnedTo === null || revision > thinnedTo) return revision
+    const kept = next.get(epoch.id, revision)
+    return kept === undefined ? revision : kept - 1n
   }
 
-  const all = (clusterId: number): EpochBounds[] =>
-    select.all(clusterId).map((row) => ({
-      id: numberOf(row[0]),
-      epoch: numberOf(row[1]),
-      cursor: bigOf(row[2]),
-      lastMs: numberOrNull(row[3]),
-    }))
-
-  const newestAtOrBelow = (epoch: EpochBounds, revision: bigint): { revision: bigint; atMs: number } | null => {
-    const row = atOrBelow.get(epoch.id, revision < epoch.cursor ? revision : epoch.cursor)
-    return row === undefined ? null : { revision: bigOf(row[0]), atMs: numberOf(row[1]) }
-  }
+  const newestAtOrBelow = (epoch: EpochBounds, revision: bigint) =>
+    atOrBelow.get(epoch.id, revision < epoch.cursor ? revision : epoch.cursor) ?? null
 
   function revisionAt(epoch: EpochBounds, atMs: number): bigint | null {
     const newest = newestAtOrBelow(epoch, epoch.cursor)
     if (newest === null) return null
     if (newest.atMs <= atMs) return newest.revision
     const oldest = first.get(epoch.id)
-    if (oldest === undefined || numberOf(oldest[1]) > atMs) return null
-    const [low, high] = [bigOf(oldest[0]), newest.revision]
+    if (oldest === undefined || oldest.atMs > atMs) return null
+    const [low, high] = [oldest.revision, newest.revision]
     const step = 1n << BigInt((high - low).toString(2).length - 1)
     const found = bisected.get(low, step, high, epoch.id, Math.floor(atMs), epoch.id)
-    return found === undefined ? null : withRemoved(epoch, bigOf(found[0]))
+    return found === undefined ? null : withRemoved(epoch, found)
   }
 
   return {
-    all,
-    find: (clusterId, epoch) => all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
+    all: select.all,
+    find: (clusterId, epoch) => select.all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
     revisionAt,
     timeOf: (epoch, revision) => newestAtOrBelow(epoch, revision)?.atMs ?? null,
     revisionsWithin(epoch, fromMs, toMs) {
@@ -92,7 +91,7 @@ export function createEpochReader(statements: Statements): EpochReader {
       if (to === null) return null
       const before = revisionAt(epoch, fromMs - 1)
       const from = above.get(epoch.id, before ?? -1n, to)
-      return from === undefined ? null : { from: bigOf(from[0]), to }
+      return from === undefined ? null : { from, to }
     },
   }
 }

@@ -1,51 +1,42 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { Cursor } from '../../store'
-import { bigOf, numberOf, numberOrNull, type Query, type Row, type Statements, textOrNull } from '../engine/statements'
+import { flag, int, int64, type RowOf, text } from '../engine/columns'
+import type { Query, Statements } from '../engine/statements'
 
 /** The row that a write moves: where the record of the present epoch stands. */
-export interface EpochState {
-  readonly id: number
-  readonly epoch: number
-  readonly cursor: bigint
-  readonly etcdClusterId: string | null
-  readonly firstMs: number | null
-  readonly lastMs: number | null
-  readonly resyncOpen: boolean
+const stateColumns = {
+  id: int,
+  epoch: int,
+  cursor: int64('cursor_revision'),
+  etcdClusterId: text.orNull,
+  firstMs: int.orNull,
+  lastMs: int.orNull,
+  resyncOpen: flag,
 }
+export type EpochState = Readonly<RowOf<typeof stateColumns>>
 
 export interface EpochTable {
   /** The newest epoch of a cluster. */
   newest(clusterId: number): EpochState
   /** The newest one, which must be `epoch`: writing into an earlier one would mix two clusters. */
-  present(clusterId: number, epoch: number, newest?: readonly Row[]): EpochState
+  present(clusterId: number, epoch: number, newest?: readonly EpochState[]): EpochState
   /** What `present` reads, for who asks for more with it. */
-  query(clusterId: number): Query
+  query(clusterId: number): Query<EpochState>
   moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
   setResyncOpen(id: number, open: boolean): void
 }
 
 export function createEpochTable(statements: Statements): EpochTable {
-  const select = statements.big(
-    `SELECT id, epoch, cursor_revision, etcd_cluster_id, first_ms, last_ms, resync_open
-     FROM epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1`,
-  )
+  const select = statements.select(stateColumns, `FROM epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1`)
   const move = statements.run(
     `UPDATE epoch SET cursor_revision = ?, first_revision = coalesce(first_revision, ?),
        first_ms = coalesce(first_ms, ?), last_ms = coalesce(?, last_ms), resync_open = false WHERE id = ?`,
   )
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
-  function newest(clusterId: number, [row]: readonly Row[] = select.all(clusterId)): EpochState {
+  function newest(clusterId: number, [row]: readonly EpochState[] = select.all(clusterId)): EpochState {
     if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
-    return {
-      id: numberOf(row[0]),
-      epoch: numberOf(row[1]),
-      cursor: bigOf(row[2]),
-      etcdClusterId: textOrNull(row[3]),
-      firstMs: numberOrNull(row[4]),
-      lastMs: numberOrNull(row[5]),
-      resyncOpen: numberOf(row[6]) === 1,
-    }
+    return row
   }
 
   return {

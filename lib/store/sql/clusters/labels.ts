@@ -1,4 +1,5 @@
-import { numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { type ColumnType, columnType, int, numberOrNull, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Interned words: resources, namespaces, managers. A word's id never changes. */
 export interface LabelWriter {
@@ -10,6 +11,8 @@ export interface LabelWriter {
 
 export interface LabelReader {
   textOf(id: number | null): string | null
+  /** Reads a label ID as its text. */
+  readonly column: ColumnType<string | null>
   /** Ids of those words that exist. */
   idsOf(texts: readonly string[]): number[]
 }
@@ -21,11 +24,11 @@ const labelsAtOnce = 128
 
 export function createLabelWriter(statements: Statements): LabelWriter {
   const ids = new Map<string, number>()
-  const select = statements.raw('SELECT id FROM label WHERE text = ?')
+  const select = statements.select(int('id'), 'FROM label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
-  const among = statements.raw('SELECT id, text FROM label WHERE text IN (SELECT value FROM json_each(?))')
+  const among = statements.select({ id: int, text }, 'FROM label WHERE text IN (SELECT value FROM json_each(?))')
   /** A transaction of another cluster may be adding the same word. */
-  function addedMeanwhile(text: string): Row | undefined {
+  function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined
     statements.inTurn('words')
     return select.get(text)
@@ -36,8 +39,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
       if (text === null) return null
       const known = ids.get(text)
       if (known !== undefined) return known
-      const row = select.get(text) ?? addedMeanwhile(text)
-      const id = row === undefined ? Number(insert.run(text).lastInsertRowid) : numberOf(row[0])
+      const id = select.get(text) ?? addedMeanwhile(text) ?? Number(insert.run(text).lastInsertRowid)
       if (ids.size >= keptLabels) ids.clear()
       ids.set(text, id)
       return id
@@ -45,7 +47,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
     fetch(texts) {
       const missing = [...texts].filter((text) => text !== null && !ids.has(text))
       if (missing.length < 2) return
-      for (const row of among.all(JSON.stringify(missing))) ids.set(textOf(row[1]), numberOf(row[0]))
+      for (const row of among.all(JSON.stringify(missing))) ids.set(row.text, row.id)
     },
     forgetAll: () => ids.clear(),
   }
@@ -53,22 +55,20 @@ export function createLabelWriter(statements: Statements): LabelWriter {
 
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
-  const select = statements.raw('SELECT id, text FROM label WHERE id >= ? AND id < ?')
-  const byText = statements.raw('SELECT id FROM label WHERE text = ?')
-  return {
+  const select = statements.select({ id: int, text }, 'FROM label WHERE id >= ? AND id < ?')
+  const byText = statements.select(int('id'), 'FROM label WHERE text = ?')
+  const reader: LabelReader = {
+    column: columnType((cell) => reader.textOf(numberOrNull(cell))),
     textOf(id) {
       if (id === null) return null
       const known = texts.get(id)
       if (known !== undefined) return known
       if (texts.size >= keptLabels) texts.clear()
       const from = id - (id % labelsAtOnce)
-      for (const row of select.all(from, from + labelsAtOnce)) texts.set(numberOf(row[0]), textOf(row[1]))
+      for (const row of select.all(from, from + labelsAtOnce)) texts.set(row.id, row.text)
       return texts.get(id) ?? null
     },
-    idsOf: (wanted) =>
-      statements
-        .each(wanted, (text) => [byText, text])
-        .flat()
-        .map(([id]) => numberOf(id)),
+    idsOf: (wanted) => statements.each(wanted, (text) => [byText, text]).flat(),
   }
+  return reader
 }

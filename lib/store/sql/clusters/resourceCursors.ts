@@ -1,4 +1,5 @@
-import { bigOf, type Statements, textOf } from '../engine/statements'
+import { int64, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import type { EpochTable } from './epochs'
 import type { OwnershipTable } from './ownership'
 
@@ -18,7 +19,7 @@ export function createResourceCursorTable(
   epochs: EpochTable,
   owners: OwnershipTable,
 ): ResourceCursorTable {
-  const select = statements.big('SELECT resource, revision FROM resource_cursor WHERE epoch_id = ?')
+  const select = statements.select({ resource: text, revision: int64 }, 'FROM resource_cursor WHERE epoch_id = ?')
   const remove = statements.run('DELETE FROM resource_cursor WHERE epoch_id = ? AND resource = ?')
   const put = statements.run(
     `INSERT INTO resource_cursor (epoch_id, resource, revision) VALUES (?, ?, ?)
@@ -26,7 +27,7 @@ export function createResourceCursorTable(
   )
 
   function readOf(epochId: number): Map<string, bigint> {
-    return new Map(select.all(epochId).map((row) => [textOf(row[0]), bigOf(row[1])]))
+    return new Map(select.all(epochId).map((row) => [row.resource, row.revision]))
   }
 
   return {

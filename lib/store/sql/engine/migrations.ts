@@ -3,9 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ScopeError } from '@/lib/core/errors'
+import { text } from './columns'
 import type { Database } from './database'
 import { shownLocation } from './openDatabase'
-import { textOf } from './statements'
+import { createStatements } from './statements'
 
 /**
  * Applies `prisma/sqlite/migrations` in order, each in one transaction, and records them in `_prisma_migrations` the
@@ -62,13 +63,12 @@ export type AppliedMigration = Pick<Migration, 'name' | 'checksum'>
 /** The finished migrations, oldest first; empty for a fresh database. */
 export function appliedMigrations(db: Database): AppliedMigration[] {
   if (!db.hasTable('_prisma_migrations')) return []
-  return db
-    .prepare(
-      `SELECT migration_name, checksum FROM _prisma_migrations
-       WHERE finished_at IS NOT NULL AND rolled_back_at IS NULL ORDER BY migration_name`,
+  return createStatements(db)
+    .select(
+      { name: text('migration_name'), checksum: text },
+      'FROM _prisma_migrations WHERE finished_at IS NOT NULL AND rolled_back_at IS NULL ORDER BY migration_name',
     )
     .all()
-    .map(([name, checksum]) => ({ name: textOf(name), checksum: textOf(checksum) }))
 }
 
 /** The migrations that the database still lacks. */

@@ -1,4 +1,5 @@
-import { numberOf, type Statements, textOf } from './statements'
+import { int, text } from './columns'
+import type { Statements } from './statements'
 
 /** Numbers of rows that the store chooses by itself, because others are stored as differences from them. */
 export interface Numbers {
@@ -19,7 +20,7 @@ export function createNumbers(statements: Statements, table: 'key' | 'value'): N
 
 /** Where transactions follow each other the next number is free. */
 function followingNumbers(statements: Statements, table: string): Numbers {
-  const newest = statements.raw(`SELECT coalesce(max(id), 0) FROM ${table}`)
+  const newest = statements.select(int('coalesce(max(id), 0)'), `FROM ${table}`)
   let next: number | null = null
   const forget = () => {
     next = null
@@ -27,7 +28,7 @@ function followingNumbers(statements: Statements, table: string): Numbers {
   return {
     begin: forget,
     next() {
-      next ??= numberOf(newest.get()?.[0] ?? 0) + 1
+      next ??= (newest.get() ?? 0) + 1
       return next++
     },
     forget,
@@ -40,16 +41,16 @@ function followingNumbers(statements: Statements, table: string): Numbers {
  */
 function sharedNumbers(statements: Statements): Numbers {
   // All in one row, and the name looked up once: thousands are asked for.
-  const take = statements.raw(
-    `SELECT string_agg(CAST(nextval(named.sequence) AS TEXT), ',')
-     FROM (SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
+  const take = statements.select(
+    text("string_agg(CAST(nextval(named.sequence) AS TEXT), ',')"),
+    `FROM (SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
        generate_series(1, ?)`,
   )
   let taken: number[] = []
   let used = 0
   let wanted = fewest
   const fetch = () => {
-    const found = textOf(take.get(wanted)?.[0]).split(',')
+    const found = take.get(wanted)?.split(',') ?? []
     taken = [...taken, ...found.map(Number)].sort((a, b) => b - a)
   }
   return {

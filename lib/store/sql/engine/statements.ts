@@ -1,29 +1,50 @@
-import type { Cell, Database, Query, Row, Statement } from './database'
+import { columnOf, type RowOf, type Shape, sqlOf } from './columns'
+import type { Database, Row, Statement } from './database'
 
-export type { Cell, Insert, Query, Row } from './database'
+export { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, textOf, textOrNull } from './columns'
+export type { Cell, Insert, Row } from './database'
 
-/**
- * Prepared once, used for as long as the connection lives. Rows come as arrays; integers as bigint where `big` is
- * asked for (revisions, ids), because a double would lose the upper bits.
- */
+/** A prepared statement that returns rows of type `T`. A plain {@link Statement} is a `Select<Row>`. */
+export interface Select<T> {
+  get(...values: unknown[]): T | undefined
+  all(...values: unknown[]): T[]
+  iterate(...values: unknown[]): IterableIterator<T>
+  /** Absent for a plain statement. */
+  readonly source?: { readonly statement: Statement; decode(row: Row): T }
+}
+
+/** A statement and a value for each of its placeholders. */
+export type Query<T = Row> = readonly [select: Select<T>, ...values: unknown[]]
+type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends Query<infer T> ? T[] : never }
+
+/** Prepares each statement once and keeps it for the life of the connection. */
 export interface Statements {
-  /** Each statement is a way to a server and back: fewer and greater ones are quicker. */
+  /** Whether each statement is a round trip to a server, so that fewer and larger statements are faster. */
   readonly isRemote: boolean
   readonly inTurn: Database['inTurn']
   readonly inserter: Database['inserter']
   readonly reading: Database['reading']
-  readonly together: Database['together']
-  /** The rows of a query for each item, with one way to a server and one lock of a file. */
-  each<T>(items: readonly T[], queryOf: (item: T) => Query): Row[][]
-  /** For reading rows whose integers are small. */
+  /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
+  select<S extends Shape>(shape: S, from: string, head?: string): Select<RowOf<S>>
+  /** Appends a RETURNING clause to an INSERT, UPDATE or DELETE. */
+  returning<S extends Shape>(shape: S, sql: string): Select<RowOf<S>>
+  /** Runs queries of different types in one round trip. */
+  together<const Q extends readonly Query<unknown>[]>(queries: Q): Results<Q>
+  /** Runs queries in one round trip. SQLite runs each query only when its rows are requested. */
+  stream<T>(queries: readonly Query<T>[]): Iterable<T[]>
+  /** Runs a query for each item, in one round trip or under one file lock. */
+  each<Item, T>(items: readonly Item[], queryOf: (item: Item) => Query<T>): T[][]
+  /** Like {@link each}, for two lists of queries that have different row types. */
+  batches<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
+  /** Returns rows as arrays, with integers as numbers. Prefer {@link select}. */
   raw(sql: string): Statement
-  /** The same with every integer as bigint. */
+  /** Returns rows as arrays, with integers as bigint. Prefer {@link select}. */
   big(sql: string): Statement
-  /** For writing. */
+  /** For statements that return no rows. */
   run(sql: string): Statement
 }
 
-/** Reads build their SQL from filters: the shapes are few, the bound is for safety. */
+/** Filters produce only a few distinct statements. The limit is a safeguard. */
 const keptStatements = 500
 
 export function createStatements(db: Database): Statements {
@@ -37,49 +58,51 @@ export function createStatements(db: Database): Statements {
     kept.set(sql, made)
     return made
   }
+
+  function typed<S extends Shape>(shape: S, sql: string): Select<RowOf<S>> {
+    const { isBig, read } = columnOf(shape)
+    const statement = remember(sql, isBig)
+    const decode = (row: Row) => read(row, 0)
+    return {
+      source: { statement, decode },
+      get(...values) {
+        const row = statement.get(...values)
+        return row === undefined ? undefined : decode(row)
+      },
+      all: (...values) => statement.all(...values).map(decode),
+      *iterate(...values) {
+        for (const row of statement.iterate(...values)) yield decode(row)
+      },
+    }
+  }
+
+  function* stream<T>(queries: readonly Query<T>[]): Generator<T[]> {
+    let at = 0
+    const plain = queries.map(
+      ([select, ...values]) => [select.source?.statement ?? (select as unknown as Statement), ...values] as const,
+    )
+    for (const rows of db.together(plain)) {
+      const source = queries[at++]?.[0].source
+      yield source === undefined ? (rows as T[]) : rows.map(source.decode)
+    }
+  }
+
   return {
     isRemote: db.engine === 'postgresql',
     inTurn: db.inTurn,
     inserter: db.inserter,
     reading: db.reading,
-    together: db.together,
-    each: (items, queryOf) => db.reading(() => [...db.together(items.map(queryOf))]),
+    select: (shape, from, head = 'SELECT') => typed(shape, `${head} ${sqlOf(shape)} ${from}`),
+    returning: (shape, sql) => typed(shape, `${sql} RETURNING ${sqlOf(shape)}`),
+    together: (queries) => [...stream(queries)] as Results<typeof queries>,
+    stream,
+    each: (items, queryOf) => db.reading(() => [...stream(items.map(queryOf))]),
+    batches<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]) {
+      const found = db.reading(() => [...stream<unknown>([...first, ...second])])
+      return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]
+    },
     raw: (sql) => remember(sql, false),
     big: (sql) => remember(sql, true),
     run: (sql) => remember(sql, false),
   }
-}
-
-/** Casts of cells, each with its check: a mismatch is a bug in a statement, so it is loud. */
-export function numberOf(cell: Cell | undefined): number {
-  if (typeof cell === 'number') return cell
-  if (typeof cell === 'bigint') return Number(cell)
-  throw new TypeError(`expected a number, got ${typeof cell}`)
-}
-
-export function numberOrNull(cell: Cell | undefined): number | null {
-  return cell === null ? null : numberOf(cell)
-}
-
-export function bigOf(cell: Cell | undefined): bigint {
-  if (typeof cell === 'bigint') return cell
-  throw new TypeError(`expected a bigint, got ${typeof cell}`)
-}
-
-export function textOf(cell: Cell | undefined): string {
-  if (typeof cell === 'string') return cell
-  throw new TypeError(`expected text, got ${typeof cell}`)
-}
-
-export function textOrNull(cell: Cell | undefined): string | null {
-  return cell === null ? null : textOf(cell)
-}
-
-export function bytesOf(cell: Cell | undefined): Buffer {
-  if (cell instanceof Uint8Array) return Buffer.from(cell.buffer, cell.byteOffset, cell.byteLength)
-  throw new TypeError(`expected bytes, got ${typeof cell}`)
-}
-
-export function bytesOrNull(cell: Cell | undefined): Buffer | null {
-  return cell === null ? null : bytesOf(cell)
 }

@@ -1,11 +1,13 @@
 import { ScopeError } from '@/lib/core/errors'
 import { type ChainedChange, createLinkHasher, firstPrevious } from '../../chain/linkHasher'
-import { linkCodes, opCodes, wordOf } from '../../codes'
+import { codeOf, linkCodes, opCodes, wordOf } from '../../codes'
 import type { PurgeOptions, Replacement } from '../../purge'
 import { hashOf } from '../../value/encoding'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Statements, textOrNull } from '../engine/statements'
+import { newestSeq } from '../chain/recordHead'
+import { blob, code, int, int64, ofTable, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { positionAt } from '../retention/linkRuns'
 import { statementFor } from '../retention/verifyThinning'
 import { createPurgedDigests } from './purgeEntry'
@@ -47,10 +49,14 @@ export async function* planPurge(
   const inOrder = readingAhead(rows)
   const purgedDigestOf = createPurgedDigests(statements, clusterId)
   const [original, purged] = [createLinkHasher(), createLinkHasher()]
-  const head = numberOf(statements.raw('SELECT max(seq) FROM chain_link WHERE cluster_id = ?').get(clusterId)?.[0] ?? 0)
-  const links = statements.big(
-    `SELECT l.seq, l.kind, l.epoch_id, e.epoch, l.through_revision, l.through_ordinal, l.hash, l.body
-     FROM chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
+  const head = newestSeq(statements, clusterId)
+  const links = statements.select(
+    {
+      ...ofTable('l', { seq: int, kind: code(linkCodes), hash: blob, body: text.orNull }),
+      ...ofTable('l', { throughRevision: int64, throughOrdinal: int.orNull }),
+      epoch: ofTable('e', { id: int, epoch: int }),
+    },
+    `FROM chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
      WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksAPage}`,
   )
   let [seq, previous, position] = [0, firstPrevious, beforeAll]
@@ -68,14 +74,12 @@ export async function* planPurge(
   }
 
   for (let page = links.all(clusterId, 0, head); page.length > 0; page = links.all(clusterId, seq, head)) {
-    for (const [number, code, epochId, epochNumber, revision, ordinal, stored, text] of page) {
+    for (const link of page) {
       signal.throwIfAborted()
-      seq = numberOf(number)
-      const [kind, hash, body] = [wordOf(linkCodes, numberOf(code)), bytesOf(stored), textOrNull(text ?? null)]
+      seq = link.seq
+      const { kind, hash, body, epoch, throughRevision, throughOrdinal } = link
       if (kind === 'epoch') position = beforeAll
       if (withChanges.has(kind)) {
-        const epoch = { id: numberOf(epochId), epoch: numberOf(epochNumber) }
-        const [throughRevision, throughOrdinal] = [bigOf(revision), numberOrNull(ordinal ?? null)]
         const through = kind === 'late' ? null : positionAt(throughRevision, throughOrdinal)
         const [replaced, checksums]: [LinkPlan['replaced'][number][], number[]] = [[], []]
         original.begin(previous)
@@ -91,7 +95,14 @@ export async function* planPurge(
         position = through ?? position
         if (replaced.length > 0) {
           const changes = checksums.length
-          const end = { kind: numberOf(code), epoch: epoch.epoch, throughRevision, throughOrdinal, changes, body: null }
+          const end = {
+            kind: codeOf(linkCodes, kind),
+            epoch: epoch.epoch,
+            throughRevision,
+            throughOrdinal,
+            changes,
+            body: null,
+          }
           // A purge must not make altered changes look authentic.
           if (original.end(end).toString('hex') !== expectedDigest(kind, body, hash)) throw new LinkMismatch(seq)
           yield { seq, epoch, body, replaced, checksums, digest: purged.end(end).toString('hex') }

@@ -5,10 +5,11 @@ import type { PurgeOptions, Purger } from '../../purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
 import { createPulseWriter } from '../clusters/pulses'
+import { int } from '../engine/columns'
 import type { Database } from '../engine/database'
 import { databasePath, openForWriting, storeError } from '../engine/openDatabase'
-import { createStatements, numberOf } from '../engine/statements'
-import { countPurge, sweepColumns, sweepOf } from '../retention/sweepTurns'
+import { createStatements } from '../engine/statements'
+import { countPurge, sweepState } from '../retention/sweepTurns'
 import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
@@ -38,8 +39,8 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
     try {
       return db.immediately(() => {
         values.begin()
-        const [turn, through, purges] = statements.raw(`SELECT ${sweepColumns}`).get() ?? []
-        values.meetSweep(sweepOf(turn, through, purges))
+        const sweep = statements.select(sweepState, '').get()
+        if (sweep !== undefined) values.meetSweep(sweep)
         return work()
       })
     } catch (error) {
@@ -66,9 +67,8 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
     if (changes !== 1) throw new LinkMismatch(seq)
     const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
     for (const { revision, ordinal, value, fingerprint } of replaced) {
-      const keyId = numberOf(
-        statements.raw(`SELECT key_id FROM change WHERE ${here}`).get(epoch.id, revision, ordinal)?.[0],
-      )
+      const keyId = statements.select(int('key_id'), `FROM change WHERE ${here}`).get(epoch.id, revision, ordinal)
+      if (keyId === undefined) throw new LinkMismatch(seq)
       statements
         .run(`UPDATE change SET value_id = ?, fingerprint = ? WHERE ${here}`)
         .run(value && store(value, keyId), fingerprint, epoch.id, revision, ordinal)

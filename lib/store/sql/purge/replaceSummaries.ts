@@ -1,7 +1,8 @@
 import { packSummaries } from '../../summary/page'
 import { unpacked } from '../changes/summaryReader'
 import { sealedThrough } from '../changes/summaryWriter'
-import { bytesOf, numberOf, type Statements } from '../engine/statements'
+import { blob, int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { thinSummaries } from '../retention/thinSummaries'
 
 interface NewSummary {
@@ -23,14 +24,15 @@ export function replaceSummaries(statements: Statements, epochId: number, change
 
   function addToPage(revision: bigint, text: string): number {
     if (revision > pageEnd) {
-      const [end, texts] =
-        statements
-          .big(
-            'SELECT through_revision, texts FROM summary_page WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1',
-          )
-          .get(epochId, revision) ?? []
-      pageEnd = BigInt(numberOf(end))
-      pages.set(pageEnd, new Map(unpacked(bytesOf(texts), pageEnd).texts()))
+      const page = statements
+        .select(
+          { through: int64('through_revision'), texts: blob },
+          'FROM summary_page WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1',
+        )
+        .get(epochId, revision)
+      if (page === undefined) throw new TypeError(`no summary page covers revision ${revision}`)
+      pageEnd = page.through
+      pages.set(pageEnd, new Map(unpacked(page.texts, pageEnd).texts()))
     }
     const texts = pages.get(pageEnd) ?? new Map<number, string>()
     const id = [...texts.keys()].reduce((highest, one) => Math.max(highest, one), 0) + 1
@@ -39,16 +41,15 @@ export function replaceSummaries(statements: Statements, epochId: number, change
   }
 
   function addFresh(text: string): number {
-    const highest = statements.raw('SELECT max(id) FROM summary_fresh WHERE epoch_id = ?').get(epochId)?.[0]
-    const id = Math.max(0, numberOf(highest ?? 0)) + 1
+    const highest = statements.select(int.orNull('max(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const id = Math.max(0, highest ?? 0) + 1
     statements.run('INSERT INTO summary_fresh (epoch_id, id, text) VALUES (?, ?, ?)').run(epochId, id, text)
     return id
   }
 
   for (const { revision, ordinal, summary } of changes) {
-    const id = numberOf(
-      statements.raw(`SELECT summary_id FROM change WHERE ${here}`).get(epochId, revision, ordinal)?.[0] ?? 0,
-    )
+    const id =
+      statements.select(int.orNull('summary_id'), `FROM change WHERE ${here}`).get(epochId, revision, ordinal) ?? 0
     if (summary === null) continue
     // A change that a resync stored late has a text of its own.
     if (id < 0)

@@ -10,7 +10,8 @@ import {
 import type { ClassCost, Cutoffs } from '../../retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
-import { bigOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { flag, int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
 
@@ -78,33 +79,30 @@ async function countChanges(
   tallies: readonly Tally[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const sums = significanceCodes
-    .map(
-      (_, code) =>
-        `count(CASE WHEN significance = ${code} THEN 1 END), count(CASE WHEN significance = ${code} AND revision <= ? THEN 1 END)`,
-    )
-    .join(', ')
-  const select = statements.raw(`SELECT ${sums} FROM change WHERE epoch_id = ? AND revision >= ? AND revision < ?`)
-  const oldest = statements.raw(
-    'SELECT at_ms FROM change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1',
+  const counts = significanceCodes.map((_, code) => ({
+    changes: int(`count(CASE WHEN significance = ${code} THEN 1 END)`),
+    freed: int(`count(CASE WHEN significance = ${code} AND revision <= ? THEN 1 END)`),
+  }))
+  const select = statements.select(
+    Object.fromEntries(counts.entries()),
+    `FROM change WHERE epoch_id = ? AND revision >= ? AND revision < ?`,
+  )
+  const oldest = statements.select(
+    int('at_ms'),
+    'FROM change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1',
   )
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
-  const first = statements.big('SELECT revision FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
-  for (
-    let from = first === undefined ? epoch.cursor + 1n : bigOf(first[0]);
-    from <= epoch.cursor;
-    from += stepRevisions
-  ) {
+  for (let from = firstRevision(statements, epoch) ?? epoch.cursor + 1n; from <= epoch.cursor; from += stepRevisions) {
     signal?.throwIfAborted()
     const end = from + stepRevisions <= epoch.cursor ? from + stepRevisions : epoch.cursor + 1n
-    const row = select.get(...bounds, epoch.id, from, end) ?? []
+    const row = select.get(...bounds, epoch.id, from, end)
     for (const code of significanceCodes.keys()) {
       const tally = tallies[classOfSignificance[code] ?? 3]
-      const changes = numberOrNull(row[2 * code] ?? null) ?? 0
+      const { changes = 0, freed = 0 } = row?.[code] ?? {}
       if (tally === undefined || changes === 0) continue
       tally.changes += changes
-      tally.oldestMs ??= numberOrNull(oldest.get(epoch.id, from, code)?.[0] ?? null)
-      tally.freed += numberOrNull(row[2 * code + 1] ?? null) ?? 0
+      tally.oldestMs ??= oldest.get(epoch.id, from, code) ?? null
+      tally.freed += freed
     }
     await new Promise(setImmediate)
   }
@@ -122,30 +120,35 @@ async function countEvents(
 ): Promise<void> {
   const [heartbeats, own] = [tallies[0], tallies[CLASS_EVENTS]]
   if (heartbeats === undefined || own === undefined) return
-  const select = statements.raw(
-    `SELECT max(k.id), count(c.revision), count(CASE WHEN c.revision <= ? THEN 1 END), count(CASE WHEN c.revision <= ? THEN 1 END), min(c.revision)
-     FROM (SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+  const select = statements.select(
+    {
+      lastKey: int.orNull('max(k.id)'),
+      changes: int('count(c.revision)'),
+      freedAsHeartbeats: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
+      freedAsEvents: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
+      first: int.orNull('min(c.revision)'),
+    },
+    `FROM (SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
      LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`,
   )
   const [asHeartbeats, asEvents] = [limits[0] ?? -1n, limits[CLASS_EVENTS] ?? -1n]
   let oldest: number | null = null
-  for (let lastKey: number | null = 0; lastKey !== null; ) {
+  for (let lastKey = 0; ; ) {
     signal?.throwIfAborted()
-    const row: Row = select.get(asHeartbeats, asEvents, cluster.id, events, lastKey, epoch.id, epoch.cursor) ?? []
-    const changes = numberOrNull(row[1] ?? null) ?? 0
-    heartbeats.changes -= changes
-    heartbeats.freed -= numberOrNull(row[2] ?? null) ?? 0
-    own.changes += changes
-    own.freed += numberOrNull(row[3] ?? null) ?? 0
-    const first = numberOrNull(row[4] ?? null)
-    if (first !== null) oldest = Math.min(oldest ?? first, first)
-    lastKey = numberOrNull(row[0] ?? null)
+    const row = select.get(asHeartbeats, asEvents, cluster.id, events, lastKey, epoch.id, epoch.cursor)
+    if (row === undefined || row.lastKey === null) break
+    heartbeats.changes -= row.changes
+    heartbeats.freed -= row.freedAsHeartbeats
+    own.changes += row.changes
+    own.freed += row.freedAsEvents
+    if (row.first !== null) oldest = Math.min(oldest ?? row.first, row.first)
+    lastKey = row.lastKey
     await new Promise(setImmediate)
   }
   const at = statements
-    .raw('SELECT at_ms FROM change WHERE epoch_id = ? AND revision = ? LIMIT 1')
+    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision = ? LIMIT 1')
     .get(epoch.id, oldest)
-  own.oldestMs ??= numberOrNull(at?.[0] ?? null)
+  own.oldestMs ??= at ?? null
 }
 
 /** What is in force at a cutoff stays: of each key its newest change at or below it, when it is of that class. */
@@ -162,9 +165,14 @@ async function keepInForce(
     WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
   const bounds = [...new Set(limits.filter((limit) => limit !== null))]
   for (const bound of bounds) {
-    const select = statements.raw(
-      `SELECT k.id, k.resource_id = ?, c.significance, c.op = ${OP_DELETE}
-       FROM (SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+    const select = statements.select(
+      {
+        id: int('k.id'),
+        isEvent: flag('k.resource_id = ?'),
+        significance: int.orNull('c.significance'),
+        isDelete: flag(`c.op = ${OP_DELETE}`),
+      },
+      `FROM (SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
        LEFT JOIN change AS c ON c.epoch_id = ? AND c.key_id = k.id AND c.revision = ${newest}
        ORDER BY k.id`,
     )
@@ -173,24 +181,27 @@ async function keepInForce(
       const rows = select.all(events, cluster.id, lastKey, epoch.id, epoch.id, bound)
       for (const row of rows) {
         // A deletion that nothing follows goes with the key.
-        if (row[2] === null || row[3] === 1) continue
-        const at = row[1] === 1 ? CLASS_EVENTS : (classOfSignificance[numberOf(row[2])] ?? 3)
+        if (row.significance === null || row.isDelete) continue
+        const at = classCodeOf(row.significance, row.isEvent)
         const tally = tallies[at]
         if (tally !== undefined && limits[at] === bound) tally.freed--
       }
       const last = rows.at(-1)
       if (last === undefined || rows.length < keysAStep) break
-      lastKey = numberOf(last[0])
+      lastKey = last.id
       await new Promise(setImmediate)
     }
   }
 }
 
+const firstRevision = (statements: Statements, epoch: EpochBounds) =>
+  statements.select(int64('revision'), 'FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
+
 /** Sizes of stored values at places spread evenly over the epoch. */
 async function sampleBytes(statements: Statements, epoch: EpochBounds, tallies: readonly Tally[]): Promise<void> {
-  const first = statements.big('SELECT revision FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
+  const first = firstRevision(statements, epoch)
   if (first === undefined) return
-  for await (const one of sampledSizes(statements, epoch.id, { from: bigOf(first[0]), to: epoch.cursor })) {
+  for await (const one of sampledSizes(statements, epoch.id, { from: first, to: epoch.cursor })) {
     const tally = tallies[classCodeOf(one.significance, one.resource === eventsResource)]
     if (tally === undefined) continue
     tally.sampled++

@@ -1,6 +1,7 @@
 import type { RetentionClass } from '@/lib/contract'
 import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource } from '../../codes'
-import { bigOf, numberOf, type Row, type Statements } from '../engine/statements'
+import { int, int64, mapped } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Up to where each class of an epoch is thinned, and which links were looked through for it. */
 export interface Horizon {
@@ -11,17 +12,15 @@ export interface Horizon {
   readonly revisitSeq: number
 }
 
+export const classColumn = mapped(int, (code): RetentionClass => classCodes[code] ?? 'configuration')
+
 export function readHorizons(statements: Statements, epochId: number): Horizon[] {
   return statements
-    .big('SELECT class, revision, at_ms, visited_seq, revisit_seq FROM horizon WHERE epoch_id = ? ORDER BY class')
+    .select(
+      { class: classColumn, revision: int64, atMs: int, visitedSeq: int, revisitSeq: int },
+      'FROM horizon WHERE epoch_id = ? ORDER BY class',
+    )
     .all(epochId)
-    .map((row) => ({
-      class: classCodes[numberOf(row[0])] ?? 'configuration',
-      revision: bigOf(row[1]),
-      atMs: numberOf(row[2]),
-      visitedSeq: numberOf(row[3]),
-      revisitSeq: numberOf(row[4]),
-    }))
 }
 
 export function writeHorizon(statements: Statements, epochId: number, horizon: Horizon): void {
@@ -53,6 +52,5 @@ export function classCodeOf(significance: number, isEvent: boolean): number {
 
 /** Id of the label under which Events stand; -1, which no key has, when there are none. */
 export function eventsLabel(statements: Statements): number {
-  const row: Row | undefined = statements.raw('SELECT id FROM label WHERE text = ?').get(eventsResource)
-  return row === undefined ? -1 : numberOf(row[0])
+  return statements.select(int('id'), 'FROM label WHERE text = ?').get(eventsResource) ?? -1
 }

@@ -1,7 +1,9 @@
 import { bytesAChecksum } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
 import { beforeAll, type ChainPosition, wholeOf } from '../chain/chainRows'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { newestSeq } from '../chain/recordHead'
+import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /**
  * Runs of neighbouring links over changes of one epoch: what one step of retention looks through. A run never crosses
@@ -18,15 +20,20 @@ export interface LinkRun {
   readonly before: Buffer
 }
 
-export interface RunLink {
-  readonly seq: number
-  readonly kind: (typeof linkCodes)[number]
-  readonly throughRevision: bigint
-  readonly throughOrdinal: number | null
-  readonly hash: Buffer
-  readonly body: string | null
-  readonly checksums: Buffer
+const extentColumns = {
+  kind: mapped(int, (code) => linkCodes[code] ?? 'epoch'),
+  epochId: int,
+  throughRevision: int64,
+  throughOrdinal: int.orNull,
 }
+const columns = {
+  ...extentColumns,
+  seq: int,
+  hash: blob,
+  body: mapped(unchecked, (body) => (typeof body === 'string' ? body : null)),
+  checksums: blob,
+}
+export type RunLink = RowOf<typeof columns>
 
 /** A run ends with the link that reaches one of these: they bound a step's time. */
 const changesARun = 800
@@ -36,7 +43,6 @@ const fewKept = 250
 
 const covering = new Set(['append', 'resync', 'adopted', 'thinned'])
 const coveringCodes = [...covering].map((word) => codeOf<string>(linkCodes, word)).join(', ')
-const columns = 'seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums'
 
 export interface LinkRuns {
   /** The next run of the epoch behind link `seq`, up to the link in which the revision lies; null when there is none. */
@@ -46,23 +52,23 @@ export interface LinkRuns {
 }
 
 export function createLinkRuns(statements: Statements): LinkRuns {
-  const page = statements.big(
-    `SELECT ${columns} FROM chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksARun}`,
+  const page = statements.select(
+    columns,
+    `FROM chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksARun}`,
   )
-  const one = statements.big(
-    `SELECT ${columns} FROM chain_link WHERE cluster_id = ? AND seq <= ? ORDER BY seq DESC LIMIT 1`,
-  )
-  const coveringBefore = statements.big(
-    `SELECT through_revision, through_ordinal, epoch_id, kind FROM chain_link
+  const one = statements.select(columns, `FROM chain_link WHERE cluster_id = ? AND seq <= ? ORDER BY seq DESC LIMIT 1`)
+  const coveringBefore = statements.select(
+    extentColumns,
+    `FROM chain_link
      WHERE cluster_id = ? AND seq < ? AND (kind IN (${coveringCodes}) OR kind = ${codeOf(linkCodes, 'epoch')})
      ORDER BY seq DESC LIMIT 1`,
   )
-  const describedAnew = statements.raw('SELECT min(seq) FROM key_before WHERE seq > ?')
-  const probe = statements.big(
-    `SELECT seq, epoch_id, through_revision FROM chain_link
+  const describedAnew = statements.select(int.orNull('min(seq)'), 'FROM key_before WHERE seq > ?')
+  const probe = statements.select(
+    { seq: int, epochId: int, throughRevision: int64 },
+    `FROM chain_link
      WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`,
   )
-  const newest = statements.raw('SELECT max(seq) FROM chain_link WHERE cluster_id = ?')
 
   function next(clusterId: number, epochId: number, after: number, limit: bigint): LinkRun | null {
     for (let from = after; ; ) {
@@ -70,9 +76,8 @@ export function createLinkRuns(statements: Statements): LinkRuns {
       const links: RunLink[] = []
       let changes = 0
       let endSeq = Number.POSITIVE_INFINITY
-      for (const row of rows) {
-        const link = linkOf(row)
-        const fits = covering.has(link.kind) && numberOf(row[2]) === epochId
+      for (const link of rows) {
+        const fits = covering.has(link.kind) && link.epochId === epochId
         if (!fits || link.seq >= endSeq) {
           if (links.length > 0) break
           continue
@@ -94,27 +99,24 @@ export function createLinkRuns(statements: Statements): LinkRuns {
       const end = rows.at(-1)
       if (end === undefined || rows.length < linksARun || reachedBefore(clusterId, epochId, from + 1) >= limit)
         return null
-      from = numberOf(end[0])
+      from = end.seq
     }
   }
 
   function reachedBefore(clusterId: number, epochId: number, seq: number): bigint {
     const row = coveringBefore.get(clusterId, seq)
-    const follows = row !== undefined && numberOf(row[2]) === epochId && covering.has(wordOfKind(row[3]))
-    return follows ? bigOf(row[0]) : -1n
+    return row?.epochId === epochId && covering.has(row.kind) ? row.throughRevision : -1n
   }
 
   function joinable(clusterId: number, epochId: number, first: RunLink): RunLink | null {
-    const row = one.get(clusterId, first.seq - 1)
-    if (row === undefined || numberOf(row[2]) !== epochId) return null
-    const link = linkOf(row)
-    if (link.kind !== 'thinned' || changesOf(link) > fewKept) return null
+    const link = one.get(clusterId, first.seq - 1)
+    if (link?.epochId !== epochId || link.kind !== 'thinned' || changesOf(link) > fewKept) return null
     return nextDescription(link.seq) <= first.seq ? null : link
   }
 
   /** The first link behind this one with which a key was described anew. */
   function nextDescription(seq: number): number {
-    return numberOrNull(describedAnew.get(seq)?.[0] ?? null) ?? Number.POSITIVE_INFINITY
+    return describedAnew.get(seq) ?? Number.POSITIVE_INFINITY
   }
 
   function runOf(clusterId: number, epochId: number, links: RunLink[], first: RunLink, last: RunLink): LinkRun | null {
@@ -122,13 +124,13 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     const previous = one.get(clusterId, own - 1)
     if (previous === undefined) return null
     const behind = coveringBefore.get(clusterId, first.seq)
-    const follows = behind !== undefined && numberOf(behind[2]) === epochId && covering.has(wordOfKind(behind[3]))
+    const follows = behind?.epochId === epochId && covering.has(behind.kind)
     return {
       epochId,
       links,
-      after: follows ? positionAt(bigOf(behind[0]), numberOrNull(behind[1])) : beforeAll,
+      after: follows ? positionAt(behind.throughRevision, behind.throughOrdinal) : beforeAll,
       through: { revision: last.throughRevision, ordinal: last.throughOrdinal },
-      before: bytesOf(previous[5]),
+      before: previous.hash,
     }
   }
 
@@ -136,15 +138,15 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     next,
     lastSeq(clusterId, epochId, limit) {
       let low = 0
-      let high = numberOrNull(newest.get(clusterId)?.[0] ?? null) ?? 0
+      let high = newestSeq(statements, clusterId)
       // Over covering links, epochs follow each other and revisions grow with the number.
       while (low < high) {
         const middle = Math.ceil((low + high) / 2)
         const row = probe.get(clusterId, middle)
         const beyond =
-          row === undefined || numberOf(row[1]) > epochId || (numberOf(row[1]) === epochId && bigOf(row[2]) > limit)
+          row === undefined || row.epochId > epochId || (row.epochId === epochId && row.throughRevision > limit)
         if (beyond) high = middle - 1
-        else low = Math.max(middle, numberOf(row[0]))
+        else low = Math.max(middle, row.seq)
       }
       return low
     },
@@ -162,20 +164,4 @@ export function changesOf(link: Pick<RunLink, 'checksums'>): number {
 function firstSeqOf(link: RunLink): number {
   const from = /^\{"from":(\d+),/.exec(link.body ?? '')?.[1]
   return from === undefined ? link.seq : Number(from)
-}
-
-function linkOf(row: Row): RunLink {
-  return {
-    seq: numberOf(row[0]),
-    kind: wordOfKind(row[1]),
-    throughRevision: bigOf(row[3]),
-    throughOrdinal: numberOrNull(row[4]),
-    hash: bytesOf(row[5]),
-    body: typeof row[6] === 'string' ? row[6] : null,
-    checksums: bytesOf(row[7]),
-  }
-}
-
-function wordOfKind(cell: Row[number] | undefined): RunLink['kind'] {
-  return linkCodes[numberOf(cell)] ?? 'epoch'
 }

@@ -3,7 +3,8 @@ import { createLinkHasher } from '../../chain/linkHasher'
 import { codeOf, linkCodes } from '../../codes'
 import { type ChainPosition, type ChainRows, positionOf, readingAhead, rowsAPage } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
-import { numberOf, type Statements } from '../engine/statements'
+import { int, unchecked } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
 import { readStatement, readThinned } from './statement'
@@ -97,10 +98,10 @@ export async function proveRun(
 function statementOf(statements: Statements, clusterId: number, link: RunLink) {
   const thinned = readThinned(link.body)
   if (thinned === null) return null
-  const select = statements.big('SELECT body, hash, kind, epoch_id FROM chain_link WHERE cluster_id = ? AND seq = ?')
+  const select = statements.select({ body: unchecked, kind: int }, 'FROM chain_link WHERE cluster_id = ? AND seq = ?')
   const row = select.get(clusterId, thinned.by)
-  if (row === undefined || numberOf(row[2]) !== codeOf(linkCodes, 'retention')) return null
-  const said = readStatement(row[0])
+  if (row === undefined || row.kind !== codeOf(linkCodes, 'retention')) return null
+  const said = readStatement(row.body)
   return said !== null && said.links[0] === thinned.from && said.links[1] === link.seq ? said : null
 }
 

@@ -8,6 +8,7 @@ import type { KeyWriter } from '../changes/keys'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
 import type { PulseWriter } from '../clusters/pulses'
+import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { chooseRemoved, type ToRemove } from './chooseRemoved'
 import { type Horizon, horizonBody, readHorizons, writeHorizon } from './horizons'
@@ -157,9 +158,12 @@ function membership(removed: readonly ToRemove[]): (position: ChainPosition) => 
 
 /** As the newest retention link of the epoch states it: never from the table, which somebody may have altered. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
-  const row = statements
-    .raw('SELECT body FROM chain_link WHERE cluster_id = ? AND epoch_id = ? AND kind = ? ORDER BY seq DESC LIMIT 1')
+  const body = statements
+    .select(
+      unchecked('body'),
+      'FROM chain_link WHERE cluster_id = ? AND epoch_id = ? AND kind = ? ORDER BY seq DESC LIMIT 1',
+    )
     .get(clusterId, epoch.id, codeOf(linkCodes, 'retention'))
-  const said = readStatement(row?.[0])
+  const said = readStatement(body)
   return (said === null ? null : sumOf(said.stretches)) ?? noStretches
 }

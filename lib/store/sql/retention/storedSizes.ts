@@ -1,7 +1,8 @@
 import type { ResourceSize } from '../../retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
-import { numberOf, type Statements, textOrNull } from '../engine/statements'
+import { int, int64, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** What changes take in the record, by a sample. */
 
@@ -19,23 +20,26 @@ export async function* sampledSizes(
   within: { readonly from: bigint; readonly to: bigint },
 ): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
   // Apart: joined, a PostgreSQL that does not know the epoch yet tries each of its changes at each place.
-  const following = statements.big(
-    `SELECT (SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS INTEGER)
-             ORDER BY revision LIMIT 1) FROM json_each(?) AS place`,
+  const following = statements.select(
+    int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS INTEGER)
+      ORDER BY revision LIMIT 1)`),
+    `FROM json_each(?) AS place`,
   )
-  const select = statements.raw(
-    `SELECT l.text, c.significance, ${rowBytes} + coalesce(length(v.bytes) + ${valueHeadBytes}, 0) + coalesce(length(c.fingerprint), 0)
-     FROM change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
+  const select = statements.select(
+    {
+      resource: text("coalesce(l.text, '')"),
+      significance: int('c.significance'),
+      bytes: int(`${rowBytes} + coalesce(length(v.bytes) + ${valueHeadBytes}, 0) + coalesce(length(c.fingerprint), 0)`),
+    },
+    `FROM change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
        LEFT JOIN value AS v ON v.id = c.value_id
      WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
   )
   const step = (within.to - within.from) / places + 1n
   for (let from = within.from; from <= within.to; from += step * BigInt(placesAStep)) {
     const some = Array.from({ length: placesAStep }, (_, at) => from + step * BigInt(at))
-    const found = following.all(epochId, `[${some.filter((revision) => revision <= within.to).join()}]`).flat()
-    for (const [resource, significance, bytes] of select.all(epochId, `[${found.map(String).join()}]`)) {
-      yield { resource: textOrNull(resource) ?? '', significance: numberOf(significance), bytes: numberOf(bytes) }
-    }
+    const found = following.all(epochId, `[${some.filter((revision) => revision <= within.to).join()}]`)
+    yield* select.all(epochId, `[${found.map(String).join()}]`)
     await new Promise(setImmediate)
   }
 }

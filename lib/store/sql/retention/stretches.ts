@@ -1,18 +1,20 @@
 import { createHash } from 'node:crypto'
 import { greatestInt64, maxBigInt, minBigInt } from '@/lib/core/int64'
-import { bigOf, bytesOf, type Insert, numberOf, type Row, type Statements } from '../engine/statements'
+import { blob, int, int64, type RowOf } from '../engine/columns'
+import type { Insert, Statements } from '../engine/statements'
 
 /**
  * What was removed of a key between two kept changes, and the sum over all of it that the chain states: each stretch
  * hashed, added up modulo 2^512, so that a step changes the sum by what it changes and verify can count it anew. Added
  * up hashes are easier to forge than a hash of all; there is no secret in the chain that would make this the way in.
  */
-export interface Stretch {
-  readonly before: bigint
-  readonly first: bigint
-  readonly last: bigint
-  readonly changes: number
+export const stretchColumns = {
+  before: int64('before_revision'),
+  first: int64('first_revision'),
+  last: int64('last_revision'),
+  changes: int,
 }
+export type Stretch = RowOf<typeof stretchColumns>
 
 /** What one step has removed of a key. */
 export interface ThinnedKey {
@@ -40,9 +42,9 @@ export function declareStretches(
   keys: readonly ThinnedKey[],
   before: bigint,
 ): bigint {
-  const take = statements.big(
-    `DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision >= ? AND before_revision <= ?
-     RETURNING before_revision, first_revision, last_revision, changes`,
+  const take = statements.returning(
+    stretchColumns,
+    'DELETE FROM removed WHERE key_id = ? AND epoch_id = ? AND before_revision >= ? AND before_revision <= ?',
   )
   const taken = statements.each(keys, ({ keyId, removed, kept }) =>
     kept.length === 0 ? [take, keyId, epochId, 0n, greatestInt64] : [take, keyId, epochId, removed[0], kept.at(-1)],
@@ -50,7 +52,7 @@ export function declareStretches(
   const insert = statements.inserter(stretchRows)
   let sum = before
   for (const [at, thinned] of keys.entries()) {
-    const earlier = (taken[at] ?? []).map(stretchOf)
+    const earlier = taken[at] ?? []
     for (const stretch of earlier) sum = withoutStretch(sum, thinned.key, stretch)
     for (const stretch of joined(earlier, thinned)) {
       insert([thinned.keyId, epochId, stretch.before, stretch.first, stretch.last, stretch.changes])
@@ -75,10 +77,6 @@ function joined(earlier: readonly Stretch[], { removed, kept }: ThinnedKey): Ite
     })
   }
   return found.values()
-}
-
-function stretchOf([before, first, last, changes]: Row): Stretch {
-  return { before: bigOf(before), first: bigOf(first), last: bigOf(last), changes: numberOf(changes) }
 }
 
 function withStretch(sum: bigint, key: Uint8Array, stretch: Stretch): bigint {
@@ -108,15 +106,13 @@ export function sumOf(text: unknown): bigint | null {
 export function stretchSums(statements: Statements, clusterId: number): Map<number, bigint> {
   const sums = new Map<number, bigint>()
   const rows = statements
-    .big(
-      `SELECT r.epoch_id, k.key, r.before_revision, r.first_revision, r.last_revision, r.changes
-       FROM removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?`,
+    .select(
+      { epochId: int('r.epoch_id'), key: blob('k.key'), stretch: stretchColumns },
+      `FROM removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?`,
     )
     .iterate(clusterId)
-  for (const row of rows) {
-    const epochId = numberOf(row[0])
-    const stretch = stretchOf(row.slice(2))
-    sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, bytesOf(row[1]), stretch))
+  for (const { epochId, key, stretch } of rows) {
+    sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, key, stretch))
   }
   return sums
 }

@@ -1,4 +1,5 @@
-import { numberOf, type Statements } from '../engine/statements'
+import { int, sqlOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /**
  * One process at a time deletes values, while others go on storing theirs. Each that writes reads here, with its lease,
@@ -27,8 +28,11 @@ const purgesName = 'purges'
 const heldMs = 180_000
 
 const kept = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
-/** Columns for whatever is read at the beginning of a transaction: no further way to a server. */
-export const sweepColumns = `${kept(turnName)}, ${kept(throughName)}, ${kept(purgesName)}`
+const counter = (name: string) => int(`coalesce(${kept(name)}, 0)`)
+/** Can be added to any query at the start of a transaction, which saves a round trip. */
+export const sweepState = { turn: counter(turnName), through: counter(throughName), purges: counter(purgesName) }
+/** Positional forms of {@link sweepState}. */
+export const sweepColumns = sqlOf(sweepState)
 export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep => ({
   turn: Number(turn ?? 0),
   through: Number(through ?? 0),
@@ -42,14 +46,11 @@ export function countPurge(statements: Statements): void {
 }
 
 export function createSweepTurns(statements: Statements): SweepTurns {
-  const select = statements.raw(`SELECT coalesce(${kept(turnName)}, 0), coalesce(${kept(untilName)}, 0)`)
+  const select = statements.select({ turn: counter(turnName), untilMs: counter(untilName) }, '')
   const upsert = statements.run(
     'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value',
   )
-  const present = () => {
-    const [turn, untilMs] = select.get() ?? []
-    return { turn: numberOf(turn), untilMs: numberOf(untilMs) }
-  }
+  const present = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {
     begin(through, nowMs) {
       const { turn, untilMs } = present()

@@ -1,5 +1,6 @@
 import { encodeValue } from '../../value/encoding'
-import { bigOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { type Column, columnOf, int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
 import { createMarks, type Marks } from './marks'
@@ -50,7 +51,7 @@ export async function sweepValues(
   const turns = createSweepTurns(statements)
   const begin = () =>
     parts.write(() => {
-      const newest = numberOrNull(statements.raw('SELECT max(id) FROM value').get()?.[0] ?? null) ?? 0
+      const newest = statements.select(int.orNull('max(id)'), 'FROM value').get() ?? 0
       return { newest, turn: turns.begin(newest, nowMs()) }
     })
   let { newest, turn } = begin()
@@ -95,51 +96,55 @@ export async function sweepValues(
 /** Marks a value with all that it is made from, once. The sources of a newer one were told when it was stored. */
 function createWholeMarker({ statements, used, newest }: Sweep): (id: number) => void {
   const whole = createMarks(newest)
-  const closure = statements.raw(
+  const closure = statements.select(
+    int('id'),
+    'FROM source WHERE id IS NOT NULL',
     `WITH RECURSIVE source (id) AS (
        SELECT CAST(? AS INTEGER) UNION SELECT CASE side WHEN 0 THEN v.base_id ELSE v.aid_id END
        FROM source CROSS JOIN value AS v ON v.id = source.id CROSS JOIN (SELECT 0 AS side UNION ALL SELECT 1) AS sides
-     ) SELECT id FROM source WHERE id IS NOT NULL`,
+     ) SELECT`,
   )
   return (id) => {
     if (id > newest || whole.has(id)) return
-    for (const [source] of closure.all(id)) {
-      used.set(numberOf(source))
-      whole.set(numberOf(source))
+    for (const source of closure.all(id)) {
+      used.set(source)
+      whole.set(source)
     }
   }
 }
 
 async function markUsed({ statements, used, pause, signal }: Sweep): Promise<void> {
-  const page = statements.big(
-    `SELECT revision, ordinal, value_id FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
+  const page = statements.select(
+    { revision: int64, ordinal: int, valueId: int.orNull },
+    `FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
      ORDER BY revision, ordinal LIMIT ${changesAPage}`,
   )
-  for (const [epochId] of statements.raw('SELECT id FROM epoch ORDER BY id').all()) {
-    let [revision, ordinal] = [-1n, 0n]
+  for (const epochId of statements.select(int('id'), 'FROM epoch ORDER BY id').all()) {
+    let after = { revision: -1n, ordinal: 0 }
     while (!signal.aborted) {
-      const rows = page.all(epochId, revision, ordinal)
-      for (const row of rows) if (row[2] !== null) used.set(numberOf(row[2]))
+      const rows = page.all(epochId, after.revision, after.ordinal)
+      for (const { valueId } of rows) if (valueId !== null) used.set(valueId)
       const last = rows.at(-1)
       if (last === undefined || rows.length < changesAPage) break
-      revision = bigOf(last[0])
-      ordinal = bigOf(last[1])
+      after = last
       await pause()
     }
   }
 }
 
 /** Values up to the newest at the start, the oldest first. */
-async function eachValue(sweep: Sweep, columns: string, look: (rows: readonly Row[]) => Promise<void>): Promise<void> {
-  const page = sweep.statements.raw(
-    `SELECT id, ${columns} FROM value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesAPage}`,
-  )
+async function eachValue<T extends { id: number }>(
+  sweep: Sweep,
+  columns: Column<T>,
+  look: (rows: readonly T[]) => Promise<void>,
+): Promise<void> {
+  const page = sweep.statements.select(columns, `FROM value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesAPage}`)
   for (let from = 0; !sweep.signal.aborted; ) {
     const rows = page.all(from, sweep.newest)
     const last = rows.at(-1)
     if (last === undefined) return
     await look(rows)
-    from = numberOf(last[0])
+    from = last.id
     await sweep.pause()
   }
 }
@@ -148,12 +153,12 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
   const { statements, used, write, pause, signal } = sweep
   const reader = createValueReader(statements, readCacheBytes)
   const standIns = new Map<number, number>()
-  const goes = (source: Row[number] | undefined) => source !== null && !used.has(numberOf(source))
-  await eachValue(sweep, 'base_id, aid_id', async (rows) => {
-    const moving = rows.filter((row) => used.has(numberOf(row[0])) && (goes(row[1]) || goes(row[2])))
+  const goes = (source: number | null) => source !== null && !used.has(source)
+  await eachValue(sweep, columnOf({ id: int, baseId: int.orNull, aidId: int.orNull }), async (rows) => {
+    const moving = rows.filter(({ id, baseId, aidId }) => used.has(id) && (goes(baseId) || goes(aidId)))
     for (let at = 0; at < moving.length && !signal.aborted; at += movedAPage) {
       write(() => {
-        const ids = moving.slice(at, at + movedAPage).map(([id]) => numberOf(id))
+        const ids = moving.slice(at, at + movedAPage).map(({ id }) => id)
         const bases = basesOf(statements, ids)
         reader.fetch(ids)
         for (const id of ids) storeAnew(sweep, reader, { bases, standIns }, id)
@@ -165,13 +170,15 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
 
 /** Of these values, of their bases, and so on. */
 function basesOf(statements: Statements, ids: readonly number[]): Map<number, number | null> {
-  const select = statements.raw(
+  const select = statements.select(
+    { id: int, baseId: int.orNull },
+    'FROM line',
     `WITH RECURSIVE line (id, base_id) AS (
        SELECT id, base_id FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
        UNION SELECT v.id, v.base_id FROM line CROSS JOIN value AS v ON v.id = line.base_id
-     ) SELECT id, base_id FROM line`,
+     ) SELECT`,
   )
-  return new Map(select.all(JSON.stringify(ids)).map(([id, base]) => [numberOf(id), numberOrNull(base)]))
+  return new Map(select.all(JSON.stringify(ids)).map(({ id, baseId }) => [id, baseId]))
 }
 
 /**
@@ -206,13 +213,13 @@ async function deleteUnused(sweep: Sweep): Promise<{ bytes: number }> {
   const { statements, used, write, newest, pause, signal } = sweep
   const remove = statements.run('DELETE FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
   let bytes = 0
-  await eachValue(sweep, 'length(bytes)', async (rows) => {
-    const unused = rows.filter((row) => !used.has(numberOf(row[0])) && numberOf(row[0]) < newest)
+  await eachValue(sweep, columnOf({ id: int, length: int('length(bytes)') }), async (rows) => {
+    const unused = rows.filter(({ id }) => !used.has(id) && id < newest)
     for (let at = 0; at < unused.length && !signal.aborted; at += deletedAPage) {
       // Looked at again: the event loop had its turns since the page was read.
-      const some = unused.slice(at, at + deletedAPage).filter(([id]) => !used.has(numberOf(id)))
-      write(() => remove.run(JSON.stringify(some.map(([id]) => id))))
-      for (const [, length] of some) bytes += numberOf(length)
+      const some = unused.slice(at, at + deletedAPage).filter(({ id }) => !used.has(id))
+      write(() => remove.run(JSON.stringify(some.map(({ id }) => id))))
+      for (const { length } of some) bytes += length
       await pause()
     }
   })

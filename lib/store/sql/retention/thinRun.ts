@@ -2,7 +2,9 @@ import { ScopeError } from '@/lib/core/errors'
 import { codeOf, linkCodes } from '../../codes'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import { checksumBytes } from '../chain/chainWriter'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Statements } from '../engine/statements'
+import { newestSeq } from '../chain/recordHead'
+import { blob, int, int64, unchecked } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import type { ToRemove } from './chooseRemoved'
 import type { LinkRun } from './linkRuns'
 import { type LeftOfRun, Unproven } from './proveRun'
@@ -32,16 +34,17 @@ export function thinRun(
   const { statements, chain } = parts
   const { clusterId, epoch } = place
   const bodies = statements
-    .raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
+    .select(unchecked('body'), 'FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
     .all(clusterId, run.links[0]?.seq ?? 0, run.links.at(-1)?.seq ?? 0)
-  if (run.links.some(({ body }, at) => body !== bodies[at]?.[0])) {
+  if (run.links.some(({ body }, at) => body !== bodies[at])) {
     throw new Unproven('a purge changed the history after it was verified')
   }
-  const remove = statements.raw(
-    'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ? RETURNING summary_id',
+  const remove = statements.returning(
+    int.orNull('summary_id'),
+    'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
   const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
-  const said = removed.map(({ revision }, at) => ({ revision, summaryId: numberOrNull(deleted[at]?.[0]?.[0] ?? null) }))
+  const said = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0] ?? null }))
   thinSummaries(statements, run.epochId, said)
   const thinned = thinnedKeys(statements, run.epochId, removed)
   sum.value = declareStretches(statements, run.epochId, thinned, sum.value)
@@ -53,8 +56,7 @@ export function thinRun(
   const last = run.links.at(-1)
   if (first === undefined || last === undefined)
     throw new ScopeError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
-  const newest = statements.raw('SELECT max(seq) FROM chain_link WHERE cluster_id = ?')
-  const by = numberOf(newest.get(clusterId)?.[0]) + 1
+  const by = newestSeq(statements, clusterId) + 1
   const from = readThinned(first.body)?.from ?? first.seq
   const gone = statements
     .run('DELETE FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ?')
@@ -97,9 +99,13 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
   for (const { keyId, revision } of all) byKey.get(keyId)?.push(revision)
   const own = 'SELECT revision FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?'
-  const select = statements.big(
-    `SELECT k.key, c.revision, (${own} ORDER BY revision DESC LIMIT 1)
-     FROM key AS k LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
+  const select = statements.select(
+    {
+      key: blob('k.key'),
+      revision: int64.orNull('c.revision'),
+      newest: int64.orNull(`(${own} ORDER BY revision DESC LIMIT 1)`),
+    },
+    `FROM key AS k LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
        AND c.revision <= (${own} AND revision > ? ORDER BY revision LIMIT 1)
      WHERE k.id = ? ORDER BY c.revision`,
   )
@@ -115,11 +121,12 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
   ])
   return keys.map(([keyId, removed], at) => {
     const rows = found[at] ?? []
-    const [key, next, newest] = rows[0] ?? []
-    if (next === null && newest !== null) {
+    const [first] = rows
+    if (first === undefined) throw new TypeError(`key ${keyId} does not exist`)
+    if (first.revision === null && first.newest !== null) {
       throw new ScopeError('INTERNAL', 'Cannot remove the last change to a key before its earlier changes.')
     }
-    return { keyId, key: bytesOf(key), removed, kept: next === null ? [] : rows.map((row) => bigOf(row[1])) }
+    return { keyId, key: first.key, removed, kept: rows.flatMap(({ revision }) => revision ?? []) }
   })
 }
 
@@ -129,14 +136,15 @@ function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, key
   const among = 'IN (SELECT CAST(value AS INTEGER) FROM json_each(?))'
   // Its number must not come back for another key while somebody remembers it: the newest stays.
   const unused = statements
-    .raw(
-      `SELECT id, key FROM key AS k WHERE id ${among}
+    .select(
+      { id: int, key: blob },
+      `FROM key AS k WHERE id ${among}
          AND id < (SELECT max(id) FROM key)
          AND (SELECT min(epoch_id) FROM change INDEXED BY change_key WHERE key_id = k.id) IS NULL`,
     )
     .all(JSON.stringify(keys.map(({ keyId }) => keyId)))
-  const ids = JSON.stringify(unused.map(([id]) => id))
+  const ids = JSON.stringify(unused.map(({ id }) => id))
   statements.run(`DELETE FROM key_before WHERE key_id ${among}`).run(ids)
   statements.run(`DELETE FROM key WHERE id ${among}`).run(ids)
-  for (const [, key] of unused) forgetKey(clusterId, bytesOf(key))
+  for (const { key } of unused) forgetKey(clusterId, key)
 }

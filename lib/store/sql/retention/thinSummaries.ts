@@ -1,19 +1,19 @@
 import { greatestInt64 } from '@/lib/core/int64'
 import { packSummaries } from '../../summary/page'
-import { dropFilter, filteredColumns, filteredOf, putFilter } from '../changes/summaryFilters'
-import { unpacked } from '../changes/summaryReader'
-import { bigOf, bytesOf, type Row, type Statements } from '../engine/statements'
+import { dropFilter, filteredColumns, putFilter } from '../changes/summaryFilters'
+import { pageStart, unpacked } from '../changes/summaryReader'
+import { blob, int64, type RowOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
+const pageColumns = { through: int64('through_revision'), texts: blob, after: pageStart }
 /**
  * What was said of removed changes goes with them: pages keep the texts of the changes that are left, and a
  * page of none goes. Runs inside the transaction that removed them.
  */
 export function thinSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
-  const covering = statements.big(
-    `SELECT through_revision, texts,
-       (SELECT coalesce(max(b.through_revision), -1) FROM summary_page AS b
-        WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)
-     FROM summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1`,
+  const covering = statements.select(
+    pageColumns,
+    `FROM summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1`,
   )
   const late = statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id = ?')
   const ascending = removed.toSorted((a, b) => (a.revision < b.revision ? -1 : 1))
@@ -23,7 +23,7 @@ export function thinSummaries(statements: Statements, epochId: number, removed: 
     if (revision <= done) continue
     const page = covering.get(epochId, revision)
     // Behind all pages: the first one of these changes takes in only what is left then.
-    done = bigOf(page?.[0] ?? greatestInt64)
+    done = page?.through ?? greatestInt64
     if (page !== undefined) thinPage(statements, epochId, page)
   }
 }
@@ -33,18 +33,17 @@ export interface Removed {
   readonly summaryId: number | null
 }
 
-function thinPage(statements: Statements, epochId: number, [through, texts, after]: Row): void {
+function thinPage(statements: Statements, epochId: number, { through, texts, after }: RowOf<typeof pageColumns>): void {
   const left = statements
-    .raw(`SELECT ${filteredColumns} FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
+    .select(filteredColumns, `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
     .all(epochId, after, through)
-    .map(filteredOf)
   const here = 'epoch_id = ? AND through_revision = ?'
   if (left.length === 0) {
     statements.run(`DELETE FROM summary_page WHERE ${here}`).run(epochId, through)
-    dropFilter(statements, epochId, bigOf(through))
+    dropFilter(statements, epochId, through)
     return
   }
-  const page = unpacked(bytesOf(texts), bigOf(through))
+  const page = unpacked(texts, through)
   const ids = new Set(left.flatMap(({ summaryId }) => summaryId ?? []))
   const kept = [...ids]
     .sort((a, b) => a - b)
@@ -53,5 +52,5 @@ function thinPage(statements: Statements, epochId: number, [through, texts, afte
       return text === null ? [] : [[id, text]]
     })
   statements.run(`UPDATE summary_page SET texts = ? WHERE ${here}`).run(packSummaries(kept), epochId, through)
-  putFilter(statements, epochId, bigOf(through), left, new Map(kept))
+  putFilter(statements, epochId, through, left, new Map(kept))
 }

@@ -1,4 +1,5 @@
 import type { EpochFacts } from '../chain/recordHead'
+import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody } from './horizons'
 import { readStatement, readThinned, type Statement } from './statement'
@@ -51,11 +52,13 @@ export function statementFor(
   link: { seq: number; body: string | null; hash: Buffer; previous: Uint8Array },
 ): { said: Statement; from: number; by: number } | string {
   const thinned = readThinned(link.body)
-  const row =
+  const body =
     thinned === null
       ? undefined
-      : statements.raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq = ?').get(clusterId, thinned.by)
-  const said = readStatement(row?.[0])
+      : statements
+          .select(unchecked('body'), 'FROM chain_link WHERE cluster_id = ? AND seq = ?')
+          .get(clusterId, thinned.by)
+  const said = readStatement(body)
   if (thinned === null || said === null || said.links[0] !== thinned.from || said.links[1] !== link.seq) {
     return `no retention entry in the hash chain accounts for the pruned link ${link.seq}`
   }

@@ -1,6 +1,6 @@
 import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } from '../../histogram'
 import type { RecordReader, SampleInput } from '../../store'
-import { bytesOrNull, numberOf, type Row } from '../engine/statements'
+import type { SampleRow } from './samplePages'
 
 /** Combines samples and roll-ups into one value for each step of a chart. */
 
@@ -19,22 +19,21 @@ export interface Bucket {
   histogram: HistogramIncrease | null
 }
 
-export function addRow(buckets: Map<number, Bucket>, row: Row, stepMs: number): void {
-  const tMs = Math.floor(numberOf(row[0]) / stepMs) * stepMs
-  const bytes = bytesOrNull(row[7])
-  const histogram = bytes === null ? null : decodeHistogram(bytes)
+export function addRow(buckets: Map<number, Bucket>, row: SampleRow, stepMs: number): void {
+  const { min, max, sum, count, last, spanMs } = row
+  const tMs = Math.floor(row.tMs / stepMs) * stepMs
+  const histogram = row.histogram === null ? null : decodeHistogram(row.histogram)
   const bucket = buckets.get(tMs)
   if (bucket === undefined) {
-    const [min, max, sum, count] = [numberOf(row[1]), numberOf(row[2]), numberOf(row[3]), numberOf(row[4])]
-    buckets.set(tMs, { min, max, sum, count, last: numberOf(row[5]), spanMs: numberOf(row[6]), histogram })
+    buckets.set(tMs, { min, max, sum, count, last, spanMs, histogram })
     return
   }
-  bucket.min = Math.min(bucket.min, numberOf(row[1]))
-  bucket.max = Math.max(bucket.max, numberOf(row[2]))
-  bucket.sum += numberOf(row[3])
-  bucket.count += numberOf(row[4])
-  bucket.last = numberOf(row[5])
-  bucket.spanMs += numberOf(row[6])
+  bucket.min = Math.min(bucket.min, min)
+  bucket.max = Math.max(bucket.max, max)
+  bucket.sum += sum
+  bucket.count += count
+  bucket.last = last
+  bucket.spanMs += spanMs
   if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
 }
 

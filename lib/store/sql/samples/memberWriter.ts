@@ -1,6 +1,7 @@
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
 import type { PulseWriter } from '../clusters/pulses'
-import { bigOf, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { int, int64, type RowOf, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Member lanes and changes of leader. Each call runs inside one transaction of its caller. */
 export interface MemberWriter {
@@ -9,9 +10,12 @@ export interface MemberWriter {
   newestLeader(clusterId: number): { term: bigint; memberId: string; lastSeenMs: number } | null
 }
 
+const stateColumns = { id: int, state: text, term: int64.orNull, name: text, toMs: int }
+
 export function createMemberWriter(statements: Statements, pulses: PulseWriter): MemberWriter {
-  const open = statements.big(
-    `SELECT id, state, term, name, to_ms FROM member_state
+  const open = statements.select(
+    stateColumns,
+    `FROM member_state
      WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1`,
   )
   const extend = statements.run('UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id = ?')
@@ -23,11 +27,13 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
        leaderless_ms, planned, elections, revision, transition) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
      ON CONFLICT DO NOTHING`,
   )
-  const newestChange = statements.big(
-    `SELECT term, to_member_id, at_ms FROM leader_change WHERE cluster_id = ? ORDER BY term DESC, id DESC LIMIT 1`,
+  const newestChange = statements.select(
+    { term: int64, memberId: text('to_member_id'), lastSeenMs: int('at_ms') },
+    `FROM leader_change WHERE cluster_id = ? ORDER BY term DESC, id DESC LIMIT 1`,
   )
-  const newestSeen = statements.big(
-    `SELECT term, member_id, to_ms FROM member_state
+  const newestSeen = statements.select(
+    { term: int64, memberId: text, lastSeenMs: int('to_ms') },
+    `FROM member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`,
   )
 
@@ -35,18 +41,17 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
   function observeOne(
     clusterId: number,
     member: MemberStateInput,
-    row: Row | undefined,
+    row: RowOf<typeof stateColumns> | undefined,
     atMs: number,
     pausedAfterMs: number,
   ): boolean {
     const same =
-      row !== undefined &&
-      row[1] === member.state &&
-      row[2] === member.term &&
-      row[3] === member.name &&
-      atMs - numberOf(row[4]) <= pausedAfterMs
+      row?.state === member.state &&
+      row.term === member.term &&
+      row.name === member.name &&
+      atMs - row.toMs <= pausedAfterMs
     if (same) {
-      extend.run(atMs, row[0])
+      extend.run(atMs, row.id)
       return false
     }
     begin.run(clusterId, member.memberId, member.name, member.state, member.term, atMs, atMs)
@@ -80,12 +85,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
       if (changes > 0) pulses.bump(clusterId, 'leader')
     },
     newestLeader(clusterId) {
-      const rows = [newestChange.get(clusterId), newestSeen.get(clusterId)].filter((row) => row !== undefined)
-      const leaders = rows.map((row) => ({
-        term: bigOf(row[0]),
-        memberId: textOf(row[1]),
-        lastSeenMs: numberOf(row[2]),
-      }))
+      const leaders = [newestChange.get(clusterId), newestSeen.get(clusterId)].filter((row) => row !== undefined)
       return leaders.reduce<(typeof leaders)[number] | null>(
         (best, one) =>
           best === null || one.term > best.term || (one.term === best.term && one.lastSeenMs > best.lastSeenMs)

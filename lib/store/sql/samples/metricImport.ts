@@ -1,6 +1,7 @@
 import type { MetricImporter } from '../../metricImport'
 import type { PulseWriter } from '../clusters/pulses'
-import { numberOf, type Statements } from '../engine/statements'
+import { int } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { type SampleUpkeep, sampleLevels } from './rollups'
 import { createSamplePages } from './samplePages'
 import type { SampleWriter } from './sampleWriter'
@@ -43,10 +44,10 @@ export function createMetricImporter(parts: {
       }
     },
     async firstSampleMs(cluster, metric) {
-      const found = statements.raw('SELECT id FROM series WHERE cluster_id = ? AND metric = ?').all(cluster.id, metric)
-      const firsts = found.flatMap(([id]) => {
-        return sampleLevels.flatMap(({ level }) => pages.firstMs(numberOf(id), level) ?? [])
-      })
+      const found = statements
+        .select(int('id'), 'FROM series WHERE cluster_id = ? AND metric = ?')
+        .all(cluster.id, metric)
+      const firsts = found.flatMap((id) => sampleLevels.flatMap(({ level }) => pages.firstMs(id, level) ?? []))
       return firsts.length === 0 ? null : Math.min(...firsts)
     },
   }

@@ -2,9 +2,9 @@ import { codeOf, kindCodes } from '../../codes'
 import { encodeHistogram } from '../../histogram'
 import type { SampleInput } from '../../store'
 import type { PulseWriter } from '../clusters/pulses'
-import type { Cell, Insert } from '../engine/database'
-import { numberOf, type Statements } from '../engine/statements'
-import { createSamplePages } from './samplePages'
+import { int, numberOf } from '../engine/columns'
+import type { Insert, Statements } from '../engine/statements'
+import { createSamplePages, type RawSample } from './samplePages'
 
 /** Writes samples as they were scraped; each call runs inside one transaction of its caller. */
 export interface SampleWriter {
@@ -23,17 +23,19 @@ const sampleRows: Insert = {
   update: 'value = excluded.value, span_ms = excluded.span_ms, histogram = excluded.histogram',
 }
 
-function cellsOf(id: number, atMs: number, { value, spanMs, histogram }: SampleInput): Cell[] {
-  return [id, atMs, value, spanMs, histogram === undefined ? null : encodeHistogram(histogram)]
+function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSample {
+  return { tMs, value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
 }
 
 export function createSampleWriter(statements: Statements, pulses: PulseWriter): SampleWriter {
   const ids = new Map<string, number>()
-  const select = statements.raw(
-    'SELECT id FROM series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?',
+  const select = statements.select(
+    int('id'),
+    'FROM series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?',
   )
-  const insert = statements.raw(
-    'INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?) RETURNING id',
+  const insert = statements.returning(
+    int('id'),
+    'INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?)',
   )
   const insertSample = statements.inserter(sampleRows)
   const pages = createSamplePages(statements)
@@ -52,7 +54,7 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
       const missing = [...new Map(named.filter(({ name }) => !ids.has(name)).map((one) => [one.name, one.identity]))]
       const found = statements.each(missing, ([, identity]) => [statement, ...identity])
       for (const [at, [name]] of missing.entries()) {
-        for (const [id] of found[at] ?? []) ids.set(name, numberOf(id))
+        for (const id of found[at] ?? []) ids.set(name, id)
       }
     }
     return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), sample]))
@@ -60,17 +62,18 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
 
   return {
     write(clusterId, atMs, samples, isNews = true) {
-      for (const [id, sample] of bySeriesId(clusterId, samples)) insertSample(cellsOf(id, atMs, sample))
+      for (const [id, sample] of bySeriesId(clusterId, samples)) {
+        insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
+      }
       if (samples.length > 0 && isNews) pulses.bump(clusterId, 'metrics')
     },
     writeAll(clusterId, scrapes) {
-      const bySeries = new Map<number, Cell[][]>()
+      const bySeries = new Map<number, RawSample[]>()
       for (const { atMs, samples } of scrapes) {
         for (const [id, sample] of bySeriesId(clusterId, samples)) {
-          const [, ...cells] = cellsOf(id, atMs, sample)
           const own = bySeries.get(id)
-          if (own === undefined) bySeries.set(id, [cells])
-          else own.push(cells)
+          if (own === undefined) bySeries.set(id, [rawOf(atMs, sample)])
+          else own.push(rawOf(atMs, sample))
         }
       }
       for (const [id, own] of bySeries) pages.put(id, own)

@@ -1,12 +1,13 @@
 import { ScopeError } from '@/lib/core/errors'
-import { kindCodes, wordOf } from '../../codes'
+import { kindCodes } from '../../codes'
 import { decodeHistogram } from '../../histogram'
 import type { StoredSample, StoredSeries } from '../../samples'
 import type { RecordReader, SeriesPoints } from '../../store'
-import { bytesOrNull, numberOf, type Row, type Statements, textOf } from '../engine/statements'
+import { code, int, type RowOf, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { type Agg, addRow, addSeries, aggregated, type Bucket, type Kind } from './buckets'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
-import { createSamplePages, type SampleRange } from './samplePages'
+import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
 import { boundsOf } from './sampleWriter'
 
 /** Metrics over time, from raw samples or their roll-ups, whichever fits the step and still exists. */
@@ -29,11 +30,15 @@ interface Segment {
   readonly toMs: number
 }
 
+const seriesColumns = { id: int, kind: code(kindCodes), labels: text, bounds: text, metric: text }
+type Series = RowOf<typeof seriesColumns>
+
 export function createSeriesReader(statements: Statements): SeriesReader {
-  const marked = statements.raw('SELECT name, value FROM upkeep WHERE name IN (SELECT value FROM json_each(?))')
-  const ofMetric = statements.raw(
-    'SELECT id, kind, labels, bounds, metric FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id',
+  const marked = statements.select(
+    { name: text, value: int },
+    'FROM upkeep WHERE name IN (SELECT value FROM json_each(?))',
   )
+  const ofMetric = statements.select(seriesColumns, 'FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
   /** What each level holds: [from, to), its start on a whole bucket of the next coarser one. */
   function heldByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
@@ -56,7 +61,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       keptRawMark(clusterId),
       ...sampleLevels.flatMap(({ level }) => [`dropped:${level}`, `rolled:${level}`]),
     ]
-    const marks = new Map(marked.all(JSON.stringify(names)).map((row) => [textOf(row[0]), numberOf(row[1])]))
+    const marks = new Map(marked.all(JSON.stringify(names)).map((row) => [row.name, row.value]))
     const held = heldByLevel(marks)
     const keptRawMs = marks.get(keptRawMark(clusterId)) ?? Number.NEGATIVE_INFINITY
     const best = sampleLevels.findLastIndex((level) => level.widthMs === 0 || stepMs % level.widthMs === 0)
@@ -82,13 +87,13 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   const pages = createSamplePages(statements)
 
   /** Each series with the rows of its segments. Short ones are asked for together. */
-  async function* withRows(series: readonly Row[], wanted: (id: number) => readonly Segment[]) {
+  async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
     let yieldAtMs = performance.now() + stepBudgetMs
     for (let from = 0, count = fewestSeries; from < series.length; ) {
-      const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(numberOf(row[0])) }))
-      const found = pages.rowsOfEach(
+      const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(row.id) }))
+      const found = pages.samplesOfEach(
         some.flatMap(({ row, segments }) =>
-          segments.map(({ level, fromMs, toMs }): SampleRange => [numberOf(row[0]), level.level, fromMs, toMs]),
+          segments.map(({ level, fromMs, toMs }): SampleRange => [row.id, level.level, fromMs, toMs]),
         ),
       )
       const read = found.reduce((sum, rows) => sum + rows.length, 0)
@@ -106,36 +111,38 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   return {
     async metricNames(cluster) {
       return statements
-        .raw('SELECT DISTINCT metric, kind FROM series WHERE cluster_id = ? ORDER BY metric')
+        .select(
+          { metric: text, kind: code(kindCodes) },
+          'FROM series WHERE cluster_id = ? ORDER BY metric',
+          'SELECT DISTINCT',
+        )
         .all(cluster.id)
-        .map((row) => ({ metric: textOf(row[0]), kind: wordOf(kindCodes, numberOf(row[1])) }))
     },
 
     async series(cluster, { metric, labels: wanted = {}, matches = [], byMember = false, fromMs, toMs, stepMs, agg }) {
       const start = Math.floor(fromMs / stepMs) * stepMs
       const end = Math.ceil(toMs / stepMs) * stepMs
       const segments = segmentsOf(cluster.id, start, end, stepMs)
-      const isMatch = (row: Row) => {
-        const labels = knownLabels(textOf(row[2]))
+      const isMatch = (row: Series) => {
+        const labels = knownLabels(row.labels)
         return (
           matches.every(({ name, values }) => values.includes(labels[name] ?? '')) &&
           Object.entries(wanted).every(([name, value]) => labels[name] === value)
         )
       }
-      const kindOf = (row: Row) => wordOf(kindCodes, numberOf(row[1]))
       const read = ofMetric
         .all(cluster.id, metric)
-        .filter((row) => isMatch(row) || (byMember && kindOf(row) === 'counter'))
+        .filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
       const groups = new Map<string, { labels: string; kind: Kind; bounds: string; buckets: Map<number, Bucket> }>()
       for await (const { row, parts } of withRows(read, () => segments)) {
-        refuseUnfit(metric, kindOf(row), agg)
+        refuseUnfit(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
         // Such a series only shows that the member was scraped.
         if (!isMatch(row)) for (const bucket of buckets.values()) bucket.sum = 0
-        const { member, member_id } = knownLabels(textOf(row[2]))
-        const [labels, bounds] = [byMember ? JSON.stringify({ member, member_id }) : textOf(row[2]), textOf(row[3])]
-        const group = groups.get(labels + bounds) ?? { labels, kind: kindOf(row), bounds, buckets: new Map() }
+        const { member, member_id } = knownLabels(row.labels)
+        const [labels, bounds] = [byMember ? JSON.stringify({ member, member_id }) : row.labels, row.bounds]
+        const group = groups.get(labels + bounds) ?? { labels, kind: row.kind, bounds, buckets: new Map() }
         groups.set(labels + bounds, group)
         addSeries(group.buckets, buckets)
       }
@@ -166,14 +173,12 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       const series = statements.each([...new Set(metrics)], (metric) => [ofMetric, cluster.id, metric]).flat()
       for await (const { row, parts } of withRows(series, unread)) {
         signal?.throwIfAborted()
-        const id = numberOf(row[0])
-        const kind = wordOf(kindCodes, numberOf(row[1]))
+        const { id, kind } = row
         const samples = parts
           .flatMap(({ level, rows }) => rows.map((cells) => sampleOf(cells, level, kind)))
           .filter(({ atMs }) => atMs > beyondMs(id) && atMs <= toMs)
         if (samples.length === 0) continue
-        const [labels, bounds] = [knownLabels(textOf(row[2])), knownBounds(textOf(row[3]))]
-        found.push({ id, metric: textOf(row[4]), kind, labels, bounds, samples })
+        found.push({ ...row, labels: knownLabels(row.labels), bounds: knownBounds(row.bounds), samples })
       }
       return found
     },
@@ -196,17 +201,15 @@ const rememberedMost = 10_000
 
 const widestMs = Math.max(...sampleLevels.map((level) => level.widthMs))
 
-function sampleOf(row: Row, level: SampleLevel, kind: Kind): StoredSample {
-  const bytes = bytesOrNull(row[7])
+function sampleOf(row: SampleRow, level: SampleLevel, kind: Kind): StoredSample {
+  const { min, max, sum, count, histogram } = row
   const sample = {
-    atMs: numberOf(row[0]) + level.widthMs,
-    value: numberOf(kind === 'gauge' ? row[5] : row[3]),
-    spanMs: numberOf(row[6]),
-    ...(bytes === null ? {} : { counts: decodeHistogram(bytes).counts }),
+    atMs: row.tMs + level.widthMs,
+    value: kind === 'gauge' ? row.last : sum,
+    spanMs: row.spanMs,
+    ...(histogram === null ? {} : { counts: decodeHistogram(histogram).counts }),
   }
-  if (level.widthMs === 0) return sample
-  const bucket = { min: numberOf(row[1]), max: numberOf(row[2]), sum: numberOf(row[3]), count: numberOf(row[4]) }
-  return { ...sample, bucket }
+  return level.widthMs === 0 ? sample : { ...sample, bucket: { min, max, sum, count } }
 }
 
 function refuseUnfit(metric: string, kind: Kind, agg: Agg): void {

@@ -5,12 +5,13 @@ import {
   changeColumns,
   changeOfRow,
   type RowWords,
-  valueIdOfRow,
+  type StoredChange,
   withSummaries,
   withValue,
 } from '../changes/changeReader'
+import { int, int64 } from '../engine/columns'
 import { gathered } from '../engine/gathered'
-import { bigOf, numberOf, type Query, type Row, type Statements } from '../engine/statements'
+import type { Statements } from '../engine/statements'
 import type { ThinnedState } from '../retention/thinnedState'
 import type { ValueReader } from './valueReader'
 
@@ -25,46 +26,37 @@ export function createValueAt(parts: {
 }): RecordReader['valueAt'] {
   const { statements, words, values, thinned } = parts
   // The key's id first: joined with the key, PostgreSQL reads and sorts all of its changes.
-  const select = statements.big(
-    `SELECT ${changeColumns} FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+  const select = statements.select(
+    changeColumns,
+    `FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
      WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id ${ofEpoch})
        AND c.revision <= (SELECT min(?, cursor_revision) ${ofEpoch})
      ORDER BY c.revision DESC LIMIT 1`,
   )
-  const bounds = statements.big(
-    `SELECT id, cursor_revision, (SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id) ${ofEpoch}`,
-  )
+  const horizon = int64('(SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id)')
+  const bounds = statements.select({ epochId: int('id'), cursor: int64('cursor_revision'), horizon }, ofEpoch)
   return gathered((calls: readonly Parameters<RecordReader['valueAt']>[]) => {
     const changes = calls.map(
-      ([{ id }, epoch, key, revision]): Query => [
-        select,
-        id,
-        key,
-        id,
-        epoch,
-        minBigInt(revision, greatestInt64),
-        id,
-        epoch,
-      ],
+      ([{ id }, epoch, key, revision]) =>
+        [select, id, key, id, epoch, minBigInt(revision, greatestInt64), id, epoch] as const,
     )
-    const epochs = new Map(calls.map(([{ id }, epoch]): [string, Query] => [`${id} ${epoch}`, [bounds, id, epoch]]))
-    const found = statements.each([...changes, ...epochs.values()], (query) => query).map(([row]) => row)
-    const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, found[calls.length + at]]))
-    const rows = found.slice(0, calls.length).filter((row) => row !== undefined)
+    const epochs = new Map(calls.map(([{ id }, epoch]) => [`${id} ${epoch}`, [bounds, id, epoch] as const]))
+    const [found, epochRows] = statements.batches(changes, [...epochs.values()])
+    const boundsOf = new Map([...epochs.keys()].map((name, at) => [name, epochRows[at]?.[0]]))
+    const rows = found.flat()
     if (epochs.size === 1) withSummaries(rows, words)
-    values.fetch(rows.flatMap((row) => valueIdOfRow(row) ?? []))
+    values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
     return (at, cluster, epoch, key, revision) => {
-      const [row, own] = [found[at], boundsOf.get(`${cluster.id} ${epoch}`)]
+      const [row, own] = [found[at]?.[0], boundsOf.get(`${cluster.id} ${epoch}`)]
       if (own === undefined) return null
-      const place = { clusterId: cluster.id, epochId: numberOf(own[0]), horizon: bigOf(own[2]) }
-      thinned.refuseUnknown(place, key, minBigInt(revision, bigOf(own[1])), row !== undefined)
+      thinned.refuseUnknown({ clusterId: cluster.id, ...own }, key, minBigInt(revision, own.cursor), row !== undefined)
       return row === undefined ? null : versionOf(row, epoch)
     }
   })
 
-  function versionOf(row: Row, epoch: number): ValueRow {
+  function versionOf(row: StoredChange, epoch: number): ValueRow {
     const change = changeOfRow(row, epoch, words)
-    const valueId = valueIdOfRow(row)
+    const { valueId } = row
     if (valueId === null) return withValue(change, null)
     try {
       return withValue(change, statements.reading(() => values.read(valueId)).raw)

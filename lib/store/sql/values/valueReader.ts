@@ -1,7 +1,8 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { ScopeError } from '@/lib/core/errors'
 import { decodeValue, hashOf } from '../../value/encoding'
-import { bigOf, bytesOf, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
+import { blob, int, int64, type RowOf } from '../engine/columns'
+import type { Select, Statements } from '../engine/statements'
 
 /** A value as it was before it was encoded. */
 export interface StoredValue {
@@ -24,26 +25,25 @@ const fetchLimit = 10_000
 /** A larger one is worth a way of its own, and thousands of them would fill the memory. */
 const fetchedBytes = 8 * 1024
 
-const smallLinks = `SELECT hash, encoding, base_id, aid_id, bytes, id FROM value WHERE length(bytes) <= ${fetchedBytes}`
-const own = `${smallLinks} AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`
-/** Values and all that they are made from; for a server alone. */
-const closure = `WITH RECURSIVE source (id) AS (
-    SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
-    SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source CROSS JOIN value AS v ON v.id = source.id
-  ) ${smallLinks} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`
-
-interface Link {
-  readonly id: number
-  readonly hash: bigint
-  readonly encoding: number
-  readonly baseId: number | null
-  readonly aidId: number | null
-  readonly bytes: Buffer
-}
+const linkColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
+type Link = RowOf<typeof linkColumns>
 
 export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
   const cache = createBoundedCache<number, StoredValue>(cacheBytes)
-  const select = statements.big('SELECT hash, encoding, base_id, aid_id, bytes FROM value WHERE id = ?')
+  const select = statements.select(linkColumns, 'FROM value WHERE id = ?')
+  const small = `FROM value WHERE length(bytes) <= ${fetchedBytes}`
+  const own = () =>
+    statements.select(linkColumns, `${small} AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`)
+  /** Values and all their sources. Only PostgreSQL accepts this statement, so it is prepared on demand. */
+  const closure = () =>
+    statements.select(
+      linkColumns,
+      `${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`,
+      `WITH RECURSIVE source (id) AS (
+         SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
+         SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source CROSS JOIN value AS v ON v.id = source.id
+       ) SELECT`,
+    )
 
   /** Links that were asked for together, before their values are. */
   let fetched = new Map<number, Link>()
@@ -72,14 +72,11 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
     return [...links.values()].sort((a, b) => a.id - b.id)
   }
 
-  function fetchWith(sql: string, ids: readonly number[]): Link[] {
+  function fetchWith(prepare: () => Select<Link>, ids: readonly number[]): Link[] {
     const missing = statements.isRemote ? ids.filter((id) => !fetched.has(id) && cache.get(id) === undefined) : []
     if (missing.length === 0) return []
     if (fetched.size > fetchLimit) fetched = new Map()
-    const links = statements
-      .big(sql)
-      .all(JSON.stringify(missing))
-      .map((row) => linkIn(row, numberOf(row[5])))
+    const links = prepare().all(JSON.stringify(missing))
     for (const link of links) fetched.set(link.id, link)
     return links
   }
@@ -87,18 +84,7 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
   function linkOf(id: number, ofValue: number): Link {
     const row = select.get(id)
     if (row === undefined) throw damaged(ofValue, `its base value ${id} is missing`)
-    return linkIn(row, id)
-  }
-
-  function linkIn(row: Row, id: number): Link {
-    return {
-      id,
-      hash: bigOf(row[0]),
-      encoding: numberOf(row[1]),
-      baseId: numberOrNull(row[2]),
-      aidId: numberOrNull(row[3]),
-      bytes: bytesOf(row[4]),
-    }
+    return row
   }
 
   function readOnce(id: number): StoredValue {

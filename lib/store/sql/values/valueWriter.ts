@@ -1,7 +1,8 @@
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { encodeValue, hashOf, type Sources } from '../../value/encoding'
+import { int, int64 } from '../engine/columns'
 import { createNumbers } from '../engine/numbers'
-import { bigOf, type Insert, numberOf, type Statements } from '../engine/statements'
+import type { Insert, Statements } from '../engine/statements'
 import type { Sweep } from '../retention/sweepTurns'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
@@ -89,12 +90,14 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const ofFamily = createBoundedCache<string, StoredValue>(familyCacheBytes)
   const ofTurn = createBoundedCache<string, StoredValue>(turnCacheBytes)
   let reader = createValueReader(statements, readCacheBytes)
-  const byHash = statements.raw(
-    `SELECT id FROM value WHERE hash = ? AND lookup = 1 ORDER BY id DESC LIMIT ${candidateLimit}`,
+  const byHash = statements.select(
+    int('id'),
+    `FROM value WHERE hash = ? AND lookup = 1 ORDER BY id DESC LIMIT ${candidateLimit}`,
   )
   const insert = statements.inserter(valueRows)
-  const among = statements.big(
-    `SELECT hash, id FROM value WHERE lookup = 1 AND hash IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
+  const among = statements.select(
+    { hash: int64, id: int },
+    `FROM value WHERE lookup = 1 AND hash IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
      ORDER BY id DESC`,
   )
   const numbers = createNumbers(statements, 'value')
@@ -155,7 +158,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   }
 
   function storedBefore(hash: bigint, value: Uint8Array): StoredValue | null {
-    const ids = fetched.get(hash) ?? byHash.all(hash).map((row) => numberOf(row[0]))
+    const ids = fetched.get(hash) ?? byHash.all(hash)
     for (const id of ids.slice(0, candidateLimit)) {
       if (id <= sweptThrough) return null
       const candidate = reader.read(id)
@@ -203,10 +206,9 @@ export function createValueWriter(statements: Statements): ValueWriter {
         fetched.set(hash, [])
       }
       const alike: number[] = []
-      for (const row of values.length === 0 ? [] : among.all(`[${[...fetched.keys()].join()}]`)) {
-        const id = numberOf(row[1])
+      for (const { hash, id } of values.length === 0 ? [] : among.all(`[${[...fetched.keys()].join()}]`)) {
         // Of one hash the newest is nearly always the one.
-        if (fetched.get(bigOf(row[0]))?.push(id) === 1) alike.push(id)
+        if (fetched.get(hash)?.push(id) === 1) alike.push(id)
       }
       reader.fetch([...previousIds, ...alike])
     },

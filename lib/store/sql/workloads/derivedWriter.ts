@@ -4,7 +4,8 @@ import type { DerivedBatch } from '../../workloadStore'
 import type { LabelWriter } from '../clusters/labels'
 import type { OwnershipTable } from '../clusters/ownership'
 import type { PulseWriter } from '../clusters/pulses'
-import { bigOf, numberOf, type Statements } from '../engine/statements'
+import { int, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /**
@@ -54,14 +55,15 @@ export function writeDerivedInTransaction(
   const insight = statements.run(
     'INSERT OR REPLACE INTO workload_insight (key_id, epoch_id, revision, insights) VALUES (?, ?, ?, ?)',
   )
-  const before = statements.raw(
-    `SELECT insights FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
+  const before = statements.select(
+    text.orNull('insights'),
+    `FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
      ORDER BY revision DESC LIMIT 1`,
   )
   const unsay = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
     // Nothing where nothing was said before needs no row: a derivation that stepped back takes back what it said.
-    const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision)?.[0] ?? null) === null
+    const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
     if (isIdle) unsay.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))
   }
@@ -116,7 +118,7 @@ export function writeDerivedInTransaction(
 }
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {
-  const row = statements.big('SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?').get(clusterId, epoch)
-  if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
-  return numberOf(bigOf(row[0]))
+  const id = statements.select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?').get(clusterId, epoch)
+  if (id === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
+  return id
 }

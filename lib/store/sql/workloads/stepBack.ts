@@ -2,9 +2,10 @@ import { causeCodes, codeOf, outcomeCodes, stepStatusCodes } from '../../codes'
 import type { DerivedStepBack } from '../../workloadStore'
 import type { OwnershipTable } from '../clusters/ownership'
 import type { PulseWriter } from '../clusters/pulses'
+import { flag, int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { epochIdOf } from './derivedWriter'
-import { rolloutColumns, rolloutOfRow, textOfFailures, textOfReplaced } from './workloadColumns'
+import { rolloutColumns, textOfFailures, textOfReplaced } from './workloadColumns'
 
 /**
  * Makes the derived rows of an epoch those that stood when it was derived through an earlier revision. What that
@@ -49,12 +50,12 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
     )
     .run({ epochId, through, run: codeOf(causeCodes, 'run') })
   const open = statements
-    .big(
-      `SELECT ${rolloutColumns} FROM rollout
+    .select(
+      rolloutColumns,
+      `FROM rollout
        WHERE epoch_id = ? AND (ended_revision IS NULL OR ended_revision > ?)`,
     )
     .all(epochId, through)
-    .map(rolloutOfRow)
   const write = statements.run(
     `UPDATE rollout SET outcome = ?, ended_revision = NULL, ended_ms = NULL, converged_ms = NULL, replaced = ?,
        replaced_at = ?, failures = ? WHERE key_id = ? AND epoch_id = ? AND from_revision = ?`,
@@ -83,8 +84,13 @@ function reviveWorkloads(statements: Statements, epochId: number, through: bigin
     )
     .run({ epochId, through })
   const later = statements
-    .big(
-      `SELECT w.role, w.key_id, s.revision, s.status = @gone FROM workload AS w
+    .select(
+      {
+        ...ofTable('w', { role: int, keyId: int }),
+        newest: int64.orNull('s.revision'),
+        isGone: flag('s.status = @gone'),
+      },
+      `FROM workload AS w
        LEFT JOIN workload_step AS s ON s.key_id = w.key_id AND s.epoch_id = w.epoch_id
          AND s.revision = (SELECT max(revision) FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id)
        WHERE w.epoch_id = @epochId AND w.first_revision > @through`,
@@ -98,10 +104,10 @@ function reviveWorkloads(statements: Statements, epochId: number, through: bigin
            WHERE g.key_id = @keyId AND g.epoch_id = @epochId AND g.status = @gone AND g.revision < @newest), -1))
      WHERE epoch_id = @epochId AND role = @role AND key_id = @keyId`,
   )
-  for (const [role, keyId, newest = null, isGone] of later) {
+  for (const { role, keyId, newest, isGone } of later) {
     if (newest === null) remove.run(epochId, role, keyId)
     else {
-      const ended = isGone === 1n ? newest : null
+      const ended = isGone ? newest : null
       revive.run({ epochId, role, keyId, newest, ended, gone: codeOf(stepStatusCodes, 'gone') })
     }
   }

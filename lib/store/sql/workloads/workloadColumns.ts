@@ -1,50 +1,49 @@
 import { causeCodes, codeOf, insightCodes, outcomeCodes, podPhaseCodes, stepStatusCodes, wordOf } from '../../codes'
-import type {
-  OwnedRow,
-  PodStepRow,
-  RolloutFailure,
-  RolloutRow,
-  StoredInsight,
-  WorkloadStepRow,
-} from '../../workloadStore'
+import type { KeyName, RolloutFailure, StoredInsight } from '../../workloadStore'
+import { describeKey, keyColumns } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
-import { bigOf, type Cell, numberOf, numberOrNull, type Row, textOf, textOrNull } from '../engine/statements'
+import { type Column, code, int, int64, mapped, ofTable, text } from '../engine/columns'
 
-/** Rows of the derived tables to what the interface hands over; each reads the columns in the order named here. */
-
-/**
- * Of the step `s`. Only the revision needs all 64 bits, and so it comes as text: thousands of rows are read at once,
- * and every integer of theirs as a bigint would cost more than the query.
- */
-export const stepColumns = `s.key_id, CAST(s.revision AS TEXT), s.at_ms, s.since, s.status, s.reason_id, s.generation,
-  s.observed, s.desired, s.current, s.updated, s.ready, s.available`
-
-/** Columns from `at` on; `insights` as they hold then, stored beside the steps. */
-export function stepOfRow(
-  row: Row,
-  labels: LabelReader,
-  { at = 0, insights = null }: { at?: number; insights?: Cell | undefined } = {},
-): WorkloadStepRow {
-  const atMs = numberOf(row[at + 2])
-  return {
-    keyId: numberOf(row[at]),
-    revision: BigInt(textOf(row[at + 1])),
-    atMs,
-    sinceMs: atMs - numberOf(row[at + 3]),
-    status: wordOf(stepStatusCodes, numberOf(row[at + 4])),
-    reason: labels.textOf(numberOrNull(row[at + 5])),
-    generation: numberOrNull(row[at + 6]),
-    observedGeneration: numberOrNull(row[at + 7]),
-    desired: numberOrNull(row[at + 8]),
-    current: numberOrNull(row[at + 9]),
-    updated: numberOrNull(row[at + 10]),
-    ready: numberOrNull(row[at + 11]),
-    available: numberOrNull(row[at + 12]),
-    insights: insightsOfText(insights),
-  }
-}
+/** The columns of the derived tables, and the text formats that they store. */
 
 const none: readonly StoredInsight[] = []
+
+/** A key `k`. */
+export const keyNameColumns = (labels: LabelReader) =>
+  mapped(
+    { keyId: int('k.id'), ...keyColumns },
+    (row): KeyName => Object.assign(describeKey(row, labels), { keyId: row.keyId }),
+  )
+
+export const insightsColumn = mapped(text.orNull, insightsOfText)
+const noInsights: Column<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }
+
+/** The insights that apply at a revision, which is bound last. */
+export const insightsAt = (keyId: string, epochId: string) =>
+  mapped(
+    text.orNull(`(SELECT insights FROM workload_insight
+      WHERE key_id = ${keyId} AND epoch_id = ${epochId} AND revision <= ? ORDER BY revision DESC LIMIT 1)`),
+    insightsOfText,
+  )
+
+/** A step `s`. Thousands are read at once, so the revision is read as text: bigint cells cost more than the query. */
+export const stepColumns = (labels: LabelReader, insights = noInsights) =>
+  ofTable('s', {
+    keyId: int,
+    revision: mapped(text('CAST(s.revision AS TEXT)'), BigInt),
+    atMs: int,
+    sinceMs: int('s.at_ms - s.since'),
+    status: code(stepStatusCodes),
+    reason: labels.column('s.reason_id'),
+    generation: int.orNull,
+    observedGeneration: int.orNull('s.observed'),
+    desired: int.orNull,
+    current: int.orNull,
+    updated: int.orNull,
+    ready: int.orNull,
+    available: int.orNull,
+    insights,
+  })
 
 /** `[[code, fromMs, untilMs, count, detail, ...keyIds], …]`; nothing when there is none. */
 export function textOfInsights(insights: readonly StoredInsight[]): string | null {
@@ -61,8 +60,7 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
   )
 }
 
-export function insightsOfText(cell: Cell | undefined): readonly StoredInsight[] {
-  const text = cell === undefined ? null : textOrNull(cell)
+function insightsOfText(text: string | null): readonly StoredInsight[] {
   if (text === null) return none
   // Written by textOfInsights alone.
   const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
@@ -76,39 +74,31 @@ export function insightsOfText(cell: Cell | undefined): readonly StoredInsight[]
   }))
 }
 
-export const podStepColumns = 'key_id, revision, at_ms, phase, status, restarts, reason_id'
+export const podStepColumns = (labels: LabelReader) => ({
+  keyId: int,
+  revision: int64,
+  atMs: int,
+  phase: code(podPhaseCodes),
+  status: mapped(code(stepStatusCodes), (status) =>
+    status === 'gone' || status === 'unrecorded' ? 'Unknown' : status,
+  ),
+  restarts: int,
+  reason: labels.column('reason_id'),
+})
 
-export function podStepOfRow(row: Row, labels: LabelReader): PodStepRow {
-  const status = wordOf(stepStatusCodes, numberOf(row[4]))
-  return {
-    keyId: numberOf(row[0]),
-    revision: bigOf(row[1]),
-    atMs: numberOf(row[2]),
-    phase: wordOf(podPhaseCodes, numberOf(row[3])),
-    status: status === 'gone' || status === 'unrecorded' ? 'Unknown' : status,
-    restarts: numberOf(row[5]),
-    reason: labels.textOf(numberOrNull(row[6])),
-  }
-}
-
-export const rolloutColumns = `key_id, from_revision, generation, started_ms, cause, outcome, ended_revision, ended_ms,
-  converged_ms, template, failures, replaced_at`
-
-export function rolloutOfRow(row: Row): RolloutRow {
-  return {
-    keyId: numberOf(row[0]),
-    fromRevision: bigOf(row[1]),
-    generation: numberOf(row[2]),
-    startedMs: numberOf(row[3]),
-    cause: wordOf(causeCodes, numberOf(row[4])),
-    outcome: wordOf(outcomeCodes, numberOf(row[5])),
-    endedRevision: bigOrNull(row[6]),
-    endedMs: numberOrNull(row[7]),
-    convergedMs: numberOrNull(row[8]),
-    template: numberOrNull(row[9]),
-    failures: failuresOfText(textOrNull(row[10])),
-    replacedAt: replacedOfText(textOrNull(row[11])),
-  }
+export const rolloutColumns = {
+  keyId: int,
+  fromRevision: int64,
+  generation: int,
+  startedMs: int,
+  cause: code(causeCodes),
+  outcome: code(outcomeCodes),
+  endedRevision: int64.orNull,
+  endedMs: int.orNull,
+  convergedMs: int.orNull,
+  template: int.orNull,
+  failures: mapped(text.orNull, failuresOfText),
+  replacedAt: mapped(text.orNull, replacedOfText),
 }
 
 export function textOfFailures(failures: readonly RolloutFailure[]): string | null {
@@ -144,20 +134,12 @@ function replacedOfText(text: string | null): bigint[] {
   })
 }
 
-export const ownedColumns = 'owner_id, key_id, from_revision, from_ms, to_revision, to_ms, node_id'
-
-export function ownedOfRow(row: Row, labels: LabelReader): OwnedRow {
-  return {
-    ownerId: numberOf(row[0]),
-    keyId: numberOf(row[1]),
-    fromRevision: bigOf(row[2]),
-    fromMs: numberOf(row[3]),
-    toRevision: bigOrNull(row[4]),
-    toMs: numberOrNull(row[5]),
-    node: labels.textOf(numberOrNull(row[6])),
-  }
-}
-
-export function bigOrNull(cell: Cell | undefined): bigint | null {
-  return cell === null ? null : bigOf(cell)
-}
+export const ownedColumns = (labels: LabelReader) => ({
+  ownerId: int,
+  keyId: int,
+  fromRevision: int64,
+  fromMs: int,
+  toRevision: int64.orNull,
+  toMs: int.orNull,
+  node: labels.column('node_id'),
+})

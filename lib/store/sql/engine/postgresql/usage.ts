@@ -1,4 +1,5 @@
 import type { StoreUsage } from '@/lib/store/retention'
+import { columnOf, int, sqlOf } from '../columns'
 import type { Row } from '../database'
 import { PostgresError } from './postgresError'
 
@@ -13,8 +14,12 @@ const rowHeadBytes = 28
 /** These hold nearly all: unless the server knows how full they are, it does not tell what removing frees. */
 const largest = ['change', 'value']
 
-const usageSql = `SELECT pg_database_size(current_database()), coalesce(sum(free), 0)::BIGINT,
-    count(free) FILTER (WHERE relname IN ('${largest.join("', '")}'))
+const usageColumns = columnOf({
+  databaseBytes: int('pg_database_size(current_database())'),
+  freeBytes: int('coalesce(sum(free), 0)::BIGINT'),
+  analyzed: int(`count(free) FILTER (WHERE relname IN ('${largest.join("', '")}'))`),
+})
+const usageSql = `SELECT ${sqlOf(usageColumns)}
   FROM (SELECT s.relname, pg_total_relation_size(s.relid) * greatest(0, 1 - s.n_live_tup * (${rowHeadBytes} + w.bytes) /
           ${fullShare} / nullif(pg_relation_size(s.relid), 0)) AS free
         FROM pg_stat_user_tables AS s
@@ -31,12 +36,11 @@ interface Server {
 
 export function usageOf({ readOnly, rows, exec }: Server): StoreUsage {
   const look = (): StoreUsage => {
-    const [all, free, known] = (rows(usageSql)[0] ?? []).map(Number)
-    const databaseBytes = all ?? 0
+    const { databaseBytes, freeBytes, analyzed } = usageColumns.read(rows(usageSql)[0] ?? [], 0)
     return {
       databaseBytes,
-      usedBytes: databaseBytes - (free ?? 0),
-      ...(known === largest.length ? {} : { tellsFreed: false }),
+      usedBytes: databaseBytes - freeBytes,
+      ...(analyzed === largest.length ? {} : { tellsFreed: false }),
     }
   }
   try {

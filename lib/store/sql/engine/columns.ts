@@ -1,0 +1,143 @@
+import { wordOf } from '../../codes'
+import type { Cell, Row } from './database'
+
+/**
+ * Declares the result of a query: each field's name, SQL expression and decoder stand together, and the row type is
+ * inferred. In `{ owner: text, expiresMs: int, seq: int('max(seq)') }`, a field without an expression reads the column
+ * with its name in snake case. Placeholders in expressions are bound in field order, before those of the FROM clause.
+ */
+
+/** Reads one value from one or more adjacent cells. */
+export interface Column<T> {
+  /** Null stands for the name of the field. */
+  readonly expressions: readonly (string | null)[]
+  /** Whether the statement must return integers as bigint, which is slower. */
+  readonly isBig: boolean
+  read(row: Row, at: number): T
+}
+
+/** One column for a scalar, or named fields, which can be nested. */
+export type Shape = Column<unknown> | { readonly [field: string]: Shape }
+export type RowOf<S> = S extends Column<infer T> ? T : { -readonly [Field in keyof S]: RowOf<S[Field]> }
+
+/** A column that is named after its field. Call it to read another SQL expression. */
+export type ColumnType<T> = Column<T> & ((sql: string) => Column<T>)
+
+export function columnType<T>(decode: (cell: Cell | undefined) => T, isBig = false): ColumnType<T> {
+  const read = (row: Row, at: number) => decode(row[at])
+  return Object.assign((sql: string) => ({ expressions: [sql], isBig, read }), { expressions: [null], isBig, read })
+}
+
+function withNullable<T>(decode: (cell: Cell | undefined) => T, isBig = false) {
+  const orNull = columnType((cell) => (cell === null ? null : decode(cell)), isBig)
+  return Object.assign(columnType(decode, isBig), { orNull })
+}
+
+export const int = withNullable(numberOf)
+export const real = int
+export const int64 = withNullable(bigOf, true)
+export const text = withNullable(textOf)
+export const blob = withNullable(bytesOf)
+/** NULL reads as false. */
+export const flag = columnType((cell) => cell !== null && numberOf(cell) === 1)
+export const json = columnType((cell): unknown => JSON.parse(textOf(cell)))
+/** For code that must tolerate a cell of the wrong type, such as verification. */
+export const unchecked = columnType((cell) => cell ?? null)
+/** An enumeration that is stored as an index into `words`. */
+export const code = <T extends string>(words: readonly T[]) => columnType((cell) => wordOf(words, numberOf(cell)))
+
+const isColumn = (shape: Shape): shape is Column<unknown> => Array.isArray(shape.expressions)
+const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+const records = new WeakMap<Shape, Column<unknown>>()
+
+/** Flattens a shape into one column. The result is cached for shapes that are reused. */
+export function columnOf<S extends Shape>(shape: S): Column<RowOf<S>>
+export function columnOf(shape: Shape): Column<unknown> {
+  if (isColumn(shape)) return shape
+  const known = records.get(shape)
+  if (known !== undefined) return known
+  const expressions: string[] = []
+  const fields = Object.entries(shape).map(([name, field]) => {
+    const { expressions: own, isBig, read } = columnOf(field)
+    const offset = expressions.length
+    expressions.push(...own.map((sql) => sql ?? snakeCase(name)))
+    return { name, offset, isBig, read }
+  })
+  // Copying a template is faster than adding properties one by one.
+  const template: Record<string, unknown> = Object.fromEntries(fields.map(({ name }) => [name, null]))
+  const read = (row: Row, at: number) => {
+    const record = { ...template }
+    for (const field of fields) record[field.name] = field.read(row, at + field.offset)
+    return record
+  }
+  const column = { expressions, isBig: fields.some(({ isBig }) => isBig), read }
+  records.set(shape, column)
+  return column
+}
+
+/** The select list. */
+export function sqlOf(shape: Shape): string {
+  const { expressions } = columnOf(shape)
+  if (expressions.includes(null)) throw new TypeError('a column outside a record needs an SQL expression')
+  return expressions.join(', ')
+}
+
+/** Qualifies the fields that have no expression of their own with a table alias. */
+export function ofTable<S extends Record<string, Column<unknown>>>(alias: string, columns: S) {
+  const fields = Object.entries(columns).map(([name, { expressions, isBig, read }]) => [
+    name,
+    { expressions: expressions.map((sql) => sql ?? `${alias}.${snakeCase(name)}`), isBig, read },
+  ])
+  return Object.fromEntries(fields) as { [Field in keyof S]: Column<RowOf<S[Field]>> }
+}
+
+export function mapped<S extends Shape, T>(shape: S, convert: (value: RowOf<S>) => T): Column<T> {
+  const { expressions, isBig, read } = columnOf(shape)
+  return { expressions, isBig, read: (row, at) => convert(read(row, at)) }
+}
+
+/** The fields of an outer join: null if the first of them is NULL. */
+export function optional<S extends Shape>(shape: S): Column<RowOf<S> | null> {
+  const { expressions, isBig, read } = columnOf(shape)
+  return { expressions, isBig, read: (row, at) => (row[at] === null ? null : read(row, at)) }
+}
+
+/** Decodes on demand, so that a skipped row costs nothing and a corrupt row fails alone. */
+export function lazy<S extends Shape>(shape: S): Column<() => RowOf<S>> {
+  const { expressions, isBig, read } = columnOf(shape)
+  return { expressions, isBig, read: (row, at) => () => read(row, at) }
+}
+
+/** Checked conversions of cells. A mismatch means a wrong statement or a corrupt row, so they throw. */
+export function numberOf(cell: Cell | undefined): number {
+  if (typeof cell === 'number') return cell
+  if (typeof cell === 'bigint') return Number(cell)
+  throw new TypeError(`expected a number, got ${typeof cell}`)
+}
+
+export function numberOrNull(cell: Cell | undefined): number | null {
+  return cell === null ? null : numberOf(cell)
+}
+
+export function bigOf(cell: Cell | undefined): bigint {
+  if (typeof cell === 'bigint') return cell
+  throw new TypeError(`expected a bigint, got ${typeof cell}`)
+}
+
+export function textOf(cell: Cell | undefined): string {
+  if (typeof cell === 'string') return cell
+  throw new TypeError(`expected text, got ${typeof cell}`)
+}
+
+export function textOrNull(cell: Cell | undefined): string | null {
+  return cell === null ? null : textOf(cell)
+}
+
+export function bytesOf(cell: Cell | undefined): Buffer {
+  if (cell instanceof Uint8Array) return Buffer.from(cell.buffer, cell.byteOffset, cell.byteLength)
+  throw new TypeError(`expected bytes, got ${typeof cell}`)
+}
+
+export function bytesOrNull(cell: Cell | undefined): Buffer | null {
+  return cell === null ? null : bytesOf(cell)
+}
