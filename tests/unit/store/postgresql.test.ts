@@ -15,21 +15,9 @@ describe('the SQL of the store in PostgreSQL', () => {
   it.each([
     ['SELECT 1 FROM t WHERE a = ? AND b = ?', 'SELECT 1 FROM t WHERE a = $1 AND b = $2'],
     ['SELECT \'?\', "a?" FROM t WHERE a = ?', 'SELECT \'?\', "a?" FROM t WHERE a = $1'],
-    ['SELECT 1 FROM t INDEXED BY i WHERE a IN ()', 'SELECT 1 FROM t  WHERE a IN (NULL)'],
+    ['SELECT 1 FROM t WHERE a IN ()', 'SELECT 1 FROM t WHERE a IN (NULL)'],
     [
-      'a CROSS JOIN b ON a.x = b.x CROSS JOIN (VALUES (1)) AS c',
-      'a JOIN LATERAL (SELECT * FROM b AS b WHERE a.x = b.x  OFFSET 0) AS b ON true CROSS JOIN (VALUES (1)) AS c',
-    ],
-    [
-      '(a LEFT JOIN t AS b ON b.x = (SELECT x FROM t WHERE y = ? LIMIT 1)) LEFT JOIN c ON c.x = ?',
-      '(a LEFT JOIN LATERAL (SELECT * FROM t AS b WHERE b.x = (SELECT x FROM t WHERE y = $1 LIMIT 1) OFFSET 0) AS b ON true ) LEFT JOIN c ON c.x = $2',
-    ],
-    [
-      'SELECT CAST(k.key AS TEXT), CAST(a AS TEXT)',
-      `SELECT (CASE WHEN strpos(encode(k.key, 'escape'), '\\') = 0 THEN encode(k.key, 'escape') ELSE text_of(k.key) END) COLLATE "C", CAST(a AS TEXT)`,
-    ],
-    [
-      'SELECT 1 FROM t WHERE a IN (SELECT CAST(value AS INTEGER) FROM json_each(?)) AND b NOT IN (SELECT value FROM json_each(?))',
+      'SELECT 1 FROM t WHERE a IN (SELECT CAST(value AS BIGINT) FROM json_each(?)) AND b NOT IN (SELECT value FROM json_each(?))',
       'SELECT 1 FROM t WHERE a = ANY (ARRAY(SELECT CAST(value AS BIGINT) FROM json_items($1))) AND b NOT IN (SELECT value FROM json_items($2))',
     ],
     ['INSERT OR IGNORE INTO pulse VALUES (?, ?, ?)', 'INSERT INTO pulse VALUES ($1, $2, $3) ON CONFLICT DO NOTHING'],

@@ -21,6 +21,7 @@ const longestWriteMs = 60_000
 const rowsPerTransaction = 1_000
 
 export function createAttributionWriter({ statements, pageOf, write, wordId }: Parts): AttributionVerbs {
+  const { dialect } = statements
   async function requestsOf(pages: readonly { id: number }[]): Promise<StoredRequest[]> {
     const found: StoredRequest[] = []
     for (const { id: page } of pages) {
@@ -41,10 +42,7 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     // A search for any of the candidates finds the change.
     const whoId = wordId(candidates.map(({ request }) => whoText(request)).join('\t'))
     statements
-      .run(
-        `INSERT OR REPLACE INTO audit_match (epoch_id, revision, page_id, place, certainty, who_id, alternatives)
-         VALUES (?, ?, ?, ?, ?, ?, ?)`,
-      )
+      .upsert('audit_match', 'epoch_id, revision', 'page_id, place, certainty, who_id, alternatives')
       .run(
         epochId,
         revision,
@@ -70,7 +68,7 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     },
     async closePages(pages) {
       if (pages.length === 0) return
-      const close = 'UPDATE audit_page SET joined = true WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))'
+      const close = `UPDATE audit_page SET joined = true WHERE id ${dialect.inIntegers}`
       write(() => statements.run(close).run(JSON.stringify(pages.map(({ id }) => id))))
     },
     async requestsWithin(cluster, { fromMs, toMs }) {
@@ -91,7 +89,7 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
       const select = statements.select(
         { revision: int64, ...matchColumns },
         `FROM audit_match
-         WHERE epoch_id = ? AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+         WHERE epoch_id = ? AND revision ${dialect.inIntegers}`,
       )
       for (let from = 0; from < attributions.length; from += rowsPerTransaction) {
         const part = attributions.slice(from, from + rowsPerTransaction)

@@ -28,7 +28,7 @@ export function createAuditReader(statements: Statements): AuditReader {
         { revision: int64, ...matchColumns },
         `FROM audit_match
          WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
-           AND revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+           AND revision ${statements.dialect.inIntegers}`,
       )
       // Together: each question is a way to a server.
       const matches = new Map(

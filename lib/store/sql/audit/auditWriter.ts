@@ -95,8 +95,8 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     }
     const add = statements.run(
       `INSERT INTO audit_load (cluster_id, minute, client_id, requests, failed, took_ms) VALUES (?, ?, ?, ?, ?, ?)
-       ON CONFLICT DO UPDATE SET requests = audit_load.requests + excluded.requests, failed = audit_load.failed + excluded.failed,
-         took_ms = audit_load.took_ms + excluded.took_ms`,
+       ON CONFLICT (cluster_id, minute, client_id) DO UPDATE SET requests = audit_load.requests + excluded.requests,
+         failed = audit_load.failed + excluded.failed, took_ms = audit_load.took_ms + excluded.took_ms`,
     )
     for (const { minute, client, requests: count, failed, tookMs } of loads.values()) {
       add.run(cluster.id, minute, wordId(client), count, failed, tookMs)

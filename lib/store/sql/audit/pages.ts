@@ -68,4 +68,4 @@ export function whoText({ user, actingAs, agent, from }: AuditRequest): string {
 
 /** Finds the ids of such texts that hold the given one, as it is stored or as screens show it: `kubectl v1.36`. */
 export const whoHolds = `SELECT id FROM audit_word
-  WHERE instr(text, char(10)) = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`
+  WHERE instr(text, '\n') = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`

@@ -61,14 +61,19 @@ const columns = {
   }),
 }
 type ChainRow = RowOf<typeof columns>
-const described = `LEFT JOIN key AS k ON k.id = c.key_id
-  LEFT JOIN key_before AS b ON b.key_id = c.key_id
-    AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
 
 export function createChainRows(statements: Statements): ChainRows {
+  const { dialect } = statements
   const values = createValueReader(statements, valueCacheBytes)
   const labels = createLabelReader(statements)
   const summaries = createSummaryReader(statements)
+  const described = `LEFT JOIN key AS k ON k.id = c.key_id
+  ${dialect.leftLookupJoin(
+    'key_before',
+    'b',
+    `b.key_id = c.key_id
+    AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`,
+  )}`
   // One statement a page, so that a late row or a new description is seen with its mark or not at all.
   const inOrder = statements.select(
     columns,
@@ -81,7 +86,7 @@ export function createChainRows(statements: Statements): ChainRows {
   const late = statements.select(
     columns,
     `FROM late_change AS l
-     CROSS JOIN change AS c ON c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal ${described}
+     ${dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')} ${described}
      WHERE l.epoch_id = ? AND l.seq = ? AND (l.revision, l.ordinal) > (?, ?)
      ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`,
   )

@@ -90,8 +90,8 @@ export function createChainWriter(statements: Statements): ChainWriter {
   )
   const insertLate = statements.run('INSERT INTO late_change (epoch_id, revision, ordinal, seq) VALUES (?, ?, ?, ?)')
   const keep = statements.run(
-    `INSERT OR IGNORE INTO key_before (key_id, seq, resource_id, namespace_id, name_tail, name)
-     SELECT id, ?, resource_id, namespace_id, name_tail, name FROM key WHERE id = ?`,
+    `INSERT INTO key_before (key_id, seq, resource_id, namespace_id, name_tail, name)
+     SELECT id, ?, resource_id, namespace_id, name_tail, name FROM key WHERE id = ? ON CONFLICT DO NOTHING`,
   )
   let link: OpenLink | null = null
 

@@ -81,7 +81,7 @@ function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null 
     .select(
       { revision: int64('c.revision'), cursor: int64('e.cursor_revision') },
       `FROM epoch AS e
-       CROSS JOIN change AS c ON c.epoch_id = e.id AND c.revision > e.cursor_revision
+       ${statements.dialect.lookupJoin('change', 'c', 'c.epoch_id = e.id AND c.revision > e.cursor_revision')}
        WHERE e.id = ? AND NOT (e.resync_open AND c.origin = ${ORIGIN_RESYNC})
        ORDER BY c.revision LIMIT 1`,
     )

@@ -24,7 +24,7 @@ export async function verifyVersions(
   const keys = statements.select(int('id'), 'FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT 200')
   const history = statements.select(
     versionColumns,
-    `FROM change INDEXED BY change_key
+    `FROM change ${statements.dialect.indexedBy('change_key')}
      WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsAStep}`,
   )
   function* versionsOf(id: number, first: readonly Version[]): Generator<Version> {

@@ -36,6 +36,7 @@ export function createActivityReader(parts: {
   labels: LabelReader
 }): ActivityReader {
   const { statements, epochs, labels } = parts
+  const { dialect } = statements
 
   async function* rolledUp(
     cluster: ClusterRef,
@@ -91,7 +92,7 @@ export function createActivityReader(parts: {
         bytes: int('sum(c.value_bytes)'),
         meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_MEANINGLESS} THEN 1 END)`),
       },
-      `FROM change AS c ${by === 'resource' || by === 'namespace' ? 'CROSS JOIN key AS k ON k.id = c.key_id' : ''}
+      `FROM change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`,
     )
     for (const epoch of epochs.all(cluster.id)) {
@@ -127,7 +128,7 @@ export function createActivityReader(parts: {
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
       const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
       const rest = new Map<number, number>()
-      const label = `CASE WHEN ${labelSql[by]} IN (${[...points.keys()].join(', ')}) THEN ${labelSql[by]} ELSE ${REST} END`
+      const label = `CASE WHEN ${labelSql[by]} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql[by]} ELSE ${REST} END`
       for await (const row of tallies(stepMs, label)) {
         addTo(points.get(row.label) ?? rest, row.startMs, row[metric])
       }

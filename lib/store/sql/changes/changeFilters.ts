@@ -2,6 +2,7 @@ import { codeOf, opCodes, significanceCodes } from '../../codes'
 import type { ChangeFilter, ChangeRow } from '../../store'
 import { whoHolds } from '../audit/pages'
 import type { LabelReader } from '../clusters/labels'
+import type { Dialect } from '../engine/dialect'
 
 /** A filter as SQL over `change c JOIN key k`; `impossible` when it names a word that the record never saw. */
 export interface FilterSql {
@@ -24,12 +25,9 @@ export interface Condition {
 
 const meant: readonly string[] = ['spec', 'metadata']
 
-/** The object's name as SQL: usually the key's tail. */
-const nameSql = `CASE WHEN k.name_tail IS NULL THEN k.name ELSE CAST(substr(k.key, length(k.key) - k.name_tail + 1) AS TEXT) END`
-
-export function filterSql(clusterId: number, filter: ChangeFilter, labels: LabelReader): FilterSql {
-  const key = conditions()
-  const change = conditions()
+export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFilter, labels: LabelReader): FilterSql {
+  const key = conditions(dialect)
+  const change = conditions(dialect)
   let impossible = false
 
   const labelled = (target: Terms, column: string, words: readonly string[] | undefined) => {
@@ -50,12 +48,13 @@ export function filterSql(clusterId: number, filter: ChangeFilter, labels: Label
     // Only objects of Kubernetes have a name beside their key.
     const isObject = '(k.name_tail IS NOT NULL OR k.name IS NOT NULL)'
     const unnamed = `c.manager_id IS NULL AND c.op = ${codeOf(opCodes, 'update')} AND ${isObject}`
-    change.add(`(k.resource_id IN (${ids.join(', ')}) OR (${unnamed}))`)
+    change.add(`(k.resource_id ${dialect.inLiterals(ids)} OR (${unnamed}))`)
   } else labelled(key, 'k.resource_id', filter.resources)
   const without = labels.idsOf(filter.notResources ?? [])
   if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)
   labelled(key, 'k.namespace_id', filter.namespaces)
-  if (filter.name !== undefined) key.add(`${nameSql} = ?`, filter.name)
+  const tail = dialect.textOf('substr(k.key, length(k.key) - k.name_tail + 1)')
+  if (filter.name !== undefined) key.add(`CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${tail} END = ?`, filter.name)
 
   labelled(change, 'c.manager_id', filter.managers)
   if (filter.user !== undefined) {
@@ -89,7 +88,7 @@ interface Terms {
   done(): Condition
 }
 
-function conditions(): Terms {
+function conditions(dialect: Dialect): Terms {
   const terms: string[] = []
   const bound: unknown[] = []
   return {
@@ -97,8 +96,7 @@ function conditions(): Terms {
       terms.push(`AND ${sql}`)
       bound.push(...values)
     },
-    // Small integers of our own: written out, so that the planner sees them.
-    in: (column, values) => void terms.push(`AND ${column} IN (${values.join(', ')})`),
+    in: (column, values) => void terms.push(`AND ${column} ${dialect.inLiterals(values)}`),
     done: () => ({ sql: terms.join(' '), values: bound }),
   }
 }

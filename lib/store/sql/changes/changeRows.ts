@@ -44,19 +44,20 @@ export function createChangeRowWriter(
     tally: ActivityTally
   },
 ): ChangeRowWriter {
+  const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
   const newestValue = statements.select(
     int.orNull('value_id'),
-    'FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
+    `FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`,
   )
   const newestValues = statements.select(
     {
       keyId: int('k.id'),
-      valueId: int.orNull(`(SELECT value_id FROM change INDEXED BY change_key
+      valueId: int.orNull(`(SELECT value_id FROM change ${dialect.indexedBy('change_key')}
         WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
     },
-    `FROM key AS k WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+    `FROM key AS k WHERE k.id ${dialect.inIntegers}`,
   )
   /** Ids of the values that keys had before these changes, as far as they were asked for together. */
   const previous = new Map<number, number | null>()

@@ -127,7 +127,7 @@ export function createChangesReader(parts: {
 
   return {
     async changes(cluster, filter, { order, limit, after }) {
-      const sql = filterSql(cluster.id, filter, words.labels)
+      const sql = filterSql(statements.dialect, cluster.id, filter, words.labels)
       const found: ChangeRow[] = []
       if (sql.impossible || limit <= 0) return found
       const keyIds = await fewKeys(cluster, filter, sql)
@@ -157,12 +157,13 @@ function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unk
 }
 
 async function* scanned(statements: Statements, span: Span, sql: FilterSql, order: 'asc' | 'desc', limit: number) {
+  const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
   const select = statements.select(
     changeColumns,
-    `FROM change AS c ${sql.meantOnly ? 'INDEXED BY change_meant' : ''}
-     CROSS JOIN key AS k ON k.id = c.key_id
+    `FROM change AS c ${sql.meantOnly ? dialect.indexedBy('change_meant') : ''}
+     ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
        ${sql.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
      ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`,
@@ -196,11 +197,12 @@ function* mergedHistories(
   order: 'asc' | 'desc',
   limit: number,
 ): Generator<StoredChange[]> {
+  const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
   const select = statements.select(
     changeColumns,
-    `FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+    `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
      ORDER BY c.revision ${direction} LIMIT ?`,
   )

@@ -57,18 +57,24 @@ export function createCompareReader(parts: {
   thinned: ThinnedState
 }): Pick<RecordReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
   const { statements, epochs, words, values, thinned } = parts
+  const { dialect } = statements
   const newest = statements.select(
     {
       ...changeColumns,
       keyId: int('k.id'),
       hash: int64.orNull('(SELECT hash FROM value WHERE id = c.value_id)'),
-      between: int(`(SELECT count(*) FROM (SELECT 1 FROM change INDEXED BY change_key
+      between: int(`(SELECT count(*) FROM (SELECT 1 FROM change ${dialect.indexedBy('change_key')}
         WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)`),
     },
-    `FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ?
-       AND c.revision = (SELECT revision FROM change INDEXED BY change_key
-         WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)
-     WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+    `FROM key AS k ${dialect.lookupJoin(
+      'change',
+      'c',
+      `c.key_id = k.id AND c.epoch_id = ?
+       AND c.revision = (SELECT revision FROM change ${dialect.indexedBy('change_key')}
+         WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`,
+      'change_key',
+    )}
+     WHERE k.id ${dialect.inIntegers}`,
   )
   const valueIds = new WeakMap<ChangeRow, number | null>()
 
@@ -140,14 +146,14 @@ export function createCompareReader(parts: {
       .select(
         candidateColumns,
         `FROM (SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
-         CROSS JOIN key AS k ON k.id = c.key_id WHERE ${inRange(range.to)} ORDER BY k.key`,
+         ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} WHERE ${inRange(range.to)} ORDER BY k.key`,
       )
       .all(...window, ...bindsOf(range))
   }
 
   /** Candidates of one step over the keys: those whose newest change is another one at the two revisions. */
   function candidatesByKey(range: Range, from: Side, to: Side): Candidate[] {
-    const newestAt = `(SELECT revision FROM change INDEXED BY change_key
+    const newestAt = `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
       WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
     // Revisions of two epochs cannot be told apart by their number.
     const moved =

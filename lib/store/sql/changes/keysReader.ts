@@ -29,10 +29,28 @@ export function createKeysReader(parts: {
   thinned: ThinnedState
 }): KeysReader {
   const { statements, epochs, labels, thinned } = parts
+  const { dialect } = statements
 
-  /** Small integers of our own: written out, so that the planner sees them. None that exists: no key at all. */
+  /** A live key's size at a revision, null while it is not there. Binds: epoch, revision. */
+  const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change ${dialect.indexedBy('change_key')}
+  WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
+
+  /** Binds: epoch, epoch, revision, cluster, from, and the end when there is one. */
+  function newestPerKey(to: Uint8Array): string {
+    const { dialect } = statements
+    return `FROM key AS k ${dialect.indexedBy('key_cluster_id_key_key')}
+    ${dialect.lookupJoin(
+      'change',
+      'c',
+      `c.epoch_id = ? AND c.key_id = k.id AND c.revision =
+      (SELECT revision FROM change ${dialect.indexedBy('change_key')}
+       WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`,
+    )}
+    WHERE k.cluster_id = ? AND k.key >= ? ${to.byteLength === 0 ? '' : 'AND k.key < ?'} AND c.op <> ${OP_DELETE}`
+  }
+
   const ofNamespaces = (names: readonly string[] | undefined): string =>
-    names === undefined ? '' : `AND namespace_id IN (${labels.idsOf(names).join(', ')})`
+    names === undefined ? '' : `AND namespace_id ${dialect.inLiterals(labels.idsOf(names))}`
 
   const boundsOf = (cluster: ClusterRef, epoch: number, revision: bigint) => {
     const bounds = epochs.find(cluster.id, epoch)
@@ -119,7 +137,7 @@ export function createKeysReader(parts: {
       const epoch = epochs.all(cluster.id).at(-1)
       if (epoch === undefined || terms.length === 0) return []
       const wanted = terms.map(
-        ({ resources }) => `(instr(text, ?) > 0 OR resource_id IN (${labels.idsOf(resources).join(', ')}))`,
+        ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
       )
       const found: FoundKey[] = []
       let from: Uint8Array = NO_END
@@ -129,10 +147,10 @@ export function createKeysReader(parts: {
           .select(
             {
               ...keyColumns,
-              isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change INDEXED BY change_key
+              isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
                 WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
             },
-            `FROM (SELECT *, lower(CAST(key AS TEXT)) AS text FROM key
+            `FROM (SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
                    WHERE cluster_id = ? AND key >= ? ${below(step.end)} ${ofNamespaces(namespaces)}) AS k
              WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${foundPerStep}`,
           )
@@ -220,24 +238,11 @@ export function createKeysReader(parts: {
   }
 }
 
-/** A live key's size at a revision, null while it is not there. Binds: epoch, revision. */
-const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change INDEXED BY change_key
-  WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
-
 /** Of each few thousand keys looked at: a word that most of them have must not fill the memory. */
 const foundPerStep = 50
 
 const below = (to: Uint8Array): string => (to.byteLength === 0 ? '' : 'AND key < ?')
 const boundOf = (to: Uint8Array): Uint8Array[] => (to.byteLength === 0 ? [] : [to])
-
-/** Binds: epoch, epoch, revision, cluster, from, and the end when there is one. */
-function newestPerKey(to: Uint8Array): string {
-  return `FROM key AS k INDEXED BY key_cluster_id_key_key
-    CROSS JOIN change AS c ON c.epoch_id = ? AND c.key_id = k.id AND c.revision =
-      (SELECT revision FROM change INDEXED BY change_key
-       WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)
-    WHERE k.cluster_id = ? AND k.key >= ? ${to.byteLength === 0 ? '' : 'AND k.key < ?'} AND c.op <> ${OP_DELETE}`
-}
 
 /** Where a page goes on: behind the whole branch when the last item was one. */
 function behind(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {

@@ -20,6 +20,7 @@ export async function liveKeys(
   fromKey: Uint8Array,
   toKey: Uint8Array,
 ): Promise<LiveKey[]> {
+  const { dialect } = statements
   const bounded = toKey.byteLength > 0
   const step = statements.select(
     {
@@ -28,8 +29,12 @@ export async function liveKeys(
     },
     `FROM (SELECT id, key FROM key WHERE cluster_id = ? AND key >= ? ${bounded ? 'AND key < ?' : ''}
            ORDER BY key LIMIT ${keysPerStep}) AS k
-     LEFT JOIN change AS c ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
-       (SELECT max(revision) FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?)
+     ${dialect.leftLookupJoin(
+       'change',
+       'c',
+       `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+       (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`,
+     )}
      ORDER BY k.key`,
   )
   const live: LiveKey[] = []
@@ -67,7 +72,7 @@ export function lastChanged(
       },
       `FROM (SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
              ORDER BY revision DESC, ordinal DESC LIMIT ${lastChanges}) AS c
-       CROSS JOIN key AS k ON k.id = c.key_id ORDER BY c.revision DESC, c.ordinal DESC`,
+       ${parts.statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} ORDER BY c.revision DESC, c.ordinal DESC`,
     )
     .all(epoch.id, minBigInt(through, epoch.cursor))
   const seen = new Set<number>()
@@ -127,14 +132,20 @@ export function newestRows(
   epochId: number,
   keys: readonly Keyed<unknown>[],
 ): Map<number, RowOf<typeof newestColumns>> {
+  const { dialect } = statements
   const ids = keys.map(({ key }) => key.id).filter((id) => id !== null)
   if (ids.length === 0) return new Map()
   const rows = statements
     .select(
       newestColumns,
-      `FROM key AS k CROSS JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision =
-         (SELECT max(revision) FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?)
-       WHERE k.id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+      `FROM key AS k ${dialect.lookupJoin(
+        'change',
+        'c',
+        `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+         (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`,
+        'change_key',
+      )}
+       WHERE k.id ${dialect.inIntegers}`,
     )
     .all(epochId, epochId, JSON.stringify(ids))
   return new Map(rows.map((row) => [row.keyId, row]))

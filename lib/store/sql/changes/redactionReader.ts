@@ -17,6 +17,7 @@ const maxVersionsOfKey = 5_000
 const maxExamples = 100
 
 export function createRedactionReader(statements: Statements): RedactionReader {
+  const { dialect } = statements
   const labels = createLabelReader(statements)
   const epochs = createEpochReader(statements)
   const resources = statements.select(
@@ -35,7 +36,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
   )
   const newest = statements.select(
     { op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') },
-    `FROM change INDEXED BY change_key
+    `FROM change ${dialect.indexedBy('change_key')}
      WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1`,
   )
   const versions = statements.select(
@@ -44,7 +45,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
       kept: int('count(value_id)'),
       unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
     },
-    `FROM (SELECT value_id, fingerprint FROM change INDEXED BY change_key WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
+    `FROM (SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
   )
 
   function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {

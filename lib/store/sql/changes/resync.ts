@@ -45,7 +45,7 @@ function notStored(
 ): ChangeInput[] {
   const sameRevision = statements.select(
     int('1'),
-    'FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ? AND revision = ?',
+    `FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`,
   )
   const found = keys.find(batch.cluster.id, batch.changes)
   const stored = newestRows(statements, epochId, found)
@@ -75,12 +75,12 @@ function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: re
   const rows = statements
     .select(
       {
-        revision: int64('CAST(value AS INTEGER)'),
+        revision: int64('CAST(value AS BIGINT)'),
         ordinal: int.orNull(
-          '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS INTEGER))',
+          '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS BIGINT))',
         ),
       },
-      `FROM json_each(?) AS wanted`,
+      `FROM ${statements.dialect.jsonItems} AS wanted`,
     )
     .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
   return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))

@@ -26,10 +26,7 @@ export function putFilter(
   atHand: ReadonlyMap<number, string> = new Map(),
 ): void {
   const missing = changes.map(({ keyId }) => keyId).filter((id) => !atHand.has(id))
-  const among = statements.select(
-    { id: int, key: blob },
-    'FROM key WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
-  )
+  const among = statements.select({ id: int, key: blob }, `FROM key WHERE id ${statements.dialect.inIntegers}`)
   const rows = missing.length === 0 ? [] : among.all(JSON.stringify(missing))
   const read = new Map(rows.map(({ id, key }) => [id, byteText(key)]))
   const filterOf = (of: readonly FilteredChange[]) => {
@@ -43,10 +40,7 @@ export function putFilter(
   const every = filterOf(changes)
   const meantOnes = changes.filter(({ significance }) => meant.includes(significance))
   statements
-    .run(
-      `INSERT INTO summary_filter (epoch_id, through_revision, every, meant) VALUES (?, ?, ?, ?)
-       ON CONFLICT (epoch_id, through_revision) DO UPDATE SET every = excluded.every, meant = excluded.meant`,
-    )
+    .upsert('summary_filter', 'epoch_id, through_revision', 'every, meant')
     .run(epochId, through, every, meantOnes.length === changes.length ? every : filterOf(meantOnes))
 }
 

@@ -30,21 +30,22 @@ export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FR
   WHERE b.epoch_id = p.epoch_id AND b.through_revision < p.through_revision)`)
 
 export function createSummaryReader(statements: Statements): SummaryReader {
+  const { dialect } = statements
   /** The one used last stands first. */
   let kept: Covering[] = []
   /** Of the last that were fetched together. */
   let fetched = new Map<string, string | null>()
   const freshTexts = statements.select(
     { id: int, text },
-    'FROM summary_fresh WHERE epoch_id = ? AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))',
+    `FROM summary_fresh WHERE epoch_id = ? AND id ${dialect.inIntegers}`,
   )
   const coveringPages = statements.select(
     { texts: blob('p.texts'), through: int64('p.through_revision'), after: pageStart },
     `FROM (SELECT DISTINCT
              (SELECT min(through_revision) FROM summary_page
-              WHERE epoch_id = ? AND through_revision >= CAST(wanted.value AS INTEGER)) AS through_revision
-           FROM json_each(?) AS wanted) AS w
-     CROSS JOIN summary_page AS p ON p.epoch_id = ? AND p.through_revision = w.through_revision`,
+              WHERE epoch_id = ? AND through_revision >= CAST(wanted.value AS BIGINT)) AS through_revision
+           FROM ${dialect.jsonItems} AS wanted) AS w
+     ${dialect.lookupJoin('summary_page', 'p', 'p.epoch_id = ? AND p.through_revision = w.through_revision')}`,
   )
 
   function keptFor(epochId: number, revision: bigint): Covering | null {

@@ -48,6 +48,7 @@ export async function* searched(
   conditions: RowConditions,
   order: 'asc' | 'desc',
 ): AsyncGenerator<StoredChange[]> {
+  const { dialect } = statements
   const down = order === 'desc'
   const turns = createTurns()
   const needle = needleOf(filter.text)
@@ -64,8 +65,8 @@ export async function* searched(
   const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
     statements.select(
       changeColumns,
-      `FROM change AS c ${filter.meantOnly ? 'INDEXED BY change_meant' : ''}
-       CROSS JOIN key AS k ON k.id = c.key_id
+      `FROM change AS c ${filter.meantOnly ? dialect.indexedBy('change_meant') : ''}
+       ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
          ${filter.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
        ORDER BY c.revision ${order}, c.ordinal ${order}`,
@@ -79,7 +80,10 @@ export async function* searched(
 
   async function* withoutPages(): AsyncGenerator<StoredChange[]> {
     const low = span.from > sealed ? span.from : sealed + 1n
-    const fresh = { sql: freshSql, values: [filter.text, filter.text] }
+    // Case is ignored only for ASCII, which covers keys and nearly all summaries.
+    const sql = `AND (${dialect.mayContain('k.key')} OR EXISTS (SELECT 1 FROM summary_fresh AS f
+      WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
+    const fresh = { sql, values: [filter.text, filter.text] }
     for (const [from, to] of stepsOf(low, span.to, revisionsPerStep, down)) {
       const [statement, ...values] = rowsOf(from, to, fresh)
       yield statement.all(...values)
@@ -101,11 +105,6 @@ export async function* searched(
 }
 
 const everything: RowConditions = { sql: '', values: [] }
-
-/** SQLite folds case for ASCII only, which is what keys and nearly all summaries are. */
-const keySql = 'instr(lower(CAST(k.key AS TEXT)), ?) > 0'
-const freshSql = `AND (${keySql} OR EXISTS (SELECT 1 FROM summary_fresh AS f
-  WHERE f.epoch_id = c.epoch_id AND f.id = c.summary_id AND instr(lower(f.text), ?) > 0))`
 
 const pageColumns = { through: int64('p.through_revision'), hasLate: flag('p.late'), after: pageStart }
 
@@ -162,11 +161,12 @@ function opened(
   rows: readonly RowOf<typeof pageColumns>[],
   { text, needle }: Wanted,
 ): PageRow[] {
+  const { dialect } = statements
   const texts = statements
     .select(
       { through: int64('through_revision'), texts: blob },
       `FROM summary_page
-       WHERE epoch_id = ? AND through_revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+       WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`,
     )
     .all(epochId, `[${rows.map(({ through }) => through).join()}]`)
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
@@ -179,7 +179,7 @@ function opened(
       after,
       through,
       hits: {
-        sql: `AND (c.summary_id IN (SELECT CAST(value AS INTEGER) FROM json_each(?) AS found) OR ${keySql})`,
+        sql: `AND (c.summary_id IN (SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} AS found) OR ${dialect.mayContain('k.key')})`,
         values: [JSON.stringify(summaryIds), text],
       },
     }

@@ -4,12 +4,7 @@ import type { Statements } from '../engine/statements'
 
 /** See `ApiResourceWriter`; the transaction is the caller's. */
 export function putApiResources(statements: Statements, clusterId: number, rows: readonly ApiResourceRow[]): void {
-  const put = statements.run(
-    `INSERT INTO api_resource (cluster_id, resource, api_version, kind, namespaced, short_names)
-     VALUES (?, ?, ?, ?, ?, ?)
-     ON CONFLICT DO UPDATE SET api_version = excluded.api_version, kind = excluded.kind,
-       namespaced = excluded.namespaced, short_names = excluded.short_names`,
-  )
+  const put = statements.upsert('api_resource', 'cluster_id, resource', 'api_version, kind, namespaced, short_names')
   for (const { resource, apiVersion, kind, namespaced, shortNames } of rows) {
     put.run(clusterId, resource, apiVersion, kind, namespaced ? 1 : 0, JSON.stringify(shortNames))
   }

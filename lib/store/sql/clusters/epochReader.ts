@@ -45,7 +45,7 @@ export function createEpochReader(statements: Statements): EpochReader {
     int64('revision'),
     'FROM change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half) ORDER BY revision DESC LIMIT 1',
     `WITH RECURSIVE half (low, step) AS (
-       SELECT CAST(? AS INTEGER), CAST(? AS INTEGER) UNION ALL
+       SELECT CAST(? AS BIGINT), CAST(? AS BIGINT) UNION ALL
        SELECT low + CASE WHEN step >= ? - low THEN 0
          WHEN (SELECT at_ms FROM change WHERE epoch_id = ? AND revision <= low + step
                ORDER BY revision DESC LIMIT 1) <= ? THEN step ELSE 0 END, step / 2

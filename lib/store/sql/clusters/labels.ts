@@ -26,7 +26,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
   const ids = new Map<string, number>()
   const select = statements.select(int('id'), 'FROM label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
-  const among = statements.select({ id: int, text }, 'FROM label WHERE text IN (SELECT value FROM json_each(?))')
+  const among = statements.select({ id: int, text }, `FROM label WHERE text ${statements.dialect.inTexts}`)
   /** A transaction of another cluster may be adding the same word. */
   function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined

@@ -21,10 +21,7 @@ export function createResourceCursorTable(
 ): ResourceCursorTable {
   const select = statements.select({ resource: text, revision: int64 }, 'FROM resource_cursor WHERE epoch_id = ?')
   const remove = statements.run('DELETE FROM resource_cursor WHERE epoch_id = ? AND resource = ?')
-  const put = statements.run(
-    `INSERT INTO resource_cursor (epoch_id, resource, revision) VALUES (?, ?, ?)
-     ON CONFLICT DO UPDATE SET revision = excluded.revision`,
-  )
+  const put = statements.upsert('resource_cursor', 'epoch_id, resource', 'revision')
 
   function readOf(epochId: number): Map<string, bigint> {
     return new Map(select.all(epochId).map((row) => [row.resource, row.revision]))

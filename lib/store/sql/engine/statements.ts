@@ -1,5 +1,6 @@
 import { columnOf, type RowOf, type Shape, sqlOf } from './columns'
 import type { Database, Row, Statement } from './database'
+import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
 
 export { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, textOf, textOrNull } from './columns'
 export type { Cell, Insert, Row } from './database'
@@ -21,6 +22,7 @@ type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends Query<infer T> ? T[
 export interface Statements {
   /** Whether each statement is a round trip to a server, so that fewer and larger statements are faster. */
   readonly isRemote: boolean
+  readonly dialect: Dialect
   readonly inTurn: Database['inTurn']
   readonly inserter: Database['inserter']
   readonly reading: Database['reading']
@@ -42,6 +44,8 @@ export interface Statements {
   big(sql: string): Statement
   /** For statements that return no rows. */
   run(sql: string): Statement
+  /** Inserts a row, or updates the row with the same key. Binds both comma-separated lists of columns, in order. */
+  upsert(table: string, key: string, others: string): Statement
 }
 
 /** Filters produce only a few distinct statements. The limit is a safeguard. */
@@ -89,6 +93,7 @@ export function createStatements(db: Database): Statements {
 
   return {
     isRemote: db.engine === 'postgresql',
+    dialect: db.engine === 'postgresql' ? postgresDialect : sqliteDialect,
     inTurn: db.inTurn,
     inserter: db.inserter,
     reading: db.reading,
@@ -104,5 +109,10 @@ export function createStatements(db: Database): Statements {
     raw: (sql) => remember(sql, false),
     big: (sql) => remember(sql, true),
     run: (sql) => remember(sql, false),
+    upsert(table, key, others) {
+      const columns = `${key}, ${others}`
+      const update = `ON CONFLICT (${key}) DO UPDATE SET ${others.replace(/\w+/g, '$& = excluded.$&')}`
+      return remember(`INSERT INTO ${table} (${columns}) VALUES (${columns.replace(/\w+/g, '?')}) ${update}`, false)
+    },
   }
 }

@@ -35,7 +35,7 @@ export function chooseRemoved(statements: Statements, run: LinkRun, horizons: re
     return horizon !== null && row.revision <= horizon ? horizon : null
   }
   const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row) !== null))
-  const neighbour = 'SELECT revision FROM change INDEXED BY change_key WHERE key_id = ? AND epoch_id = ?'
+  const neighbour = `SELECT revision FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ?`
   const select = statements.select(
     {
       next: int64.orNull(`(${neighbour} AND revision > ? ORDER BY revision LIMIT 1)`),
@@ -83,7 +83,7 @@ function rowsOf(statements: Statements, run: LinkRun): Candidate[] {
   return statements
     .select(
       columns,
-      `FROM change AS c CROSS JOIN key AS k ON k.id = c.key_id
+      `FROM change AS c ${statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
          AND NOT EXISTS (SELECT 1 FROM late_change AS l
                          WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)

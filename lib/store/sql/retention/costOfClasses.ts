@@ -129,7 +129,7 @@ async function countEvents(
       first: int.orNull('min(c.revision)'),
     },
     `FROM (SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
-     LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`,
+     LEFT JOIN change AS c ${statements.dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`,
   )
   const [asHeartbeats, asEvents] = [limits[0] ?? -1n, limits[CLASS_EVENTS] ?? -1n]
   let oldest: number | null = null
@@ -161,7 +161,8 @@ async function keepInForce(
   tallies: readonly Tally[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const newest = `(SELECT revision FROM change INDEXED BY change_key
+  const { dialect } = statements
+  const newest = `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
     WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
   const bounds = [...new Set(limits.filter((limit) => limit !== null))]
   for (const bound of bounds) {
@@ -173,7 +174,7 @@ async function keepInForce(
         isDelete: flag(`c.op = ${OP_DELETE}`),
       },
       `FROM (SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
-       LEFT JOIN change AS c ON c.epoch_id = ? AND c.key_id = k.id AND c.revision = ${newest}
+       ${dialect.leftLookupJoin('change', 'c', `c.epoch_id = ? AND c.key_id = k.id AND c.revision = ${newest}`)}
        ORDER BY k.id`,
     )
     for (let lastKey = 0; ; ) {

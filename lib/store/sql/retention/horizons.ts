@@ -25,11 +25,7 @@ export function readHorizons(statements: Statements, epochId: number): Horizon[]
 
 export function writeHorizon(statements: Statements, epochId: number, horizon: Horizon): void {
   statements
-    .run(
-      `INSERT INTO horizon (epoch_id, class, revision, at_ms, visited_seq, revisit_seq) VALUES (?, ?, ?, ?, ?, ?)
-       ON CONFLICT DO UPDATE SET revision = excluded.revision, at_ms = excluded.at_ms,
-         visited_seq = excluded.visited_seq, revisit_seq = excluded.revisit_seq`,
-    )
+    .upsert('horizon', 'epoch_id, class', 'revision, at_ms, visited_seq, revisit_seq')
     .run(
       epochId,
       codeOf(classCodes, horizon.class),

@@ -19,11 +19,12 @@ export async function* sampledSizes(
   epochId: number,
   within: { readonly from: bigint; readonly to: bigint },
 ): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
+  const { dialect } = statements
   // Apart: joined, a PostgreSQL that does not know the epoch yet tries each of its changes at each place.
   const following = statements.select(
-    int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS INTEGER)
+    int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS BIGINT)
       ORDER BY revision LIMIT 1)`),
-    `FROM json_each(?) AS place`,
+    `FROM ${dialect.jsonItems} AS place`,
   )
   const select = statements.select(
     {
@@ -33,7 +34,7 @@ export async function* sampledSizes(
     },
     `FROM change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
        LEFT JOIN value AS v ON v.id = c.value_id
-     WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+     WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision ${dialect.inIntegers}`,
   )
   const step = (within.to - within.from) / places + 1n
   for (let from = within.from; from <= within.to; from += step * BigInt(placesAStep)) {

@@ -41,15 +41,13 @@ export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep
 
 export function countPurge(statements: Statements): void {
   statements
-    .run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO UPDATE SET value = upkeep.value + 1')
+    .run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET value = upkeep.value + 1')
     .run(purgesName)
 }
 
 export function createSweepTurns(statements: Statements): SweepTurns {
   const select = statements.select({ turn: counter(turnName), untilMs: counter(untilName) }, '')
-  const upsert = statements.run(
-    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value',
-  )
+  const upsert = statements.upsert('upkeep', 'name', 'value')
   const present = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {
     begin(through, nowMs) {

@@ -100,8 +100,8 @@ function createWholeMarker({ statements, used, newest }: Sweep): (id: number) =>
     int('id'),
     'FROM source WHERE id IS NOT NULL',
     `WITH RECURSIVE source (id) AS (
-       SELECT CAST(? AS INTEGER) UNION SELECT CASE side WHEN 0 THEN v.base_id ELSE v.aid_id END
-       FROM source CROSS JOIN value AS v ON v.id = source.id CROSS JOIN (SELECT 0 AS side UNION ALL SELECT 1) AS sides
+       SELECT CAST(? AS BIGINT) UNION SELECT CASE side WHEN 0 THEN v.base_id ELSE v.aid_id END
+       FROM source ${statements.dialect.lookupJoin('value', 'v', 'v.id = source.id')} CROSS JOIN (SELECT 0 AS side UNION ALL SELECT 1) AS sides
      ) SELECT`,
   )
   return (id) => {
@@ -170,12 +170,13 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
 
 /** Of these values, of their bases, and so on. */
 function basesOf(statements: Statements, ids: readonly number[]): Map<number, number | null> {
+  const { dialect } = statements
   const select = statements.select(
     { id: int, baseId: int.orNull },
     'FROM line',
     `WITH RECURSIVE line (id, base_id) AS (
-       SELECT id, base_id FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
-       UNION SELECT v.id, v.base_id FROM line CROSS JOIN value AS v ON v.id = line.base_id
+       SELECT id, base_id FROM value WHERE id ${dialect.inIntegers}
+       UNION SELECT v.id, v.base_id FROM line ${dialect.lookupJoin('value', 'v', 'v.id = line.base_id')}
      ) SELECT`,
   )
   return new Map(select.all(JSON.stringify(ids)).map(({ id, baseId }) => [id, baseId]))
@@ -211,7 +212,7 @@ function storeAnew(
 
 async function deleteUnused(sweep: Sweep): Promise<{ bytes: number }> {
   const { statements, used, write, newest, pause, signal } = sweep
-  const remove = statements.run('DELETE FROM value WHERE id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))')
+  const remove = statements.run(`DELETE FROM value WHERE id ${statements.dialect.inIntegers}`)
   let bytes = 0
   await eachValue(sweep, columnOf({ id: int, length: int('length(bytes)') }), async (rows) => {
     const unused = rows.filter(({ id }) => !used.has(id) && id < newest)

@@ -96,16 +96,17 @@ export function thinRun(
 
 /** The removed ones come ascending within each key, and are deleted already. */
 function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRemove[]): ThinnedKey[] {
+  const { dialect } = statements
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
   for (const { keyId, revision } of all) byKey.get(keyId)?.push(revision)
-  const own = 'SELECT revision FROM change INDEXED BY change_key WHERE key_id = k.id AND epoch_id = ?'
+  const own = `SELECT revision FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?`
   const select = statements.select(
     {
       key: blob('k.key'),
       revision: int64.orNull('c.revision'),
       newest: int64.orNull(`(${own} ORDER BY revision DESC LIMIT 1)`),
     },
-    `FROM key AS k LEFT JOIN change AS c INDEXED BY change_key ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
+    `FROM key AS k LEFT JOIN change AS c ${dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
        AND c.revision <= (${own} AND revision > ? ORDER BY revision LIMIT 1)
      WHERE k.id = ? ORDER BY c.revision`,
   )
@@ -132,15 +133,16 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
 
 /** Nothing of them is left in the epoch; a key itself goes when no other epoch has it. */
 function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, keys: readonly ThinnedKey[]): void {
+  const { dialect } = statements
   if (keys.length === 0) return
-  const among = 'IN (SELECT CAST(value AS INTEGER) FROM json_each(?))'
+  const among = `${dialect.inIntegers}`
   // Its number must not come back for another key while somebody remembers it: the newest stays.
   const unused = statements
     .select(
       { id: int, key: blob },
       `FROM key AS k WHERE id ${among}
          AND id < (SELECT max(id) FROM key)
-         AND (SELECT min(epoch_id) FROM change INDEXED BY change_key WHERE key_id = k.id) IS NULL`,
+         AND (SELECT min(epoch_id) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id) IS NULL`,
     )
     .all(JSON.stringify(keys.map(({ keyId }) => keyId)))
   const ids = JSON.stringify(unused.map(({ id }) => id))

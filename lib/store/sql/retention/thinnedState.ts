@@ -41,7 +41,7 @@ export function createThinnedState(statements: Statements): ThinnedState {
   const keyOf = statements.select({ id: int, resourceId: int.orNull }, 'FROM key WHERE cluster_id = ? AND key = ?')
   const following = statements.select(
     int('significance'),
-    `FROM change INDEXED BY change_key
+    `FROM change ${statements.dialect.indexedBy('change_key')}
      WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`,
   )
   const horizonOfClass = statements.select(int64('revision'), 'FROM horizon WHERE epoch_id = ? AND class = ?')

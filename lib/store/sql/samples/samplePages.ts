@@ -62,10 +62,7 @@ export function createSamplePages(statements: Statements): SamplePages {
     { fromMs: int, samples: blob },
     'FROM sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms',
   )
-  const write = statements.run(
-    `INSERT INTO sample_page (series_id, level, from_ms, samples) VALUES (?, ?, ?, ?)
-     ON CONFLICT DO UPDATE SET samples = excluded.samples`,
-  )
+  const write = statements.upsert('sample_page', 'series_id, level, from_ms', 'samples')
   const firstPage = statements.select(int.orNull('min(from_ms)'), 'FROM sample_page WHERE series_id = ? AND level = ?')
 
   const loose = ([seriesId, level, fromMs, toMs]: SampleRange): Query<SampleRow> =>
@@ -126,7 +123,7 @@ export function createSamplePages(statements: Statements): SamplePages {
       return isPacked
     },
     drop(seriesIds, level, beforeMs, afterMs) {
-      const [among, ids] = ['series_id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))', JSON.stringify(seriesIds)]
+      const [among, ids] = [`series_id ${statements.dialect.inIntegers}`, JSON.stringify(seriesIds)]
       const ofRows = statements.run(`DELETE FROM ${looseRows(level)} ${among} AND t_ms < ? AND t_ms > ?`)
       const ofPages = statements.run(
         `DELETE FROM sample_page WHERE ${among} AND level = ? AND from_ms <= ? AND from_ms > ?`,

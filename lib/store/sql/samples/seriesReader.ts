@@ -34,10 +34,7 @@ const seriesColumns = { id: int, kind: code(kindCodes), labels: text, bounds: te
 type Series = RowOf<typeof seriesColumns>
 
 export function createSeriesReader(statements: Statements): SeriesReader {
-  const marked = statements.select(
-    { name: text, value: int },
-    'FROM upkeep WHERE name IN (SELECT value FROM json_each(?))',
-  )
+  const marked = statements.select({ name: text, value: int }, `FROM upkeep WHERE name ${statements.dialect.inTexts}`)
   const ofMetric = statements.select(seriesColumns, 'FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
   /** What each level holds: [from, to), its start on a whole bucket of the next coarser one. */

@@ -25,10 +25,11 @@ export function createValueAt(parts: {
   thinned: ThinnedState
 }): RecordReader['valueAt'] {
   const { statements, words, values, thinned } = parts
+  const { dialect } = statements
   // The key's id first: joined with the key, PostgreSQL reads and sorts all of its changes.
   const select = statements.select(
     changeColumns,
-    `FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+    `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id ${ofEpoch})
        AND c.revision <= (SELECT min(?, cursor_revision) ${ofEpoch})
      ORDER BY c.revision DESC LIMIT 1`,

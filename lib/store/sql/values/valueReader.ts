@@ -29,19 +29,19 @@ const linkColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, a
 type Link = RowOf<typeof linkColumns>
 
 export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
+  const { dialect } = statements
   const cache = createBoundedCache<number, StoredValue>(cacheBytes)
   const select = statements.select(linkColumns, 'FROM value WHERE id = ?')
   const small = `FROM value WHERE length(bytes) <= ${fetchedBytes}`
-  const own = () =>
-    statements.select(linkColumns, `${small} AND id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`)
+  const own = () => statements.select(linkColumns, `${small} AND id ${dialect.inIntegers}`)
   /** Values and all their sources. Only PostgreSQL accepts this statement, so it is prepared on demand. */
   const closure = () =>
     statements.select(
       linkColumns,
       `${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`,
       `WITH RECURSIVE source (id) AS (
-         SELECT CAST(value AS INTEGER) FROM json_each(?) UNION
-         SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source CROSS JOIN value AS v ON v.id = source.id
+         SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} UNION
+         SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source ${dialect.lookupJoin('value', 'v', 'v.id = source.id')}
        ) SELECT`,
     )
 

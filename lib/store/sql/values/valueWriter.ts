@@ -97,7 +97,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const insert = statements.inserter(valueRows)
   const among = statements.select(
     { hash: int64, id: int },
-    `FROM value WHERE lookup = 1 AND hash IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
+    `FROM value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers}
      ORDER BY id DESC`,
   )
   const numbers = createNumbers(statements, 'value')

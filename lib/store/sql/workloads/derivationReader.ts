@@ -37,6 +37,7 @@ export function createDerivationReader(parts: {
   values: ValueReader
 }): Reads {
   const { statements, labels, values } = parts
+  const { dialect } = statements
   const resources = createResourceIds(statements)
   const resourceOfPrefix = new Map<string, string>()
   const objectColumns = {
@@ -170,9 +171,9 @@ export function createDerivationReader(parts: {
   }
 
   /** Whatever else it selects, `c` is the change and `k` its key; bound by the two lists of {@link wantedIds}. */
-  const wantedRows = `k.resource_id IN (SELECT CAST(value AS INTEGER) FROM json_each(?))
+  const wantedRows = `k.resource_id ${dialect.inIntegers}
     AND (c.significance < ${FIRST_MEANINGLESS} OR c.op = ${OP_DELETE}
-         OR k.resource_id IN (SELECT CAST(value AS INTEGER) FROM json_each(?)))`
+         OR k.resource_id ${dialect.inIntegers})`
 
   function wantedIds(filter: ObjectFilter): [all: string, noisy: string] {
     const wanted = resources.of(filter)
@@ -196,21 +197,21 @@ export function createDerivationReader(parts: {
       .select(
         int64.orNull('min(l.revision)'),
         `FROM late_change AS l
-         CROSS JOIN change AS c ON c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal
-         CROSS JOIN key AS k ON k.id = c.key_id
+         ${dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')}
+         ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE l.epoch_id = ? AND l.seq > ? AND ((${wantedRows}) OR EXISTS (
            SELECT 1 FROM gap AS g WHERE g.epoch_id = l.epoch_id AND g.from_revision > l.revision
-             AND g.from_revision IN (SELECT CAST(value AS INTEGER) FROM json_each(?)) AND NOT EXISTS (
+             AND g.from_revision ${dialect.inIntegers} AND NOT EXISTS (
              SELECT 1 FROM change AS n
              WHERE n.epoch_id = l.epoch_id AND n.revision > l.revision AND n.revision < g.from_revision)))`,
       )
       .get(epochId, seq, ...wantedIds(filter), starts)
     const gap = statements
       .select(
-        int64.orNull(`min(CAST(json_extract(body, '$.from') AS INTEGER))`),
+        int64.orNull(`min(CAST(${dialect.jsonField('body', 'from')} AS BIGINT))`),
         `FROM chain_link
          WHERE cluster_id = ? AND seq > ? AND epoch_id = ? AND kind = ?
-           AND CAST(json_extract(body, '$.from') AS INTEGER) IN (SELECT CAST(value AS INTEGER) FROM json_each(?))`,
+           AND CAST(${dialect.jsonField('body', 'from')} AS BIGINT) ${dialect.inIntegers}`,
       )
       .get(cluster.id, seq, epochId, codeOf(linkCodes, 'gap'), starts)
     const found = [row, gap].flatMap((one) => one ?? [])
@@ -318,7 +319,7 @@ export function createDerivationReader(parts: {
       const keys = statements.select(int('id'), 'FROM key WHERE cluster_id = ? AND resource_id = ?')
       const newest = statements.select(
         objectColumns,
-        `FROM change AS c INDEXED BY change_key CROSS JOIN key AS k ON k.id = c.key_id
+        `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`,
       )
       for (const { id } of resources.of(filter)) {
@@ -336,7 +337,7 @@ export function createDerivationReader(parts: {
       const [all, noisy] = wantedIds(filter)
       const select = statements.select(
         objectColumns,
-        `FROM change AS c CROSS JOIN key AS k ON k.id = c.key_id
+        `FROM change AS c ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE c.epoch_id = ? AND c.revision > ? AND c.revision <= ?
            AND ${wantedRows}
          ORDER BY c.revision, c.ordinal LIMIT ?`,

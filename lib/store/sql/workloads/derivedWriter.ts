@@ -20,19 +20,19 @@ export function writeDerivedInTransaction(
   owners.check(batch.cluster.id, batch.ownership)
   const epochId = epochIdOf(statements, batch.cluster.id, batch.epoch)
 
-  const track = statements.run(
-    `INSERT INTO workload (epoch_id, role, key_id, kind_id, group_id, first_revision, ended_revision)
-     VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET kind_id = excluded.kind_id, group_id = excluded.group_id,
-       first_revision = excluded.first_revision, ended_revision = excluded.ended_revision`,
+  const track = statements.upsert(
+    'workload',
+    'epoch_id, role, key_id',
+    'kind_id, group_id, first_revision, ended_revision',
   )
   for (const one of batch.tracked) {
     const [kind, group] = [labels.idOf(one.kind), labels.idOf(one.group)]
     track.run(epochId, codeOf(roleCodes, one.role), one.keyId, kind, group, one.firstRevision, one.endedRevision)
   }
-  const step = statements.run(
-    `INSERT OR REPLACE INTO workload_step (key_id, epoch_id, revision, at_ms, status, since, generation, observed,
-       desired, current, updated, ready, available, reason_id)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+  const step = statements.upsert(
+    'workload_step',
+    'key_id, epoch_id, revision',
+    'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id',
   )
   for (const one of batch.steps) {
     step.run(
@@ -52,9 +52,7 @@ export function writeDerivedInTransaction(
       labels.idOf(one.reason),
     )
   }
-  const insight = statements.run(
-    'INSERT OR REPLACE INTO workload_insight (key_id, epoch_id, revision, insights) VALUES (?, ?, ?, ?)',
-  )
+  const insight = statements.upsert('workload_insight', 'key_id, epoch_id, revision', 'insights')
   const before = statements.select(
     text.orNull('insights'),
     `FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
@@ -67,18 +65,19 @@ export function writeDerivedInTransaction(
     if (isIdle) unsay.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))
   }
-  const podStep = statements.run(
-    `INSERT OR REPLACE INTO pod_step (key_id, epoch_id, revision, at_ms, phase, status, restarts, reason_id)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+  const podStep = statements.upsert(
+    'pod_step',
+    'key_id, epoch_id, revision',
+    'at_ms, phase, status, restarts, reason_id',
   )
   for (const one of batch.podSteps) {
     const [phase, status] = [codeOf(podPhaseCodes, one.phase), codeOf(stepStatusCodes, one.status)]
     podStep.run(one.keyId, epochId, one.revision, one.atMs, phase, status, one.restarts, labels.idOf(one.reason))
   }
-  const rollout = statements.run(
-    `INSERT OR REPLACE INTO rollout (key_id, epoch_id, from_revision, generation, started_ms, cause, outcome,
-       ended_revision, ended_ms, converged_ms, replaced, template, failures, replaced_at)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+  const rollout = statements.upsert(
+    'rollout',
+    'key_id, epoch_id, from_revision',
+    'generation, started_ms, cause, outcome, ended_revision, ended_ms, converged_ms, replaced, template, failures, replaced_at',
   )
   for (const one of batch.rollouts) {
     rollout.run(
@@ -98,20 +97,16 @@ export function writeDerivedInTransaction(
       textOfReplaced(one.replacedAt),
     )
   }
-  const owned = statements.run(
-    `INSERT OR REPLACE INTO owned_object (owner_id, epoch_id, key_id, from_revision, from_ms, to_revision, to_ms, node_id)
-     VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+  const owned = statements.upsert(
+    'owned_object',
+    'owner_id, epoch_id, key_id, from_revision',
+    'from_ms, to_revision, to_ms, node_id',
   )
   for (const one of batch.owned) {
     const { ownerId, keyId, fromRevision, fromMs, toRevision, toMs } = one
     owned.run(ownerId, epochId, keyId, fromRevision, fromMs, toRevision, toMs, labels.idOf(one.node))
   }
-  statements
-    .run(
-      `INSERT INTO derivation (epoch_id, through, late_seq) VALUES (?, ?, ?)
-       ON CONFLICT DO UPDATE SET through = excluded.through, late_seq = excluded.late_seq`,
-    )
-    .run(epochId, batch.through, batch.chainSeq)
+  statements.upsert('derivation', 'epoch_id', 'through, late_seq').run(epochId, batch.through, batch.chainSeq)
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
   if (rows.some((list) => list.length > 0))
     pulses.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)

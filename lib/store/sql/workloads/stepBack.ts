@@ -91,8 +91,12 @@ function reviveWorkloads(statements: Statements, epochId: number, through: bigin
         isGone: flag('s.status = @gone'),
       },
       `FROM workload AS w
-       LEFT JOIN workload_step AS s ON s.key_id = w.key_id AND s.epoch_id = w.epoch_id
-         AND s.revision = (SELECT max(revision) FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id)
+       ${statements.dialect.leftLookupJoin(
+         'workload_step',
+         's',
+         `s.key_id = w.key_id AND s.epoch_id = w.epoch_id
+         AND s.revision = (SELECT max(revision) FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id)`,
+       )}
        WHERE w.epoch_id = @epochId AND w.first_revision > @through`,
     )
     .all({ epochId, through, gone: codeOf(stepStatusCodes, 'gone') })

@@ -38,6 +38,7 @@ export function createWorkloadReader(parts: {
   values: ValueReader
 }): WorkloadReader {
   const { statements, labels, values } = parts
+  const { dialect } = statements
   const keyName = keyNameColumns(labels)
   const keyById = statements.select(keyName, 'FROM key AS k WHERE k.id = ?')
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
@@ -99,10 +100,14 @@ export function createWorkloadReader(parts: {
           group: labelOf('w.group_id'),
           step: stepColumns(labels, insightsAt('w.key_id', 'w.epoch_id')),
         },
-        `FROM workload AS w CROSS JOIN key AS k ON k.id = w.key_id
-         CROSS JOIN workload_step AS s ON s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision =
+        `FROM workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
+         ${dialect.lookupJoin(
+           'workload_step',
+           's',
+           `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision =
            (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= ?
-            ORDER BY revision DESC LIMIT 1)
+            ORDER BY revision DESC LIMIT 1)`,
+         )}
          WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND (w.ended_revision IS NULL OR w.ended_revision > ?)
            AND s.status < ${FIRST_NO_STATUS}
          ORDER BY w.key_id LIMIT ${perTurn}`,
@@ -138,14 +143,14 @@ export function createWorkloadReader(parts: {
       const samples = statements.select(
         { groupId: int('one.group_id'), sample: keyName },
         `FROM
-           (SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w CROSS JOIN key AS own ON own.id = w.key_id
+           (SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
             WHERE w.epoch_id = ? AND w.role = 0 AND w.kind_id = ? ${groupId === null ? '' : 'AND w.group_id = ?'}
             GROUP BY w.group_id, own.resource_id) AS one
-         CROSS JOIN key AS k ON k.id = one.key_id`,
+         ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`,
       )
       const exact = statements.select(
         keyName,
-        `FROM key AS k CROSS JOIN workload AS w ON w.key_id = k.id AND w.epoch_id = ? AND w.role = 0
+        `FROM key AS k ${dialect.lookupJoin('workload', 'w', 'w.key_id = k.id AND w.epoch_id = ? AND w.role = 0')}
          WHERE k.cluster_id = ? AND k.key = ?`,
       )
       for (const row of samples.all(epochId, kindId, ...(groupId === null ? [] : [groupId]))) {
@@ -176,7 +181,7 @@ export function createWorkloadReader(parts: {
       const workloads = statements
         .select(
           { kind: labelOf('w.kind_id'), keyName },
-          `FROM workload AS w CROSS JOIN key AS k ON k.id = w.key_id
+          `FROM workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
            WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`,
         )
         .all(epochId, codeOf(roleCodes, role), from)
@@ -248,7 +253,7 @@ export function createWorkloadReader(parts: {
       )
       const newest = statements.select(
         versionColumns,
-        `FROM change AS c INDEXED BY change_key
+        `FROM change AS c ${dialect.indexedBy('change_key')}
          WHERE key_id = ? AND epoch_id = ? AND revision >= ? AND revision <= ? AND op <> ${OP_DELETE}
          ORDER BY revision DESC LIMIT 1`,
       )

@@ -1,7 +1,4 @@
-/**
- * The store's SQL is SQLite's. This is how it reads in PostgreSQL: each difference between the two stands here, or is a
- * function that the migration makes (`instr`, `max` of two).
- */
+/** Numbers the placeholders of a statement. Other differences between the engines belong in `../dialect.ts`. */
 
 export interface Translated {
   readonly sql: string
@@ -18,34 +15,12 @@ export interface TableShape {
   readonly primaryKey: readonly string[]
 }
 
-/** `text_of` is slow, and needed only for bytes that are no ASCII: those stand behind a backslash here. */
-function textOf(bytes: string): string {
-  const escaped = `encode(${bytes}, 'escape')`
-  return `(CASE WHEN strpos(${escaped}, '\\') = 0 THEN ${escaped} ELSE text_of(${bytes}) END) COLLATE "C"`
-}
-
-/**
- * A search of many keys for a part of them: quicker than to make each a text. Bytes that are no ASCII stand as digits on both
- * sides, so what it finds may lack the part; who searches looks again.
- */
-const literally = [
-  ['\\', '\\\\'],
-  ['%', '\\%'],
-  ['_', '\\_'],
-].reduce((sql, [from, to]) => `replace(${sql}, '${from}', '${to}')`, `encode(convert_to(?, 'UTF8'), 'escape')`)
-const keyMayHold = `encode(k.key, 'escape') COLLATE "C" ILIKE (SELECT '%' || ${literally} || '%')`
-
+/** For the statements that do not use `Dialect` yet, and for Prisma's. */
 const rules: readonly (readonly [from: RegExp, to: string])[] = [
-  [/\binstr\(lower\(CAST\(k\.key AS TEXT\)\), \?\) > 0/g, keyMayHold],
-  // PostgreSQL chooses its index by itself.
-  [/\b(NOT INDEXED|INDEXED BY \w+)/g, ''],
   // As an array each item is looked up in the index, however few rows the planner expects.
   [/(?<!NOT )\bIN \(SELECT ((?:(?!SELECT).)+?) FROM json_each\(\?\)\)/g, '= ANY (ARRAY(SELECT $1 FROM json_items(?)))'],
   [/\bjson_each\(/g, 'json_items('],
   [/\bjson_extract\(/g, 'json_field('],
-  [/\bAS INTEGER\)/g, 'AS BIGINT)'],
-  // A key's bytes; whatever else becomes text is a number. Capitals are those of ASCII.
-  [/\bCAST\(((?:k\.)?key|substr\(.+?\)) AS TEXT\)/g, textOf('$1')],
   [/\bIN \(\)/g, 'IN (NULL)'],
   // -1 is no limit.
   [/\bLIMIT \? OFFSET/g, 'LIMIT nullif(?, -1) OFFSET'],
@@ -61,38 +36,13 @@ export function translate(written: string, shapeOf: (table: string) => TableShap
   const plain = rules.reduce((sql, [from, to]) => sql.replace(from, to), written)
   const names: string[] = []
   let places = 0
-  const sql = withConflicts(withLookups(plain), shapeOf).replace(placeholders, (found) => {
+  const sql = withConflicts(plain, shapeOf).replace(placeholders, (found) => {
     if (found === '?') return `$${++places}`
     if (!found.startsWith('@')) return found
     if (!names.includes(found.slice(1))) names.push(found.slice(1))
     return `$${names.indexOf(found.slice(1)) + 1}`
   })
   return { sql, names: names.length === 0 ? null : names, places: names.length === 0 ? places : names.length }
-}
-
-/**
- * SQLite's `CROSS JOIN … ON` looks rows up for each row on its left, by that condition alone. PostgreSQL may turn a join
- * around, or try a subquery in its condition on each version of a key; a lateral subquery with an offset it leaves as it is.
- */
-function withLookups(sql: string): string {
-  const join = /\b(CROSS|LEFT) JOIN (\w+)(?: AS (\w+))?\s+ON\b/.exec(sql)
-  if (join === null) return sql
-  const [head, kind, table, alias = table] = join
-  const rest = sql.slice(join.index + head.length)
-  const condition = rest.slice(0, endOfCondition(rest))
-  const lateral = `JOIN LATERAL (SELECT * FROM ${table} AS ${alias} WHERE${condition} OFFSET 0) AS ${alias} ON true `
-  const left = condition.includes('SELECT') ? `LEFT ${lateral}` : head + condition
-  return sql.slice(0, join.index) + (kind === 'CROSS' ? lateral : left) + withLookups(rest.slice(condition.length))
-}
-
-function endOfCondition(sql: string): number {
-  let depth = 0
-  for (const { 0: token, index } of sql.matchAll(/[()]|\b(?:CROSS|LEFT|JOIN|WHERE|GROUP|ORDER|LIMIT|UNION)\b/g)) {
-    if (token === '(') depth++
-    else if (depth === 0) return index
-    else if (token === ')') depth--
-  }
-  return sql.length
 }
 
 /** PostgreSQL wants to know which columns a conflict is about: those of the primary key. */

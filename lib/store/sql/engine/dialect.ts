@@ -1,0 +1,65 @@
+/** The SQL fragments that differ between the engines. All other SQL of the store is accepted by both. */
+export interface Dialect {
+  /** Follows a table name, and makes SQLite use that index. */
+  indexedBy(index: string): string
+  /** Follows an expression, and tests it against a JSON array of integers. Binds the array. */
+  readonly inIntegers: string
+  /** Like {@link inIntegers}, for a JSON array of strings. */
+  readonly inTexts: string
+  /** Like {@link inIntegers}, but with the integers written out, so that the planner sees them. They can be none. */
+  inLiterals(integers: readonly number[]): string
+  /** A table with one `value` for each item of a JSON array. Binds the array. */
+  readonly jsonItems: string
+  /** A top-level field of a JSON document. */
+  jsonField(document: string, field: string): string
+  /** Looks up rows of `table` for each row on the left. The planner cannot reverse the join. */
+  lookupJoin(table: string, alias: string, on: string, index?: string): string
+  /** Like {@link lookupJoin}, but keeps the rows that have no match. */
+  leftLookupJoin(table: string, alias: string, on: string, index?: string): string
+  /** Converts bytes to text. They need not be valid UTF-8. */
+  textOf(bytes: string): string
+  /** Searches bytes for a lowercase text, ignoring ASCII case. Binds the text. False positives are possible. */
+  mayContain(bytes: string): string
+}
+
+const indexedBy = (index?: string) => (index === undefined ? '' : `INDEXED BY ${index}`)
+
+export const sqliteDialect: Dialect = {
+  indexedBy,
+  inIntegers: 'IN (SELECT CAST(value AS BIGINT) FROM json_each(?))',
+  inTexts: 'IN (SELECT value FROM json_each(?))',
+  inLiterals: (integers) => `IN (${integers.join(', ')})`,
+  jsonItems: 'json_each(?)',
+  jsonField: (document, field) => `json_extract(${document}, '$.${field}')`,
+  lookupJoin: (table, alias, on, index) => `CROSS JOIN ${table} AS ${alias} ${indexedBy(index)} ON ${on}`,
+  leftLookupJoin: (table, alias, on, index) => `LEFT JOIN ${table} AS ${alias} ${indexedBy(index)} ON ${on}`,
+  textOf: (bytes) => `CAST(${bytes} AS TEXT)`,
+  mayContain: (bytes) => `instr(lower(CAST(${bytes} AS TEXT)), ?) > 0`,
+}
+
+/** Without the offset, the planner may reverse the join, or run a subquery of the condition for every version of a key. */
+const lateral = (table: string, alias: string, on: string) =>
+  `JOIN LATERAL (SELECT * FROM ${table} AS ${alias} WHERE ${on} OFFSET 0) AS ${alias} ON true`
+const escaped = (bytes: string) => `encode(${bytes}, 'escape')`
+const likeLiteral = ['\\', '%', '_'].reduce(
+  (sql, special) => `replace(${sql}, '${special}', '\\${special}')`,
+  escaped("convert_to(?, 'UTF8')"),
+)
+
+/** The migrations create the functions that are not built in. */
+export const postgresDialect: Dialect = {
+  indexedBy: () => '',
+  // With an array, each item is looked up in the index, however few rows the planner expects.
+  inIntegers: '= ANY (ARRAY(SELECT CAST(value AS BIGINT) FROM json_items(?)))',
+  inTexts: '= ANY (ARRAY(SELECT value FROM json_items(?)))',
+  inLiterals: (integers) => `IN (${integers.join(', ') || 'NULL'})`,
+  jsonItems: 'json_items(?)',
+  jsonField: (document, field) => `json_field(${document}, '$.${field}')`,
+  lookupJoin: lateral,
+  leftLookupJoin: (table, alias, on) => `LEFT ${lateral(table, alias, on)}`,
+  // `text_of` is slow, and only needed for bytes that are escaped with a backslash.
+  textOf: (bytes) =>
+    `(CASE WHEN strpos(${escaped(bytes)}, '\\') = 0 THEN ${escaped(bytes)} ELSE text_of(${bytes}) END) COLLATE "C"`,
+  // This is faster than converting each key to text. The digits of an escaped byte can match by accident.
+  mayContain: (bytes) => `${escaped(bytes)} COLLATE "C" ILIKE (SELECT '%' || ${likeLiteral} || '%')`,
+}
