@@ -1,5 +1,6 @@
 import type { Attribution, AuditStore, StoredRequest } from '../../audit'
 import { certaintyCodes, codeOf } from '../../codes'
+import { findEpochId } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { matchColumns, type PageReader, whoText } from './pages'
@@ -59,11 +60,9 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     async openPages(cluster, { before, limit }) {
       const { lastMs, id } = before ?? { lastMs: Number.MAX_SAFE_INTEGER, id: 0 }
       return statements
-        .select(
-          { id: int, firstMs: int, lastMs: int, requests: int },
-          `FROM audit_page
-           WHERE cluster_id = ? AND joined = false AND (last_ms, id) < (?, ?) ORDER BY last_ms DESC, id DESC LIMIT ?`,
-        )
+        .select({ id: int, firstMs: int, lastMs: int, requests: int })
+        .from(`audit_page
+           WHERE cluster_id = ? AND joined = false AND (last_ms, id) < (?, ?) ORDER BY last_ms DESC, id DESC LIMIT ?`)
         .all(cluster.id, lastMs, id, limit)
     },
     async closePages(pages) {
@@ -73,24 +72,17 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     },
     async requestsWithin(cluster, { fromMs, toMs }) {
       const rows = statements
-        .select(
-          { id: int },
-          'FROM audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL',
-        )
+        .select({ id: int })
+        .from('audit_page WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND packed IS NOT NULL')
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs) + longestWriteMs)
       const found = await requestsOf(rows)
       return found.filter(({ request }) => request.atMs <= toMs && request.atMs + request.tookMs >= fromMs)
     },
     async saveAttributions(cluster, epoch, attributions) {
-      const epochId = statements
-        .select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?')
-        .get(cluster.id, epoch)
+      const epochId = findEpochId(statements, cluster.id, epoch)
       if (epochId === undefined) return
-      const select = statements.select(
-        { revision: int64, ...matchColumns },
-        `FROM audit_match
-         WHERE epoch_id = ? AND revision ${dialect.inIntegers}`,
-      )
+      const select = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
+         WHERE epoch_id = ? AND revision ${dialect.inIntegers}`)
       for (let from = 0; from < attributions.length; from += rowsPerTransaction) {
         const part = attributions.slice(from, from + rowsPerTransaction)
         const rows = select.all(epochId, JSON.stringify(part.map(({ revision }) => String(revision))))

@@ -18,18 +18,15 @@ export function createAuditReader(statements: Statements): AuditReader {
         statements
           .select(
             optional({ requests: int('sum(requests)'), firstMs: int('min(first_ms)'), lastMs: int('max(last_ms)') }),
-            'FROM audit_page WHERE cluster_id = ? AND packed IS NOT NULL',
           )
+          .from('audit_page WHERE cluster_id = ? AND packed IS NOT NULL')
           .get(cluster.id) ?? null
       )
     },
     async authorsOf(cluster, revisions) {
-      const find = statements.select(
-        { revision: int64, ...matchColumns },
-        `FROM audit_match
+      const find = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
          WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
-           AND revision ${statements.dialect.inIntegers}`,
-      )
+           AND revision ${statements.dialect.inIntegers}`)
       // Together: each question is a way to a server.
       const matches = new Map(
         [...new Set(revisions.map(({ epoch }) => epoch))].flatMap((epoch) => {
@@ -51,12 +48,10 @@ export function createAuditReader(statements: Statements): AuditReader {
     async notableRequests(cluster, { kind, fromMs, toMs, limit, before }) {
       const { atMs, page, place } = before ?? { atMs: toMs, page: Number.MAX_SAFE_INTEGER, place: 0 }
       const rows = statements
-        .select(
-          { atMs: int, page: int('page_id'), place: int },
-          `FROM audit_notable
+        .select({ atMs: int, page: int('page_id'), place: int })
+        .from(`audit_notable
            WHERE cluster_id = ? AND kind = ? AND at_ms >= ? AND (at_ms, page_id, place) < (?, ?, ?)
-           ORDER BY at_ms DESC, page_id DESC, place DESC LIMIT ?`,
-        )
+           ORDER BY at_ms DESC, page_id DESC, place DESC LIMIT ?`)
         .all(cluster.id, notableKinds.indexOf(kind), fromMs, atMs, page, place, limit)
       return rows.flatMap((row) => {
         const request = pageOf(row.page)[row.place]
@@ -66,25 +61,24 @@ export function createAuditReader(statements: Statements): AuditReader {
     async clientLoads(cluster, fromMs, toMs) {
       const [from, to] = [Math.floor(fromMs / minuteMs), Math.floor(toMs / minuteMs)]
       const totals = statements
-        .select(
-          {
-            clientId: int('l.client_id'),
-            client: text('w.text'),
-            requests: int('sum(l.requests)'),
-            failed: int('sum(l.failed)'),
-            tookMs: int('sum(l.took_ms)'),
-          },
-          `FROM audit_load AS l
+        .select({
+          clientId: int('l.client_id'),
+          client: text('w.text'),
+          requests: int('sum(l.requests)'),
+          failed: int('sum(l.failed)'),
+          tookMs: int('sum(l.took_ms)'),
+        })
+        .from(`audit_load AS l
            JOIN audit_word AS w ON w.id = l.client_id
            WHERE l.cluster_id = ? AND l.minute >= ? AND l.minute <= ?
-           GROUP BY l.client_id, w.text ORDER BY sum(l.requests) DESC LIMIT ${maxClientLoads}`,
-        )
+           GROUP BY l.client_id, w.text ORDER BY sum(l.requests) DESC LIMIT ${maxClientLoads}`)
         .all(cluster.id, from, to)
-      const minutes = statements.select(
-        mapped({ minute: int, requests: int }, ({ minute, requests }) => [minute * minuteMs, requests] as const),
-        `FROM audit_load
-         WHERE cluster_id = ? AND minute >= ? AND minute <= ? AND client_id = ? ORDER BY minute`,
-      )
+      const minutes = statements
+        .select(
+          mapped({ minute: int, requests: int }, ({ minute, requests }) => [minute * minuteMs, requests] as const),
+        )
+        .from(`audit_load
+         WHERE cluster_id = ? AND minute >= ? AND minute <= ? AND client_id = ? ORDER BY minute`)
       return totals.map(({ clientId, client, ...sums }, at) => ({
         ...clientOf(client),
         ...sums,
@@ -92,11 +86,18 @@ export function createAuditReader(statements: Statements): AuditReader {
       }))
     },
     async verifyAudit(cluster) {
-      const select = statements.select(
-        { seq: int, firstMs: int, lastMs: int, content: blob, hash: blob, ids: blob.orNull, packed: blob.orNull },
-        `FROM audit_page
-         WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesATurn}`,
-      )
+      const select = statements
+        .select({
+          seq: int,
+          firstMs: int,
+          lastMs: int,
+          content: blob,
+          hash: blob,
+          ids: blob.orNull,
+          packed: blob.orNull,
+        })
+        .from(`audit_page
+         WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesATurn}`)
       let [head, seq]: [Uint8Array, number] = [firstHash, 0]
       const answer = (firstBad: number | null) => ({
         pages: seq,

@@ -43,7 +43,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const at = words.get(text)
     if (at !== undefined) return at
     const crc = crc32(text)
-    const stored = statements.select(int('id'), 'FROM audit_word WHERE crc = ? AND text = ?').get(crc, text)
+    const stored = statements.select(int('id')).from('audit_word WHERE crc = ? AND text = ?').get(crc, text)
     const insert = statements.run('INSERT INTO audit_word (crc, text) VALUES (?, ?)')
     const id = stored ?? Number(insert.run(crc, text).lastInsertRowid)
     if (words.size >= keptWords) words.clear()
@@ -54,7 +54,8 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   function appendPage(cluster: ClusterRef, requests: readonly AuditRequest[]): void {
     const [firstMs, lastMs] = [endOf(requests[0] as AuditRequest), endOf(requests.at(-1) as AuditRequest)]
     const before = statements
-      .select({ seq: int, hash: blob }, 'FROM audit_page WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
+      .select({ seq: int, hash: blob })
+      .from('audit_page WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
       .get(cluster.id)
     const seq = (before?.seq ?? 0) + 1
     const { ids, packed } = packRequests(requests, firstMs)
@@ -122,8 +123,8 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     ...createAttributionWriter({ statements, write, wordId, pageOf: (id) => pageOf(id) }),
     drop: async (cluster, beforeMs) =>
       write(() => {
-        const old = 'FROM audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
-        const pages = statements.select(int('id'), old).all(cluster.id, beforeMs)
+        const old = 'audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
+        const pages = statements.select(int('id')).from(old).all(cluster.id, beforeMs)
         for (const id of pages) {
           statements.run('DELETE FROM audit_match WHERE page_id = ?').run(id)
           statements.run('UPDATE audit_page SET ids = NULL, packed = NULL, joined = true WHERE id = ?').run(id)
@@ -168,11 +169,9 @@ class KnownIds {
 
   #within(cluster: ClusterRef, fromMs: number, toMs: number): ReadonlySet<string>[] {
     const rows = this.#statements
-      .select(
-        int('id'),
-        `FROM audit_page
-         WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND ids IS NOT NULL ORDER BY last_ms`,
-      )
+      .select(int('id'))
+      .from(`audit_page
+         WHERE cluster_id = ? AND last_ms >= ? AND first_ms <= ? AND ids IS NOT NULL ORDER BY last_ms`)
       .all(cluster.id, fromMs, toMs)
     return rows.map((id) => this.#identitiesOf(id))
   }

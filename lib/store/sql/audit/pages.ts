@@ -8,7 +8,8 @@ import type { Statements } from '../engine/statements'
 /** Empty where retention has removed it. */
 function readPage(statements: Statements, pageId: number): AuditRequest[] {
   const row = statements
-    .select({ ids: blob.orNull, packed: blob.orNull, firstMs: int }, 'FROM audit_page WHERE id = ?')
+    .select({ ids: blob.orNull, packed: blob.orNull, firstMs: int })
+    .from('audit_page WHERE id = ?')
     .get(pageId)
   return row?.ids && row.packed ? unpackRequests(row.ids, row.packed, row.firstMs) : []
 }

@@ -36,6 +36,9 @@ export function namedBody(etcdClusterId: string): Body {
   return { etcdClusterId }
 }
 
+export const readGaps = (statements: Statements, epochId: number) =>
+  statements.select(gapColumns).from('gap WHERE epoch_id = ? ORDER BY from_revision').all(epochId)
+
 export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof gapColumns>): Body {
   // Omitting absent prefixes keeps the hashes of existing links valid.
   return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
@@ -44,17 +47,14 @@ export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof ga
 /** A record from before there was a chain: it is covered as it stands, once, and provable from then on. */
 export function adoptRecord(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
-    .select(
-      { identity: epochIdentity, id: int, cursor: int64('cursor_revision') },
-      `FROM epoch WHERE cluster_id = ? ORDER BY epoch`,
-    )
+    .select({ identity: epochIdentity, id: int, cursor: int64('cursor_revision') })
+    .from(`epoch WHERE cluster_id = ? ORDER BY epoch`)
     .all(cluster.id)
   for (const { identity, id, cursor } of epochs) {
     const epoch = { id, epoch: identity.epoch }
     chain.act(cluster.id, epoch, 'epoch', epochEntry(cluster, identity))
     if (cursor > 0n) coverStored(chain, cluster.id, epoch, cursor)
-    const gaps = statements.select(gapColumns, `FROM gap WHERE epoch_id = ? ORDER BY from_revision`).all(epoch.id)
-    for (const gap of gaps) chain.act(cluster.id, epoch, 'gap', gapBody(gap))
+    for (const gap of readGaps(statements, id)) chain.act(cluster.id, epoch, 'gap', gapBody(gap))
   }
 }
 

@@ -67,29 +67,20 @@ export function createChainRows(statements: Statements): ChainRows {
   const values = createValueReader(statements, valueCacheBytes)
   const labels = createLabelReader(statements)
   const summaries = createSummaryReader(statements)
+  const atLink = `b.key_id = c.key_id
+    AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
   const described = `LEFT JOIN key AS k ON k.id = c.key_id
-  ${dialect.leftLookupJoin(
-    'key_before',
-    'b',
-    `b.key_id = c.key_id
-    AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`,
-  )}`
+  ${dialect.leftLookupJoin('key_before', 'b', atLink)}`
   // One statement a page, so that a late row or a new description is seen with its mark or not at all.
-  const inOrder = statements.select(
-    columns,
-    `FROM change AS c ${described}
+  const inOrder = statements.select(columns).from(`change AS c ${described}
      WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
        AND NOT EXISTS (SELECT 1 FROM late_change AS l
                        WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)
-     ORDER BY c.revision, c.ordinal LIMIT ${rowsAPage}`,
-  )
-  const late = statements.select(
-    columns,
-    `FROM late_change AS l
+     ORDER BY c.revision, c.ordinal LIMIT ${rowsAPage}`)
+  const late = statements.select(columns).from(`late_change AS l
      ${dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')} ${described}
      WHERE l.epoch_id = ? AND l.seq = ? AND (l.revision, l.ordinal) > (?, ?)
-     ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`,
-  )
+     ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`)
 
   /** A cell that is not of its kind is left to `read`, which says so of its row. */
   function prepared(epochId: number, rows: ChainRow[]): ChainRow[] {

@@ -1,9 +1,9 @@
 import { type ChainedChange, createLinkHasher, firstPrevious, type LinkHasher } from '../../chain/linkHasher'
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
-import { blob, int } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
+import { selectNewestLink } from './recordHead'
 
 /**
  * Extends a cluster's chain. Everything here runs inside the transaction of what it covers, and the head is read
@@ -35,6 +35,8 @@ export interface ChainWriter {
   ): Generator<void, MadeLinks>
   /** False, and nothing is written, when the chain has grown since the links were made. */
   write(made: MadeLinks): boolean
+  /** Stores a link that was hashed elsewhere. */
+  put(place: LinkPlace, link: SealedLink): void
   /** Marks a row below the cursor as part of the link that {@link coverLate} writes. */
   markLate(clusterId: number, epoch: LinkEpoch, place: ChainPosition): void
   coverLate(clusterId: number, epoch: LinkEpoch): void
@@ -80,10 +82,7 @@ interface OpenLink {
 
 export function createChainWriter(statements: Statements): ChainWriter {
   const hasher = createLinkHasher()
-  const head = statements.select(
-    { seq: int, hash: blob },
-    'FROM chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1',
-  )
+  const head = selectNewestLink(statements)
   const insert = statements.run(
     `INSERT INTO chain_link (cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums)
      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -139,6 +138,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     },
     add,
     close,
+    put,
     act(clusterId, epoch, kind, body) {
       const own = begin(clusterId, epoch, kind)
       seal(own, { revision: 0n, ordinal: null }, JSON.stringify(body))

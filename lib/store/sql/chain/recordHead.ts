@@ -2,7 +2,7 @@ import { blob, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody, readHorizons } from '../retention/horizons'
 import { noStretches, stretchSums } from '../retention/stretches'
-import { type EpochIdentity, epochIdentity, gapBody, gapColumns } from './chainActions'
+import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
 
 /** What the tables say of a cluster's record at one instant; verify checks up to here, whatever is written meanwhile. */
 export interface RecordHead {
@@ -29,12 +29,13 @@ export interface EpochFacts {
 
 /** The number of the newest link, or 0 if the chain is empty. */
 export const newestSeq = (statements: Statements, clusterId: number): number =>
-  statements.select(int.orNull('max(seq)'), 'FROM chain_link WHERE cluster_id = ?').get(clusterId) ?? 0
+  statements.select(int.orNull('max(seq)')).from('chain_link WHERE cluster_id = ?').get(clusterId) ?? 0
+
+export const selectNewestLink = (statements: Statements) =>
+  statements.select({ seq: int, hash: blob }).from('chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
 
 export function readNewestLink(statements: Statements, clusterId: number): Pick<RecordHead, 'links' | 'hash'> {
-  const newest = statements
-    .select({ seq: int, hash: blob }, 'FROM chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
-    .get(clusterId)
+  const newest = selectNewestLink(statements).get(clusterId)
   return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
 }
 
@@ -42,16 +43,14 @@ export function readNewestLink(statements: Statements, clusterId: number): Pick<
 export function readRecordHead(statements: Statements, clusterId: number): RecordHead {
   const { links, hash } = readNewestLink(statements, clusterId)
   const epochs = statements
-    .select(
-      {
-        identity: epochIdentity,
-        id: int,
-        cursor: int64('cursor_revision'),
-        firstRevision: int64.orNull,
-        lastMs: int.orNull,
-      },
-      `FROM epoch WHERE cluster_id = ? ORDER BY epoch`,
-    )
+    .select({
+      identity: epochIdentity,
+      id: int,
+      cursor: int64('cursor_revision'),
+      firstRevision: int64.orNull,
+      lastMs: int.orNull,
+    })
+    .from(`epoch WHERE cluster_id = ? ORDER BY epoch`)
     .all(clusterId)
   const sums = stretchSums(statements, clusterId)
   return {
@@ -70,14 +69,14 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
 }
 
 function gapsOf(statements: Statements, epochId: number): Map<string, string> {
-  const rows = statements.select(gapColumns, `FROM gap WHERE epoch_id = ? ORDER BY from_revision`).all(epochId)
-  return new Map(rows.map((row) => [String(row.from), JSON.stringify(gapBody(row))]))
+  return new Map(readGaps(statements, epochId).map((row) => [String(row.from), JSON.stringify(gapBody(row))]))
 }
 
 function strayLate(statements: Statements, epochId: number, links: number): bigint | null {
   return (
     statements
-      .select(int64('revision'), 'FROM late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1')
+      .select(int64('revision'))
+      .from('late_change WHERE epoch_id = ? AND seq > ? ORDER BY revision LIMIT 1')
       .get(epochId, links) ?? null
   )
 }

@@ -78,13 +78,11 @@ async function otherFault(
 /** Nothing stands above the cursor, but for drafts of a re-sync that is still running. */
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
-    .select(
-      { revision: int64('c.revision'), cursor: int64('e.cursor_revision') },
-      `FROM epoch AS e
+    .select({ revision: int64('c.revision'), cursor: int64('e.cursor_revision') })
+    .from(`epoch AS e
        ${statements.dialect.lookupJoin('change', 'c', 'c.epoch_id = e.id AND c.revision > e.cursor_revision')}
        WHERE e.id = ? AND NOT (e.resync_open AND c.origin = ${ORIGIN_RESYNC})
-       ORDER BY c.revision LIMIT 1`,
-    )
+       ORDER BY c.revision LIMIT 1`)
     .get(epoch.id)
   if (row === undefined) return null
   const { revision, cursor } = row

@@ -19,21 +19,19 @@ export async function verifyVersions(
   signal: AbortSignal | undefined,
 ): Promise<Finding | null> {
   const gaps = statements
-    .select({ from: int64('from_revision'), to: int64('to_revision') }, 'FROM gap WHERE epoch_id = ?')
+    .select({ from: int64('from_revision'), to: int64('to_revision') })
+    .from('gap WHERE epoch_id = ?')
     .all(epoch.id)
-  const keys = statements.select(int('id'), 'FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT 200')
-  const history = statements.select(
-    versionColumns,
-    `FROM change ${statements.dialect.indexedBy('change_key')}
-     WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsAStep}`,
-  )
+  const keys = statements.select(int('id')).from('key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT 200')
+  const history = statements.select(versionColumns).from(`change ${statements.dialect.indexedBy('change_key')}
+     WHERE key_id = ? AND epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT ${versionsAStep}`)
   function* versionsOf(id: number, first: readonly Version[]): Generator<Version> {
     for (let rows = first; ; rows = history.all(id, epoch.id, rows.at(-1)?.revision, epoch.cursor)) {
       yield* rows
       if (rows.length < versionsAStep) return
     }
   }
-  const removed = statements.select(stretchColumns, 'FROM removed WHERE key_id = ? AND epoch_id = ?')
+  const removed = statements.select(stretchColumns).from('removed WHERE key_id = ? AND epoch_id = ?')
   const inGap = (after: bigint, until: bigint) => gaps.some((gap) => gap.from <= until && gap.to > after)
   for (let lastKey = 0; ; ) {
     const ids = keys.all(cluster.id, lastKey)
@@ -86,5 +84,5 @@ function stretchFault(previous: Version | null, row: Version, { first, last, cha
 }
 
 function keyOf(statements: Statements, id: number): Buffer | null {
-  return statements.select(blob('key'), 'FROM key WHERE id = ?').get(id) ?? null
+  return statements.select(blob('key')).from('key WHERE id = ?').get(id) ?? null
 }

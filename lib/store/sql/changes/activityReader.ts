@@ -47,17 +47,16 @@ export function createActivityReader(parts: {
   ): Tallies {
     const widthMs = width * 1000
     const dimension = codeOf<string>(dimensionCodes, by)
-    const select = statements.select(
-      {
+    const select = statements
+      .select({
         label: int('label_id'),
         startMs: int(`bucket * ${widthMs} / ${bucketMs} * ${bucketMs} AS start_ms`),
         changes: int('sum(changes)'),
         bytes: int('sum(bytes)'),
         meaningless: int('sum(meaningless)'),
-      },
-      `FROM activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
-       GROUP BY label_id, start_ms`,
-    )
+      })
+      .from(`activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
+       GROUP BY label_id, start_ms`)
     const end = Math.ceil(range.toMs / widthMs)
     const bounds = rollupBounds(cluster, width, dimension)
     if (bounds === null) return
@@ -74,7 +73,7 @@ export function createActivityReader(parts: {
       `(SELECT bucket FROM activity WHERE cluster_id = @id AND width = @width AND dimension = @dimension
         ORDER BY bucket ${direction} LIMIT 1)`
     const bounds = optional({ first: int(edge('ASC')), last: int(edge('DESC')) })
-    return statements.select(bounds, '').get({ id: cluster.id, width, dimension }) ?? null
+    return statements.selectExpressions(bounds).get({ id: cluster.id, width, dimension }) ?? null
   }
 
   async function* counted(
@@ -84,17 +83,16 @@ export function createActivityReader(parts: {
     bucketMs: number,
     label = labelSql[by],
   ): Tallies {
-    const select = statements.select(
-      {
+    const select = statements
+      .select({
         label: int(`${label} AS label`),
         startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
         changes: int('count(*)'),
         bytes: int('sum(c.value_bytes)'),
         meaningless: int(`count(CASE WHEN c.significance >= ${FIRST_MEANINGLESS} THEN 1 END)`),
-      },
-      `FROM change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
-       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`,
-    )
+      })
+      .from(`change AS c ${by === 'resource' || by === 'namespace' ? dialect.lookupJoin('key', 'k', 'k.id = c.key_id') : ''}
+       WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? AND c.origin = ${ORIGIN_WATCH} GROUP BY label, start_ms`)
     for (const epoch of epochs.all(cluster.id)) {
       const within = epochs.revisionsWithin(epoch, range.fromMs, range.toMs - 1)
       for (let from = within?.from ?? 0n; within !== null && from <= within.to; from += revisionsPerStep) {
@@ -109,7 +107,7 @@ export function createActivityReader(parts: {
     if (by === 'op') return ids.map((id) => wordOf(opCodes, id))
     if (by === 'significance') return ids.map((id) => wordOf(significanceCodes, id))
     if (by !== 'key') return ids.map((id) => (id === NO_LABEL ? '' : (labels.textOf(id) ?? '')))
-    const select = statements.select(blob('key'), 'FROM key WHERE id = ?')
+    const select = statements.select(blob('key')).from('key WHERE id = ?')
     return statements.each(ids, (id) => [select, id]).map(([key]) => (key === undefined ? '' : keyText(key)))
   }
 

@@ -2,6 +2,7 @@ import { atSourceCodes, opCodes, originCodes, significanceCodes } from '../../co
 import type { ChangeRow, ValueRow } from '../../store'
 import type { LabelReader } from '../clusters/labels'
 import { blob, code, int, int64, lazy, mapped, ofTable, type RowOf } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
 import { describeKey, keyColumns } from './keys'
 import type { SummaryReader } from './summaryReader'
 
@@ -29,6 +30,14 @@ export const changeColumns = {
   ),
 }
 export type StoredChange = RowOf<typeof changeColumns>
+
+/** The revision of the newest change of the key `k`. Binds: epoch ID, and the highest revision to consider. */
+export const revisionOfKeyAt = (dialect: Dialect) => `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
+  WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
+
+/** Joins that change as `c`. Binds: epoch ID, epoch ID, revision. */
+export const changeOfKeyAt = (dialect: Dialect) =>
+  `c.key_id = k.id AND c.epoch_id = ? AND c.revision = ${revisionOfKeyAt(dialect)}`
 
 /** What ids in the rows stand for. */
 export interface RowWords {

@@ -47,18 +47,16 @@ export function createChangeRowWriter(
   const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
-  const newestValue = statements.select(
-    int.orNull('value_id'),
-    `FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`,
-  )
-  const newestValues = statements.select(
-    {
+  const newestValue = statements
+    .select(int.orNull('value_id'))
+    .from(`change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`)
+  const newestValues = statements
+    .select({
       keyId: int('k.id'),
       valueId: int.orNull(`(SELECT value_id FROM change ${dialect.indexedBy('change_key')}
         WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
-    },
-    `FROM key AS k WHERE k.id ${dialect.inIntegers}`,
-  )
+    })
+    .from(`key AS k WHERE k.id ${dialect.inIntegers}`)
   /** Ids of the values that keys had before these changes, as far as they were asked for together. */
   const previous = new Map<number, number | null>()
   function previousValue(keyId: number, epochId: number): number | null {

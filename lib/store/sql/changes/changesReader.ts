@@ -4,7 +4,7 @@ import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { changeColumns, changeOfRow, type RowWords, type StoredChange, withSummaries } from './changeReader'
-import { keyStep, NO_END } from './keyRange'
+import { type KeyRange, keySteps, NO_END } from './keyRange'
 import { searched } from './textSearch'
 import { createTurns } from './turns'
 
@@ -74,34 +74,25 @@ export function createChangesReader(parts: {
     // One key, or the keys of a resource: an index leads straight to them.
     if (filter.orUnnamedWriter === true) return null
     const led = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
-    if (led) return selectKeys(sql, '', [])
+    if (led) return selectKeys(sql, { sql: 'true', values: [] })
     const narrowed = [filter.keyRange, filter.name, filter.resources?.[0], filter.namespaces?.[0]]
     if (narrowed.every((one) => one === undefined)) return null
     const ids: number[] = []
-    let from = filter.keyRange?.from ?? NO_END
-    const to = filter.keyRange?.to ?? NO_END
+    const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
     // In steps over the keys: a name that matches nearly nothing must not hold up the event loop.
-    for (let last = false; !last; ) {
-      const step = keyStep(statements, cluster.id, from, to)
-      const bound = step.end.byteLength === 0 ? [from] : [from, step.end]
-      const found = selectKeys(
-        sql,
-        step.end.byteLength === 0 ? 'AND k.key >= ?' : 'AND k.key >= ? AND k.key < ?',
-        bound,
-      )
+    for await (const step of keySteps(statements, cluster.id, from, to)) {
+      const found = selectKeys(sql, step)
       ids.push(...(found ?? []))
       if (found === null || ids.length > mergedKeys) return null
-      from = step.end
-      last = step.last
-      if (!last) await new Promise(setImmediate)
     }
     return ids
   }
 
-  function selectKeys(sql: FilterSql, bounds: string, values: readonly Uint8Array[]): number[] | null {
+  function selectKeys(sql: FilterSql, range: Pick<KeyRange, 'sql' | 'values'>): number[] | null {
     const rows = statements
-      .select(int('k.id'), `FROM key AS k WHERE true ${bounds} ${sql.key.sql} LIMIT ${mergedKeys + 1}`)
-      .all(...values, ...sql.key.values)
+      .select(int('k.id'))
+      .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${mergedKeys + 1}`)
+      .all(...range.values, ...sql.key.values)
     return rows.length > mergedKeys ? null : rows
   }
 
@@ -160,14 +151,13 @@ async function* scanned(statements: Statements, span: Span, sql: FilterSql, orde
   const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
-  const select = statements.select(
-    changeColumns,
-    `FROM change AS c ${sql.meantOnly ? dialect.indexedBy('change_meant') : ''}
+  const select = statements
+    .select(changeColumns)
+    .from(`change AS c ${sql.meantOnly ? dialect.indexedBy('change_meant') : ''}
      ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
        ${sql.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
-     ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`,
-  )
+     ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`)
   let left = limit
   let window = firstWindow
   let from = span.from
@@ -200,12 +190,11 @@ function* mergedHistories(
   const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
-  const select = statements.select(
-    changeColumns,
-    `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+  const select = statements
+    .select(changeColumns)
+    .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${after.sql} ${sql.change.sql}
-     ORDER BY c.revision ${direction} LIMIT ?`,
-  )
+     ORDER BY c.revision ${direction} LIMIT ?`)
   const step = keyIds.length === 1 ? Math.min(longestStep, Math.max(historyStep, limit)) : historyStep
   const histories = keyIds.map((keyId) => ({
     keyId,

@@ -5,8 +5,15 @@ import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import type { ValueReader } from '../values/valueReader'
-import { changeColumns, changeOfRow, type RowWords, withSummaries } from './changeReader'
-import { keyStep } from './keyRange'
+import {
+  changeColumns,
+  changeOfKeyAt,
+  changeOfRow,
+  type RowWords,
+  revisionOfKeyAt,
+  withSummaries,
+} from './changeReader'
+import { type KeyRange, keySteps, keysWithin } from './keyRange'
 
 /**
  * The keyspace at two revisions, compared. Candidates come from the smaller side: the keys of the range, each with two
@@ -43,12 +50,6 @@ interface Found {
 
 const nowhere: Found = { change: null, valueId: null, hash: null, exists: false, isOnlyOne: false }
 
-interface Range {
-  readonly clusterId: number
-  readonly from: Uint8Array
-  readonly to: Uint8Array
-}
-
 export function createCompareReader(parts: {
   statements: Statements
   epochs: EpochReader
@@ -58,24 +59,16 @@ export function createCompareReader(parts: {
 }): Pick<RecordReader, 'differences'> & { readonly valueIdOf: (change: ChangeRow) => number | null | undefined } {
   const { statements, epochs, words, values, thinned } = parts
   const { dialect } = statements
-  const newest = statements.select(
-    {
+  const newest = statements
+    .select({
       ...changeColumns,
       keyId: int('k.id'),
       hash: int64.orNull('(SELECT hash FROM value WHERE id = c.value_id)'),
       between: int(`(SELECT count(*) FROM (SELECT 1 FROM change ${dialect.indexedBy('change_key')}
         WHERE key_id = k.id AND epoch_id = c.epoch_id AND revision > ? AND revision <= c.revision LIMIT 2) AS some_of)`),
-    },
-    `FROM key AS k ${dialect.lookupJoin(
-      'change',
-      'c',
-      `c.key_id = k.id AND c.epoch_id = ?
-       AND c.revision = (SELECT revision FROM change ${dialect.indexedBy('change_key')}
-         WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`,
-      'change_key',
-    )}
-     WHERE k.id ${dialect.inIntegers}`,
-  )
+    })
+    .from(`key AS k ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect), 'change_key')}
+     WHERE k.id ${dialect.inIntegers}`)
   const valueIds = new WeakMap<ChangeRow, number | null>()
 
   const sideOf = (cluster: ClusterRef, at: RevisionAt): Side | null => {
@@ -132,29 +125,29 @@ export function createCompareReader(parts: {
   }
 
   /** Candidates of a wide range over few changes, all in key order; null when the keys of the range are fewer. */
-  function candidatesByChange(range: Range, from: Side, to: Side): Candidate[] | null {
+  function candidatesByChange(range: KeyRange, from: Side, to: Side): Candidate[] | null {
     if (from.epochId !== to.epochId || from.isThinned || to.isThinned) return null
     const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
     const inWindow = 'epoch_id = ? AND revision > ? AND revision <= ?'
     const count = (sql: string, ...binds: unknown[]) =>
-      statements.select(int('count(*)'), `FROM (${sql} LIMIT ?) AS changed`).get(...binds) ?? 0
+      statements
+        .select(int('count(*)'))
+        .from(`(${sql} LIMIT ?) AS changed`)
+        .get(...binds) ?? 0
     const changes = count(`SELECT 1 FROM change WHERE ${inWindow}`, ...window, maxGatheredChanges + 1)
     if (changes > maxGatheredChanges) return null
-    const keys = count(`SELECT 1 FROM key WHERE ${inRange(range.to)}`, ...bindsOf(range), changes + 1)
+    const keys = count(`SELECT 1 FROM key WHERE ${range.sql}`, ...range.values, changes + 1)
     if (keys <= changes) return null
     return statements
-      .select(
-        candidateColumns,
-        `FROM (SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
-         ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} WHERE ${inRange(range.to)} ORDER BY k.key`,
-      )
-      .all(...window, ...bindsOf(range))
+      .select(candidateColumns)
+      .from(`(SELECT DISTINCT key_id FROM change WHERE ${inWindow}) AS c
+         ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} WHERE ${range.sql} ORDER BY k.key`)
+      .all(...window, ...range.values)
   }
 
   /** Candidates of one step over the keys: those whose newest change is another one at the two revisions. */
-  function candidatesByKey(range: Range, from: Side, to: Side): Candidate[] {
-    const newestAt = `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
-      WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
+  function candidatesByKey(range: KeyRange, from: Side, to: Side): Candidate[] {
+    const newestAt = revisionOfKeyAt(dialect)
     // Revisions of two epochs cannot be told apart by their number.
     const moved =
       from.epochId === to.epochId
@@ -162,16 +155,12 @@ export function createCompareReader(parts: {
         : `coalesce(${newestAt}, ${newestAt}) IS NOT NULL`
     const thinnedSides = [from, to].filter((side) => side.isThinned)
     const unknown = thinnedSides.map(() => `OR ${unknownSql}`).join(' ')
+    const sides = [from, to].flatMap((side) => [side.epochId, side.revision])
+    const thinnedValues = thinnedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
     return statements
-      .select(candidateColumns, `FROM key AS k WHERE ${inRange(range.to)} AND (${moved} ${unknown}) ORDER BY key`)
-      .all(
-        ...bindsOf(range),
-        from.epochId,
-        from.revision,
-        to.epochId,
-        to.revision,
-        ...thinnedSides.flatMap((side) => [side.epochId, side.revision, side.revision]),
-      )
+      .select(candidateColumns)
+      .from(`key AS k WHERE ${range.sql} AND (${moved} ${unknown}) ORDER BY key`)
+      .all(...range.values, ...sides, ...thinnedValues)
   }
 
   const differences: RecordReader['differences'] = async (
@@ -197,17 +186,16 @@ export function createCompareReader(parts: {
       }
       return null
     }
-    let range: Range = { clusterId: cluster.id, from: fromKey ?? keys.from, to: keys.to }
+    const range = keysWithin(cluster.id, fromKey ?? keys.from, keys.to)
     const gathered = candidatesByChange(range, from, to)
     if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
-    for (let steps = 1; ; steps++) {
-      const step = keyStep(statements, cluster.id, range.from, range.to)
-      const rest = await takeAll(candidatesByKey({ ...range, to: step.end }, from, to))
-      if (rest !== null || step.last) return { rows, nextKey: rest }
-      if (steps >= maxStepsOfPage) return { rows, nextKey: step.end }
-      range = { ...range, from: step.end }
-      await nextTurn()
+    let steps = 0
+    for await (const step of keySteps(statements, cluster.id, range.from, range.to)) {
+      const nextKey = await takeAll(candidatesByKey(step, from, to))
+      if (nextKey !== null) return { rows, nextKey }
+      if (++steps >= maxStepsOfPage && !step.isLast) return { rows, nextKey: step.to }
     }
+    return { rows, nextKey: null }
   }
   return { differences, valueIdOf: (change) => valueIds.get(change) }
 }
@@ -218,7 +206,3 @@ const nextTurn = () => new Promise(setImmediate)
 const wholeFingerprintBytes = 16
 const wholeOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)
-
-const inRange = (to: Uint8Array): string => `cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}`
-const bindsOf = ({ clusterId, from, to }: Range): unknown[] =>
-  to.byteLength === 0 ? [clusterId, from] : [clusterId, from, to]

@@ -29,11 +29,10 @@ export async function readDrafts(
   end: { readonly through: bigint; readonly gap: GapInput | null },
   turns: Turns,
 ): Promise<Drafts> {
-  const select = statements.select(
-    { revision: int64, ordinal: int64, atMs: int, version: int64 },
-    `FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
-     ORDER BY revision, ordinal LIMIT ${draftsAStep}`,
-  )
+  const select = statements
+    .select({ revision: int64, ordinal: int64, atMs: int, version: int64 })
+    .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
+     ORDER BY revision, ordinal LIMIT ${draftsAStep}`)
   const claims: (TimeClaim | null)[] = []
   /** Revision and ordinal of each, packed: there may be millions. */
   const steps: BigInt64Array[] = []

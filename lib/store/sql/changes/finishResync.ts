@@ -95,7 +95,8 @@ function declareGap({ statements, chain }: WriteParts, clusterId: number, state:
     .run(state.id, gap.fromRevision, gap.toRevision, gap.reason, gap.atMs, keyPrefixes)
   if (changes === 0) return
   const row = statements
-    .select(gapColumns, `FROM gap WHERE epoch_id = ? AND from_revision = ?`)
+    .select(gapColumns)
+    .from(`gap WHERE epoch_id = ? AND from_revision = ?`)
     .get(state.id, gap.fromRevision)
   if (row !== undefined) chain.act(clusterId, state, 'gap', gapBody(row))
 }

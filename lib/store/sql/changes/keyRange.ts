@@ -1,4 +1,4 @@
-import { blob } from '../engine/columns'
+import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 /** Ranges over raw key bytes. An empty end means "to the last key", as everywhere in the store. */
@@ -25,22 +25,43 @@ export function justAfter(key: Uint8Array): Uint8Array {
   return next
 }
 
-/** Keys looked at in one statement; between statements the event loop gets a turn. */
-const keysPerStep = 4_000
+/** The keys of a cluster in a range, as a condition on the table `key` and the values that it binds. */
+export function keysWithin(clusterId: number, from: Uint8Array, to: Uint8Array) {
+  const isBounded = to.byteLength > 0
+  const sql = `cluster_id = ? AND key >= ? ${isBounded ? 'AND key < ?' : ''}`
+  return { from, to, sql, values: isBounded ? [clusterId, from, to] : [clusterId, from] }
+}
+export type KeyRange = ReturnType<typeof keysWithin>
 
-/** End of a step over the keys from `from`: the key some thousands further on, or the end of the range. */
-export function keyStep(
-  statements: Statements,
-  clusterId: number,
-  from: Uint8Array,
-  to: Uint8Array,
-): { end: Uint8Array; last: boolean } {
-  const end = statements
-    .select(
-      blob('key'),
-      `FROM key WHERE cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}
-       ORDER BY key LIMIT 1 OFFSET ${keysPerStep}`,
-    )
-    .get(clusterId, from, ...(to.byteLength === 0 ? [] : [to]))
-  return end === undefined ? { end: to, last: true } : { end, last: false }
+/** These limit how long one statement blocks the event loop. */
+const keysPerStep = 4_000
+export const keysPerPage = 2_000
+
+/** Splits a range into steps of a few thousand keys, and yields to the event loop between them. */
+export async function* keySteps(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+  for (let start = from; ; await new Promise(setImmediate)) {
+    const { sql, values } = keysWithin(clusterId, start, to)
+    const end = statements
+      .select(blob('key'))
+      .from(`key WHERE ${sql} ORDER BY key LIMIT 1 OFFSET ${keysPerStep}`)
+      .get(...values)
+    yield { ...keysWithin(clusterId, start, end ?? to), isLast: end === undefined }
+    if (end === undefined) return
+    start = end
+  }
+}
+
+/** The keys of a range in order, one page at a time. */
+export function* keyPages(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+  for (let start = from; ; ) {
+    const { sql, values } = keysWithin(clusterId, start, to)
+    const rows = statements
+      .select({ id: int, key: blob })
+      .from(`key WHERE ${sql} ORDER BY key LIMIT ${keysPerPage}`)
+      .all(...values)
+    yield rows
+    const last = rows[keysPerPage - 1]
+    if (last === undefined) return
+    start = justAfter(last.key)
+  }
 }

@@ -3,12 +3,12 @@ import { OP_DELETE } from '../../codes'
 import type { ClusterRef, FoundKey, KeyAtRow, RecordReader } from '../../store'
 import type { EpochBounds, EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import { blob, flag, int, int64, mapped, ofTable } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
+import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import { NO_LABEL } from './activityWriter'
-import { leaseColumn } from './changeReader'
-import { justAfter, keyStep, NO_END, prefixEnd } from './keyRange'
+import { changeOfKeyAt, leaseColumn } from './changeReader'
+import { justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEnd } from './keyRange'
 import { describeKey, keyColumns } from './keys'
 
 /** The keyspace at a revision: for each key one seek to its newest change at or below it. */
@@ -35,19 +35,8 @@ export function createKeysReader(parts: {
   const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change ${dialect.indexedBy('change_key')}
   WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
 
-  /** Binds: epoch, epoch, revision, cluster, from, and the end when there is one. */
-  function newestPerKey(to: Uint8Array): string {
-    const { dialect } = statements
-    return `FROM key AS k ${dialect.indexedBy('key_cluster_id_key_key')}
-    ${dialect.lookupJoin(
-      'change',
-      'c',
-      `c.epoch_id = ? AND c.key_id = k.id AND c.revision =
-      (SELECT revision FROM change ${dialect.indexedBy('change_key')}
-       WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`,
-    )}
-    WHERE k.cluster_id = ? AND k.key >= ? ${to.byteLength === 0 ? '' : 'AND k.key < ?'} AND c.op <> ${OP_DELETE}`
-  }
+  const newestPerKey = `key AS k ${dialect.indexedBy('key_cluster_id_key_key')}
+    ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect))}`
 
   const ofNamespaces = (names: readonly string[] | undefined): string =>
     names === undefined ? '' : `AND namespace_id ${dialect.inLiterals(labels.idsOf(names))}`
@@ -59,9 +48,8 @@ export function createKeysReader(parts: {
 
   /** The first live keys of each range. */
   function liveRows(
-    clusterId: number,
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
-    ranges: readonly (readonly [from: Uint8Array, to: Uint8Array])[],
+    ranges: readonly KeyRange[],
     limit: number,
     whose: string,
   ): KeyAtRow[][] {
@@ -72,47 +60,39 @@ export function createKeysReader(parts: {
       modRevision: int64('c.revision'),
       ...ofTable('c', { createRevision: int64, version: int64, leaseId: leaseColumn, valueBytes: int }),
     }
-    const shape = isThinned
-      ? mapped(
-          { row: columns, unknown: flag(unknownSql) },
-          ({ row, unknown }): KeyAtRow => (unknown ? { ...row, unknown } : row),
-        )
-      : columns
-    return statements.each(
-      ranges,
-      ([from, to]): Query<KeyAtRow> => [
-        statements.select(shape, `${newestPerKey(to)} ${whose} ORDER BY k.key LIMIT ?`),
-        ...(isThinned ? [bounds.id, revision, revision] : []),
-        ...[bounds.id, bounds.id, revision, clusterId, from, ...boundOf(to), limit],
-      ],
+    const flagged = mapped({ row: columns, unknown: flag(unknownSql) }, ({ row, unknown }) =>
+      unknown ? { ...row, unknown } : row,
     )
+    const select = (range: KeyRange) =>
+      statements.select<Column<KeyAtRow>>(isThinned ? flagged : columnOf(columns)).from(`${newestPerKey}
+        WHERE ${range.sql} AND c.op <> ${OP_DELETE} ${whose} ORDER BY key LIMIT ?`)
+    const values = [...(isThinned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
+    return statements.each(ranges, (range) => [select(range), ...values, ...range.values, limit])
   }
 
   /** Live keys of one step counted by what leads up to the next delimiter; a leaf is a group of its own. */
   function groupedRows(
-    clusterId: number,
-    bounds: EpochBounds,
+    epochId: number,
     revision: bigint,
-    step: { from: Uint8Array; to: Uint8Array; prefixLength: number; delimiter: number },
+    step: KeyRange,
+    skipped: number,
+    delimiter: number,
     whose: string,
   ) {
     // One scalar a key, null for a deleted or later one: half the seeks of a join, and this runs over every key.
     return statements
-      .select(
-        {
-          prefix: blob('branch'),
-          isLeaf: flag('max(cut) = 0'),
-          count: int('count(size)'),
-          valueBytes: int('sum(size)'),
-        },
-        `FROM
-           (SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${step.prefixLength} + cut) END AS branch, cut,
+      .select({
+        prefix: blob('branch'),
+        isLeaf: flag('max(cut) = 0'),
+        count: int('count(size)'),
+        valueBytes: int('sum(size)'),
+      })
+      .from(`(SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${skipped} + cut) END AS branch, cut,
               ${sizeSql} AS size
-            FROM (SELECT id, key, instr(substr(key, ${step.prefixLength + 1}), ?) AS cut FROM key
-                  WHERE cluster_id = ? AND key >= ? ${below(step.to)} ${whose}) AS cuts) AS sized
-         GROUP BY branch HAVING count(size) > 0 ORDER BY branch`,
-      )
-      .all(bounds.id, revision, Buffer.of(step.delimiter), clusterId, step.from, ...boundOf(step.to))
+            FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM key
+                  WHERE ${step.sql} ${whose}) AS cuts) AS sized
+         GROUP BY branch HAVING count(size) > 0 ORDER BY branch`)
+      .all(epochId, revision, Buffer.of(delimiter), ...step.values)
   }
 
   return {
@@ -120,15 +100,11 @@ export function createKeysReader(parts: {
       const whose = ofNamespaces(namespaces)
       const found: KeyAtRow[] = []
       const at = boundsOf(cluster, epoch, atRevision)
-      if (at === null) return found
-      let from = afterKey === null ? range.from : justAfter(afterKey)
-      for (let last = false; !last && found.length < limit; ) {
-        const step = keyStep(statements, cluster.id, from, range.to)
-        const [rows = []] = liveRows(cluster.id, at, [[from, step.end]], limit - found.length, whose)
-        for (const row of rows) found.push(row)
-        from = step.end
-        last = step.last
-        if (!last) await new Promise(setImmediate)
+      if (at === null || limit <= 0) return found
+      const from = afterKey === null ? range.from : justAfter(afterKey)
+      for await (const step of keySteps(statements, cluster.id, from, range.to)) {
+        found.push(...liveRows(at, [step], limit - found.length, whose).flat())
+        if (found.length >= limit) break
       }
       return found
     },
@@ -140,25 +116,18 @@ export function createKeysReader(parts: {
         ({ resources }) => `(instr(text, ?) > 0 OR resource_id ${dialect.inLiterals(labels.idsOf(resources))})`,
       )
       const found: FoundKey[] = []
-      let from: Uint8Array = NO_END
-      for (let last = false; !last; ) {
-        const step = keyStep(statements, cluster.id, from, NO_END)
+      for await (const step of keySteps(statements, cluster.id, NO_END, NO_END)) {
         const rows = statements
-          .select(
-            {
-              ...keyColumns,
-              isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
+          .select({
+            ...keyColumns,
+            isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
                 WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
-            },
-            `FROM (SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
-                   WHERE cluster_id = ? AND key >= ? ${below(step.end)} ${ofNamespaces(namespaces)}) AS k
-             WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${foundPerStep}`,
-          )
-          .all(epoch.id, cluster.id, from, ...boundOf(step.end), ...terms.map(({ text }) => text))
+          })
+          .from(`(SELECT *, lower(${dialect.textOf('key')}) AS text FROM key
+                   WHERE ${step.sql} ${ofNamespaces(namespaces)}) AS k
+             WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${foundPerStep}`)
+          .all(epoch.id, ...step.values, ...terms.map(({ text }) => text))
         for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
-        from = step.end
-        last = step.last
-        if (!last) await new Promise(setImmediate)
       }
       return found
     },
@@ -168,32 +137,24 @@ export function createKeysReader(parts: {
       if (at === null) return []
       const sums = new Map<number, { keys: number; bytes: number; keysBefore: number; bytesBefore: number }>()
       const label = by === 'resource' ? 'resource_id' : 'namespace_id'
-      let fromKey: Uint8Array = NO_END
-      for (let last = false; !last; ) {
-        const step = keyStep(statements, cluster.id, fromKey, NO_END)
+      for await (const step of keySteps(statements, cluster.id, NO_END, NO_END)) {
         const rows = statements
-          .select(
-            {
-              id: int('label'),
-              keys: int('count(size)'),
-              bytes: int('coalesce(sum(size), 0)'),
-              keysBefore: int('count(before)'),
-              bytesBefore: int('coalesce(sum(before), 0)'),
-            },
-            `FROM
-               (SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
-                WHERE cluster_id = ? AND key >= ? ${below(step.end)}) AS sized
-             GROUP BY label`,
-          )
-          .all(at.bounds.id, at.revision, at.bounds.id, from, cluster.id, fromKey, ...boundOf(step.end))
+          .select({
+            id: int('label'),
+            keys: int('count(size)'),
+            bytes: int('coalesce(sum(size), 0)'),
+            keysBefore: int('count(before)'),
+            bytesBefore: int('coalesce(sum(before), 0)'),
+          })
+          .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
+                WHERE ${step.sql}) AS sized
+             GROUP BY label`)
+          .all(at.bounds.id, at.revision, at.bounds.id, from, ...step.values)
         for (const { id, ...figures } of rows) {
           const sum = sums.get(id)
           if (sum === undefined) sums.set(id, figures)
           else for (const field of ['keys', 'bytes', 'keysBefore', 'bytesBefore'] as const) sum[field] += figures[field]
         }
-        fromKey = step.end
-        last = step.last
-        if (!last) await new Promise(setImmediate)
       }
       return [...sums]
         .filter(([, { keys, keysBefore }]) => keys + keysBefore > 0)
@@ -205,16 +166,14 @@ export function createKeysReader(parts: {
       const at = boundsOf(cluster, epoch, atRevision)
       if (at === null || limit <= 0) return []
       const items: TreeItem[] = []
-      const to = prefixEnd(prefix)
       let open: Branch | null = null
-      let from = afterKey === null ? prefix : behind(afterKey, prefix, delimiter)
-      for (let last = from.byteLength === 0 && afterKey !== null; !last; ) {
-        const step = keyStep(statements, cluster.id, from, to)
-        const range = { from, to: step.end, prefixLength: prefix.byteLength, delimiter }
-        const groups = groupedRows(cluster.id, at.bounds, at.revision, range, whose)
+      const from = afterKey === null ? prefix : behind(afterKey, prefix, delimiter)
+      if (from.byteLength === 0 && afterKey !== null) return items
+      for await (const step of keySteps(statements, cluster.id, from, prefixEnd(prefix))) {
+        const groups = groupedRows(at.bounds.id, at.revision, step, prefix.byteLength, delimiter, whose)
         const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
-        const ranges = leaves.map(({ prefix: key }) => [key, justAfter(key)] as const)
-        const leafRows = liveRows(cluster.id, at, ranges, 1, whose)
+        const ranges = leaves.map(({ prefix: key }) => keysWithin(cluster.id, key, justAfter(key)))
+        const leafRows = liveRows(at, ranges, 1, whose)
         for (const { isLeaf, ...group } of groups) {
           const branch = isLeaf ? null : group
           // A branch may go on in the next step.
@@ -229,9 +188,6 @@ export function createKeysReader(parts: {
           else if (details !== undefined) items.push(details)
           open = branch
         }
-        from = step.end
-        last = step.last
-        if (!last) await new Promise(setImmediate)
       }
       return items
     },
@@ -240,9 +196,6 @@ export function createKeysReader(parts: {
 
 /** Of each few thousand keys looked at: a word that most of them have must not fill the memory. */
 const foundPerStep = 50
-
-const below = (to: Uint8Array): string => (to.byteLength === 0 ? '' : 'AND key < ?')
-const boundOf = (to: Uint8Array): Uint8Array[] => (to.byteLength === 0 ? [] : [to])
 
 /** Where a page goes on: behind the whole branch when the last item was one. */
 function behind(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {

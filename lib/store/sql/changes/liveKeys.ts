@@ -1,17 +1,20 @@
 import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../codes'
 import type { KeyVersion, LastChange, RecordWriter } from '../../store'
-import { blob, flag, int, int64, ofTable, optional, type RowOf } from '../engine/columns'
+import { blob, flag, int, int64, lazy, ofTable, type RowOf } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
 import type { Statements } from '../engine/statements'
 import type { ValueWriter } from '../values/valueWriter'
+import { justAfter, keysPerPage, keysWithin } from './keyRange'
 import type { Keyed, KeyWriter } from './keys'
 
 /** What the collector asks of the record while it writes: the newest state of keys, drafts of a re-sync included. */
 
 type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
 
-/** Keys per statement; between them the event loop gets a turn. */
-const keysPerStep = 2_000
+/** Joins the newest change `c` of the key `k`. Binds the epoch ID twice. */
+const newestChange = (dialect: Dialect) => `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
+  (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`
 
 export async function liveKeys(
   statements: Statements,
@@ -21,33 +24,20 @@ export async function liveKeys(
   toKey: Uint8Array,
 ): Promise<LiveKey[]> {
   const { dialect } = statements
-  const bounded = toKey.byteLength > 0
-  const step = statements.select(
-    {
-      key: blob('k.key'),
-      newest: optional(ofTable('c', { revision: int64, createRevision: int64, version: int64, op: int })),
-    },
-    `FROM (SELECT id, key FROM key WHERE cluster_id = ? AND key >= ? ${bounded ? 'AND key < ?' : ''}
-           ORDER BY key LIMIT ${keysPerStep}) AS k
-     ${dialect.leftLookupJoin(
-       'change',
-       'c',
-       `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
-       (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`,
-     )}
-     ORDER BY k.key`,
-  )
+  const state = ofTable('c', { modRevision: int64('c.revision'), createRevision: int64, version: int64 })
+  const columns = { key: blob('k.key'), isLive: flag(`c.op <> ${OP_DELETE}`), state: lazy(state) }
   const live: LiveKey[] = []
   for (let from = fromKey; ; ) {
-    const range = bounded ? [clusterId, from, toKey] : [clusterId, from]
-    const rows = step.all(...range, epochId, epochId)
-    for (const { key, newest } of rows) {
-      if (newest === null || newest.op === OP_DELETE) continue
-      live.push({ key, modRevision: newest.revision, createRevision: newest.createRevision, version: newest.version })
-    }
-    const last = rows.at(-1)
-    if (last === undefined || rows.length < keysPerStep) return live
-    from = Buffer.concat([last.key, Buffer.of(0)])
+    const { sql, values } = keysWithin(clusterId, from, toKey)
+    const rows = statements
+      .select(columns)
+      .from(`(SELECT id, key FROM key WHERE ${sql} ORDER BY key LIMIT ${keysPerPage}) AS k
+        ${dialect.leftLookupJoin('change', 'c', newestChange(dialect))} ORDER BY k.key`)
+      .all(...values, epochId, epochId)
+    for (const { key, isLive, state } of rows) if (isLive) live.push({ key, ...state() })
+    const last = rows[keysPerPage - 1]
+    if (last === undefined) return live
+    from = justAfter(last.key)
     await new Promise(setImmediate)
   }
 }
@@ -62,18 +52,16 @@ export function lastChanged(
   count: number,
 ): LastChange[] {
   const rows = parts.statements
-    .select(
-      {
-        keyId: int('k.id'),
-        key: blob('k.key'),
-        isDelete: flag(`c.op = ${OP_DELETE}`),
-        ...ofTable('c', { revision: int64, createRevision: int64, version: int64, valueBytes: int }),
-        ...ofTable('c', { valueId: int.orNull, fingerprint: blob.orNull }),
-      },
-      `FROM (SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
+    .select({
+      keyId: int('k.id'),
+      key: blob('k.key'),
+      isDelete: flag(`c.op = ${OP_DELETE}`),
+      ...ofTable('c', { revision: int64, createRevision: int64, version: int64, valueBytes: int }),
+      ...ofTable('c', { valueId: int.orNull, fingerprint: blob.orNull }),
+    })
+    .from(`(SELECT * FROM change WHERE epoch_id = ? AND revision <= ?
              ORDER BY revision DESC, ordinal DESC LIMIT ${lastChanges}) AS c
-       ${parts.statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} ORDER BY c.revision DESC, c.ordinal DESC`,
-    )
+       ${parts.statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')} ORDER BY c.revision DESC, c.ordinal DESC`)
     .all(epoch.id, minBigInt(through, epoch.cursor))
   const seen = new Set<number>()
   const taken = { live: 0, deleted: 0 }
@@ -136,17 +124,9 @@ export function newestRows(
   const ids = keys.map(({ key }) => key.id).filter((id) => id !== null)
   if (ids.length === 0) return new Map()
   const rows = statements
-    .select(
-      newestColumns,
-      `FROM key AS k ${dialect.lookupJoin(
-        'change',
-        'c',
-        `c.key_id = k.id AND c.epoch_id = ? AND c.revision =
-         (SELECT max(revision) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?)`,
-        'change_key',
-      )}
-       WHERE k.id ${dialect.inIntegers}`,
-    )
+    .select(newestColumns)
+    .from(`key AS k ${dialect.lookupJoin('change', 'c', newestChange(dialect), 'change_key')}
+       WHERE k.id ${dialect.inIntegers}`)
     .all(epochId, epochId, JSON.stringify(ids))
   return new Map(rows.map((row) => [row.keyId, row]))
 }

@@ -4,7 +4,7 @@ import { createEpochReader } from '../clusters/epochReader'
 import { createLabelReader } from '../clusters/labels'
 import { blob, flag, int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { justAfter, prefixEnd } from './keyRange'
+import { keyPages, prefixEnd } from './keyRange'
 import { createTurns } from './turns'
 
 /** How the values of some keys are stored: key by key, each by the index of its history. */
@@ -20,33 +20,33 @@ export function createRedactionReader(statements: Statements): RedactionReader {
   const { dialect } = statements
   const labels = createLabelReader(statements)
   const epochs = createEpochReader(statements)
-  const resources = statements.select(
-    text('text'),
-    'FROM found JOIN label ON label.id = found.id ORDER BY text',
-    `WITH RECURSIVE found (id) AS (
+  const resources = statements
+    .select(
+      text('text'),
+      `WITH RECURSIVE found (id) AS (
        SELECT min(resource_id) FROM key WHERE cluster_id = ?
        UNION ALL
        SELECT (SELECT min(resource_id) FROM key WHERE cluster_id = ? AND resource_id > found.id)
        FROM found WHERE found.id IS NOT NULL
      ) SELECT`,
-  )
-  const ofResource = statements.select(
-    { id: int, key: blob },
-    `FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}`,
-  )
-  const newest = statements.select(
-    { op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') },
-    `FROM change ${dialect.indexedBy('change_key')}
-     WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1`,
-  )
-  const versions = statements.select(
-    {
+    )
+    .from('found JOIN label ON label.id = found.id ORDER BY text')
+  const ofResource = statements
+    .select({ id: int, key: blob })
+    .from(`key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}`)
+  const newest = statements
+    .select({ op: int, isPartlyRedacted: flag('value_id IS NOT NULL AND fingerprint IS NOT NULL') })
+    .from(`change ${dialect.indexedBy('change_key')}
+     WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1`)
+  const versions = statements
+    .select({
       all: int('count(*)'),
       kept: int('count(value_id)'),
       unredacted: int('count(CASE WHEN fingerprint IS NULL THEN value_id END)'),
-    },
-    `FROM (SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
-  )
+    })
+    .from(
+      `(SELECT value_id, fingerprint FROM change ${dialect.indexedBy('change_key')} WHERE key_id = ? LIMIT ${maxVersionsOfKey}) AS versions`,
+    )
 
   function* keysOf(clusterId: number, selection: KeySelection): Generator<{ id: number; key: Buffer }> {
     for (const resource of labels.idsOf(selection.resources)) {
@@ -58,18 +58,7 @@ export function createRedactionReader(statements: Statements): RedactionReader {
       }
     }
     for (const prefix of selection.prefixes) {
-      const end = prefixEnd(prefix)
-      const select = statements.select(
-        { id: int, key: blob },
-        `FROM key WHERE cluster_id = ? AND key >= ? ${end.byteLength === 0 ? '' : 'AND key < ?'}
-         ORDER BY key LIMIT ${keysAStep}`,
-      )
-      for (let from = prefix; ; ) {
-        const rows = select.all(clusterId, from, ...(end.byteLength === 0 ? [] : [end]))
-        yield* rows
-        if (rows.length < keysAStep) break
-        from = justAfter(rows.at(-1)?.key ?? from)
-      }
+      for (const page of keyPages(statements, clusterId, prefix, prefixEnd(prefix))) yield* page
     }
   }
 

@@ -43,10 +43,9 @@ function notStored(
   epochId: number,
   batch: Omit<AppendBatch, 'through'>,
 ): ChangeInput[] {
-  const sameRevision = statements.select(
-    int('1'),
-    `FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`,
-  )
+  const sameRevision = statements
+    .select(int('1'))
+    .from(`change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`)
   const found = keys.find(batch.cluster.id, batch.changes)
   const stored = newestRows(statements, epochId, found)
   /** Late changes may be several of one key. */
@@ -73,25 +72,25 @@ function notStored(
 /** By revision; null where it has no rows yet. */
 function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: readonly ChangeInput[]) {
   const rows = statements
-    .select(
-      {
-        revision: int64('CAST(value AS BIGINT)'),
-        ordinal: int.orNull(
-          '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS BIGINT))',
-        ),
-      },
-      `FROM ${statements.dialect.jsonItems} AS wanted`,
-    )
+    .select({
+      revision: int64('CAST(value AS BIGINT)'),
+      ordinal: int.orNull(
+        '(SELECT max(ordinal) FROM change WHERE epoch_id = ? AND revision = CAST(wanted.value AS BIGINT))',
+      ),
+    })
+    .from(`${statements.dialect.jsonItems} AS wanted`)
     .all(epochId, `[${[...new Set(changes.map(({ revision }) => revision))].join()}]`)
   return new Map(rows.map(({ revision, ordinal }) => [revision, ordinal]))
 }
 
 function timeWithin({ statements }: WriteParts, epochId: number, change: ChangeInput): number {
   const before = statements
-    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
     .get(epochId, change.revision)
   const after = statements
-    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
     .get(epochId, change.revision)
   if (change.atMs === 0 && before === undefined && after !== undefined) return after
   return Math.min(after ?? Number.POSITIVE_INFINITY, Math.max(before ?? Number.NEGATIVE_INFINITY, change.atMs))

@@ -26,7 +26,7 @@ export function putFilter(
   atHand: ReadonlyMap<number, string> = new Map(),
 ): void {
   const missing = changes.map(({ keyId }) => keyId).filter((id) => !atHand.has(id))
-  const among = statements.select({ id: int, key: blob }, `FROM key WHERE id ${statements.dialect.inIntegers}`)
+  const among = statements.select({ id: int, key: blob }).from(`key WHERE id ${statements.dialect.inIntegers}`)
   const rows = missing.length === 0 ? [] : among.all(JSON.stringify(missing))
   const read = new Map(rows.map(({ id, key }) => [id, byteText(key)]))
   const filterOf = (of: readonly FilteredChange[]) => {
@@ -50,20 +50,22 @@ export function dropFilter(statements: Statements, epochId: number, through: big
 
 /** For some pages that have none, in the transaction around it; false when every page has one. */
 export function addFilters(statements: Statements): boolean {
-  if (statements.select(int('1'), 'FROM upkeep WHERE name = ?').get(addedMark) !== undefined) return false
+  if (statements.select(int('1')).from('upkeep WHERE name = ?').get(addedMark) !== undefined) return false
   const pages = statements
-    .select(
-      { epochId: int('p.epoch_id'), through: int64('p.through_revision'), texts: blob('p.texts'), after: pageStart },
-      `FROM summary_page AS p
+    .select({
+      epochId: int('p.epoch_id'),
+      through: int64('p.through_revision'),
+      texts: blob('p.texts'),
+      after: pageStart,
+    })
+    .from(`summary_page AS p
        WHERE NOT EXISTS (SELECT 1 FROM summary_filter AS f
                          WHERE f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision)
-       ORDER BY p.epoch_id, p.through_revision LIMIT ${pagesAtOnce}`,
-    )
+       ORDER BY p.epoch_id, p.through_revision LIMIT ${pagesAtOnce}`)
     .all()
-  const changes = statements.select(
-    filteredColumns,
-    `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`,
-  )
+  const changes = statements
+    .select(filteredColumns)
+    .from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
   for (const { epochId, through, texts, after } of pages) {
     putFilter(statements, epochId, through, changes.all(epochId, after, through), unpacked(texts, through).texts())
   }

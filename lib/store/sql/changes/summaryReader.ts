@@ -35,18 +35,16 @@ export function createSummaryReader(statements: Statements): SummaryReader {
   let kept: Covering[] = []
   /** Of the last that were fetched together. */
   let fetched = new Map<string, string | null>()
-  const freshTexts = statements.select(
-    { id: int, text },
-    `FROM summary_fresh WHERE epoch_id = ? AND id ${dialect.inIntegers}`,
-  )
-  const coveringPages = statements.select(
-    { texts: blob('p.texts'), through: int64('p.through_revision'), after: pageStart },
-    `FROM (SELECT DISTINCT
+  const freshTexts = statements
+    .select({ id: int, text })
+    .from(`summary_fresh WHERE epoch_id = ? AND id ${dialect.inIntegers}`)
+  const coveringPages = statements
+    .select({ texts: blob('p.texts'), through: int64('p.through_revision'), after: pageStart })
+    .from(`(SELECT DISTINCT
              (SELECT min(through_revision) FROM summary_page
               WHERE epoch_id = ? AND through_revision >= CAST(wanted.value AS BIGINT)) AS through_revision
            FROM ${dialect.jsonItems} AS wanted) AS w
-     ${dialect.lookupJoin('summary_page', 'p', 'p.epoch_id = ? AND p.through_revision = w.through_revision')}`,
-  )
+     ${dialect.lookupJoin('summary_page', 'p', 'p.epoch_id = ? AND p.through_revision = w.through_revision')}`)
 
   function keptFor(epochId: number, revision: bigint): Covering | null {
     const at = kept.findIndex((one) => one.epochId === epochId && one.after < revision && revision <= one.through)

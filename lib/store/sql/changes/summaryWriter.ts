@@ -55,21 +55,18 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     'INSERT INTO summary_page (epoch_id, through_revision, late, texts) VALUES (?, ?, 0, ?)',
   )
 
-  const unsealed = statements.select(
-    unsealedColumns,
-    `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?
-     ORDER BY revision, ordinal LIMIT ${longestPage}`,
-  )
-  const oneRevision = statements.select(
-    unsealedColumns,
-    `FROM change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal`,
-  )
+  const unsealed = statements.select(unsealedColumns).from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?
+     ORDER BY revision, ordinal LIMIT ${longestPage}`)
+  const oneRevision = statements
+    .select(unsealedColumns)
+    .from(`change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal`)
 
   function load(epochId: number, cursor: bigint): EpochSummaries {
-    const last = statements.select(int.orNull('max(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const last = statements.select(int.orNull('max(id)')).from('summary_fresh WHERE epoch_id = ?').get(epochId)
     const sealed = sealedThrough(statements, epochId)
     const count = statements
-      .select(int('count(*)'), 'FROM (SELECT 1 FROM change WHERE epoch_id = ? AND revision > ? LIMIT ?) AS newest')
+      .select(int('count(*)'))
+      .from('(SELECT 1 FROM change WHERE epoch_id = ? AND revision > ? LIMIT ?) AS newest')
       .get(epochId, sealed, changesAPage)
     const lastId = Math.max(0, last ?? 0)
     const ids = new Map<string, number>()
@@ -102,7 +99,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
       )
       .run(epochId, epochId, revision)
     if (text === null) return null
-    const first = statements.select(int.orNull('min(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const first = statements.select(int.orNull('min(id)')).from('summary_fresh WHERE epoch_id = ?').get(epochId)
     const id = Math.min(0, first ?? 0) - 1
     insertFresh([epochId, id, text])
     return id
@@ -137,10 +134,9 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     const epoch = of(epochId)
     if (epoch.held !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
     // Given out one after the other: few between the first and the last are of other changes.
-    const between = statements.select(
-      { id: int, text },
-      'FROM summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id',
-    )
+    const between = statements
+      .select({ id: int, text })
+      .from('summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id')
     if (ids.size === 0) return []
     const sorted = [...ids].sort((a, b) => a - b)
     const rows = between.all(epochId, sorted[0], sorted.at(-1))
@@ -184,6 +180,6 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
 /** Pages reach up to this revision; -1 when there are none. */
 export function sealedThrough(statements: Statements, epochId: number): bigint {
   return (
-    statements.select(int64.orNull('max(through_revision)'), 'FROM summary_page WHERE epoch_id = ?').get(epochId) ?? -1n
+    statements.select(int64.orNull('max(through_revision)')).from('summary_page WHERE epoch_id = ?').get(epochId) ?? -1n
   )
 }

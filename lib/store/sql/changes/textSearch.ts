@@ -58,19 +58,16 @@ export async function* searched(
       '(SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)',
     ),
   }
-  const ends = statements.select(endColumns, '').get(span.epochId, span.epochId, span.to)
+  const ends = statements.selectExpressions(endColumns).get(span.epochId, span.epochId, span.to)
   const sealed = ends?.newest ?? -1n
   const paged = { ...span, to: ends?.covering ?? sealed }
 
   const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
-    statements.select(
-      changeColumns,
-      `FROM change AS c ${filter.meantOnly ? dialect.indexedBy('change_meant') : ''}
+    statements.select(changeColumns).from(`change AS c ${filter.meantOnly ? dialect.indexedBy('change_meant') : ''}
        ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
          ${filter.meantOnly ? 'AND c.significance IN (0, 2)' : ''} ${conditions.sql} ${more.sql}
-       ORDER BY c.revision ${order}, c.ordinal ${order}`,
-    ),
+       ORDER BY c.revision ${order}, c.ordinal ${order}`),
     span.epochId,
     from,
     to,
@@ -127,16 +124,12 @@ async function* pages(
   const hasBits = bits.map(() => `AND instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' ')
   const inOrder = `ORDER BY p.through_revision ${down ? 'DESC' : 'ASC'}`
   const within = 'p.epoch_id = ? AND p.through_revision >= ? AND p.through_revision <= ?'
-  const stepEnd = statements.select(
-    int64('p.through_revision'),
-    `FROM summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`,
-  )
-  const select = statements.select(
-    pageColumns,
-    `FROM summary_page AS p
+  const stepEnd = statements
+    .select(int64('p.through_revision'))
+    .from(`summary_page AS p WHERE ${within} ${inOrder} LIMIT 1 OFFSET ${filtersAStep}`)
+  const select = statements.select(pageColumns).from(`summary_page AS p
      LEFT JOIN summary_filter AS f ON f.epoch_id = p.epoch_id AND f.through_revision = p.through_revision
-     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesAStep}`,
-  )
+     WHERE ${within} AND (p.late = 1 OR f.epoch_id IS NULL OR (true ${hasBits})) ${inOrder} LIMIT ${pagesAStep}`)
   let { from: low, to: high } = span
   let together = 1
   while (low <= high) {
@@ -163,11 +156,9 @@ function opened(
 ): PageRow[] {
   const { dialect } = statements
   const texts = statements
-    .select(
-      { through: int64('through_revision'), texts: blob },
-      `FROM summary_page
-       WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`,
-    )
+    .select({ through: int64('through_revision'), texts: blob })
+    .from(`summary_page
+       WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`)
     .all(epochId, `[${rows.map(({ through }) => through).join()}]`)
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
   return rows.map(({ through, after, hasLate }) => {

@@ -57,19 +57,16 @@ export function createClusterReader(statements: Statements): ClusterReader {
   /** Three statements for however many clusters. */
   function read(name: string | null): ClusterRow[] {
     const [here, values] = name === null ? ['', []] : ['WHERE c.name = ?', [name]]
-    const epochRows = statements.select(
-      { clusterId: int('c.id'), row: epochColumns },
-      `FROM cluster AS c JOIN epoch AS e ON e.cluster_id = c.id ${here} ORDER BY e.epoch`,
-    )
-    const gapRows = statements.select(
-      { clusterId: int('c.id'), row: gapColumns },
-      `FROM cluster AS c JOIN epoch AS e ON e.cluster_id = c.id JOIN gap AS g ON g.epoch_id = e.id ${here}
-       ORDER BY e.epoch, g.from_revision`,
-    )
-    const clusterRows = statements.select(
-      clusterColumns,
-      `FROM cluster AS c LEFT JOIN snapshot AS s ON s.cluster_id = c.id ${here} ORDER BY c.name`,
-    )
+    const epochRows = statements
+      .select({ clusterId: int('c.id'), row: epochColumns })
+      .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id ${here} ORDER BY e.epoch`)
+    const gapRows = statements
+      .select({ clusterId: int('c.id'), row: gapColumns })
+      .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id JOIN gap AS g ON g.epoch_id = e.id ${here}
+       ORDER BY e.epoch, g.from_revision`)
+    const clusterRows = statements
+      .select(clusterColumns)
+      .from(`cluster AS c LEFT JOIN snapshot AS s ON s.cluster_id = c.id ${here} ORDER BY c.name`)
     const [epochs, gaps, clusters] = statements.together([
       [epochRows, ...values],
       [gapRows, ...values],
@@ -87,10 +84,8 @@ export function createClusterReader(statements: Statements): ClusterReader {
     cluster: async (name) => read(name)[0] ?? null,
     async leaderChanges(cluster, fromMs, toMs) {
       return statements
-        .select(
-          leaderChangeColumns,
-          `FROM leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id`,
-        )
+        .select(leaderChangeColumns)
+        .from(`leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id`)
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
   }

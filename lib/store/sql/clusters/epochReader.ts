@@ -23,40 +23,39 @@ export interface EpochReader {
   revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null
 }
 
+export const findEpochId = (statements: Statements, clusterId: number, epoch: number): number | undefined =>
+  statements.select(int('id')).from('epoch WHERE cluster_id = ? AND epoch = ?').get(clusterId, epoch)
+
 export function createEpochReader(statements: Statements): EpochReader {
-  const select = statements.select(
-    { id: int, epoch: int, cursor: int64('cursor_revision'), lastMs: int.orNull },
-    'FROM epoch WHERE cluster_id = ? ORDER BY epoch',
-  )
-  const first = statements.select(
-    { revision: int64, atMs: int },
-    'FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1',
-  )
-  const atOrBelow = statements.select(
-    { revision: int64, atMs: int },
-    'FROM change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1',
-  )
-  const above = statements.select(
-    int64('revision'),
-    'FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1',
-  )
+  const select = statements
+    .select({ id: int, epoch: int, cursor: int64('cursor_revision'), lastMs: int.orNull })
+    .from('epoch WHERE cluster_id = ? ORDER BY epoch')
+  const first = statements
+    .select({ revision: int64, atMs: int })
+    .from('change WHERE epoch_id = ? ORDER BY revision LIMIT 1')
+  const atOrBelow = statements
+    .select({ revision: int64, atMs: int })
+    .from('change WHERE epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1')
+  const above = statements
+    .select(int64('revision'))
+    .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1')
   /** Times never decrease with revisions: about 20 index seeks for a million of them, with one way to the database. */
-  const bisected = statements.select(
-    int64('revision'),
-    'FROM change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half) ORDER BY revision DESC LIMIT 1',
-    `WITH RECURSIVE half (low, step) AS (
+  const bisected = statements
+    .select(
+      int64('revision'),
+      `WITH RECURSIVE half (low, step) AS (
        SELECT CAST(? AS BIGINT), CAST(? AS BIGINT) UNION ALL
        SELECT low + CASE WHEN step >= ? - low THEN 0
          WHEN (SELECT at_ms FROM change WHERE epoch_id = ? AND revision <= low + step
                ORDER BY revision DESC LIMIT 1) <= ? THEN step ELSE 0 END, step / 2
        FROM half WHERE step > 0
      ) SELECT`,
-  )
-  const horizon = statements.select(int64.orNull('max(revision)'), 'FROM horizon WHERE epoch_id = ?')
-  const next = statements.select(
-    int64('revision'),
-    'FROM change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1',
-  )
+    )
+    .from('change WHERE epoch_id = ? AND revision <= (SELECT max(low) FROM half) ORDER BY revision DESC LIMIT 1')
+  const horizon = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
+  const next = statements
+    .select(int64('revision'))
+    .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
 
   /** Of a revision found among the kept ones: it stands for those removed behind it. */
   function withRemoved(epoch: EpochBounds, revision: bigint): bigint {

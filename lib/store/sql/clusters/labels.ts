@@ -24,9 +24,9 @@ const labelsAtOnce = 128
 
 export function createLabelWriter(statements: Statements): LabelWriter {
   const ids = new Map<string, number>()
-  const select = statements.select(int('id'), 'FROM label WHERE text = ?')
+  const select = statements.select(int('id')).from('label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
-  const among = statements.select({ id: int, text }, `FROM label WHERE text ${statements.dialect.inTexts}`)
+  const among = statements.select({ id: int, text }).from(`label WHERE text ${statements.dialect.inTexts}`)
   /** A transaction of another cluster may be adding the same word. */
   function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined
@@ -55,8 +55,8 @@ export function createLabelWriter(statements: Statements): LabelWriter {
 
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
-  const select = statements.select({ id: int, text }, 'FROM label WHERE id >= ? AND id < ?')
-  const byText = statements.select(int('id'), 'FROM label WHERE text = ?')
+  const select = statements.select({ id: int, text }).from('label WHERE id >= ? AND id < ?')
+  const byText = statements.select(int('id')).from('label WHERE text = ?')
   const reader: LabelReader = {
     column: columnType((cell) => reader.textOf(numberOrNull(cell))),
     textOf(id) {

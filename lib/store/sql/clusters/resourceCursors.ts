@@ -19,7 +19,7 @@ export function createResourceCursorTable(
   epochs: EpochTable,
   owners: OwnershipTable,
 ): ResourceCursorTable {
-  const select = statements.select({ resource: text, revision: int64 }, 'FROM resource_cursor WHERE epoch_id = ?')
+  const select = statements.select({ resource: text, revision: int64 }).from('resource_cursor WHERE epoch_id = ?')
   const remove = statements.run('DELETE FROM resource_cursor WHERE epoch_id = ? AND resource = ?')
   const put = statements.upsert('resource_cursor', 'epoch_id, resource', 'revision')
 

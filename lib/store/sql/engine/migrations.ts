@@ -64,10 +64,8 @@ export type AppliedMigration = Pick<Migration, 'name' | 'checksum'>
 export function appliedMigrations(db: Database): AppliedMigration[] {
   if (!db.hasTable('_prisma_migrations')) return []
   return createStatements(db)
-    .select(
-      { name: text('migration_name'), checksum: text },
-      'FROM _prisma_migrations WHERE finished_at IS NOT NULL AND rolled_back_at IS NULL ORDER BY migration_name',
-    )
+    .select({ name: text('migration_name'), checksum: text })
+    .from('_prisma_migrations WHERE finished_at IS NOT NULL AND rolled_back_at IS NULL ORDER BY migration_name')
     .all()
 }
 

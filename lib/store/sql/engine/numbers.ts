@@ -20,7 +20,7 @@ export function createNumbers(statements: Statements, table: 'key' | 'value'): N
 
 /** Where transactions follow each other the next number is free. */
 function followingNumbers(statements: Statements, table: string): Numbers {
-  const newest = statements.select(int('coalesce(max(id), 0)'), `FROM ${table}`)
+  const newest = statements.select(int('coalesce(max(id), 0)')).from(`${table}`)
   let next: number | null = null
   const forget = () => {
     next = null
@@ -41,11 +41,10 @@ function followingNumbers(statements: Statements, table: string): Numbers {
  */
 function sharedNumbers(statements: Statements): Numbers {
   // All in one row, and the name looked up once: thousands are asked for.
-  const take = statements.select(
-    text("string_agg(CAST(nextval(named.sequence) AS TEXT), ',')"),
-    `FROM (SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
-       generate_series(1, ?)`,
-  )
+  const take = statements
+    .select(text("string_agg(CAST(nextval(named.sequence) AS TEXT), ',')"))
+    .from(`(SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
+       generate_series(1, ?)`)
   let taken: number[] = []
   let used = 0
   let wanted = fewest

@@ -27,7 +27,9 @@ export interface Statements {
   readonly inserter: Database['inserter']
   readonly reading: Database['reading']
   /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
-  select<S extends Shape>(shape: S, from: string, head?: string): Select<RowOf<S>>
+  select<S extends Shape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
+  /** A SELECT without a FROM clause. It returns exactly one row. */
+  selectExpressions<S extends Shape>(shape: S): Select<RowOf<S>>
   /** Appends a RETURNING clause to an INSERT, UPDATE or DELETE. */
   returning<S extends Shape>(shape: S, sql: string): Select<RowOf<S>>
   /** Runs queries of different types in one round trip. */
@@ -97,7 +99,8 @@ export function createStatements(db: Database): Statements {
     inTurn: db.inTurn,
     inserter: db.inserter,
     reading: db.reading,
-    select: (shape, from, head = 'SELECT') => typed(shape, `${head} ${sqlOf(shape)} ${from}`),
+    select: (shape, head = 'SELECT') => ({ from: (sql) => typed(shape, `${head} ${sqlOf(shape)} FROM ${sql}`) }),
+    selectExpressions: (shape) => typed(shape, `SELECT ${sqlOf(shape)}`),
     returning: (shape, sql) => typed(shape, `${sql} RETURNING ${sqlOf(shape)}`),
     together: (queries) => [...stream(queries)] as Results<typeof queries>,
     stream,

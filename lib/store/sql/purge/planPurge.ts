@@ -50,15 +50,14 @@ export async function* planPurge(
   const purgedDigestOf = createPurgedDigests(statements, clusterId)
   const [original, purged] = [createLinkHasher(), createLinkHasher()]
   const head = newestSeq(statements, clusterId)
-  const links = statements.select(
-    {
+  const links = statements
+    .select({
       ...ofTable('l', { seq: int, kind: code(linkCodes), hash: blob, body: text.orNull }),
       ...ofTable('l', { throughRevision: int64, throughOrdinal: int.orNull }),
       epoch: ofTable('e', { id: int, epoch: int }),
-    },
-    `FROM chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
-     WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksAPage}`,
-  )
+    })
+    .from(`chain_link AS l JOIN epoch AS e ON e.id = l.epoch_id
+     WHERE l.cluster_id = ? AND l.seq > ? AND l.seq <= ? ORDER BY l.seq LIMIT ${linksAPage}`)
   let [seq, previous, position] = [0, firstPrevious, beforeAll]
 
   function* changesOf(epochId: number, through: ChainPosition | null): Generator<ChainedChange> {

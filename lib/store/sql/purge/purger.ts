@@ -39,7 +39,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
     try {
       return db.immediately(() => {
         values.begin()
-        const sweep = statements.select(sweepState, '').get()
+        const sweep = statements.selectExpressions(sweepState).get()
         if (sweep !== undefined) values.meetSweep(sweep)
         return work()
       })
@@ -67,7 +67,7 @@ export async function openPurger(options: { databaseUrl: string; clock: Clock })
     if (changes !== 1) throw new LinkMismatch(seq)
     const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
     for (const { revision, ordinal, value, fingerprint } of replaced) {
-      const keyId = statements.select(int('key_id'), `FROM change WHERE ${here}`).get(epoch.id, revision, ordinal)
+      const keyId = statements.select(int('key_id')).from(`change WHERE ${here}`).get(epoch.id, revision, ordinal)
       if (keyId === undefined) throw new LinkMismatch(seq)
       statements
         .run(`UPDATE change SET value_id = ?, fingerprint = ? WHERE ${here}`)

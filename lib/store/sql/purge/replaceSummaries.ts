@@ -25,10 +25,8 @@ export function replaceSummaries(statements: Statements, epochId: number, change
   function addToPage(revision: bigint, text: string): number {
     if (revision > pageEnd) {
       const page = statements
-        .select(
-          { through: int64('through_revision'), texts: blob },
-          'FROM summary_page WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1',
-        )
+        .select({ through: int64('through_revision'), texts: blob })
+        .from('summary_page WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1')
         .get(epochId, revision)
       if (page === undefined) throw new TypeError(`no summary page covers revision ${revision}`)
       pageEnd = page.through
@@ -41,7 +39,7 @@ export function replaceSummaries(statements: Statements, epochId: number, change
   }
 
   function addFresh(text: string): number {
-    const highest = statements.select(int.orNull('max(id)'), 'FROM summary_fresh WHERE epoch_id = ?').get(epochId)
+    const highest = statements.select(int.orNull('max(id)')).from('summary_fresh WHERE epoch_id = ?').get(epochId)
     const id = Math.max(0, highest ?? 0) + 1
     statements.run('INSERT INTO summary_fresh (epoch_id, id, text) VALUES (?, ?, ?)').run(epochId, id, text)
     return id
@@ -49,7 +47,7 @@ export function replaceSummaries(statements: Statements, epochId: number, change
 
   for (const { revision, ordinal, summary } of changes) {
     const id =
-      statements.select(int.orNull('summary_id'), `FROM change WHERE ${here}`).get(epochId, revision, ordinal) ?? 0
+      statements.select(int.orNull('summary_id')).from(`change WHERE ${here}`).get(epochId, revision, ordinal) ?? 0
     if (summary === null) continue
     // A change that a resync stored late has a text of its own.
     if (id < 0)

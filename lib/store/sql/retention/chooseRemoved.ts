@@ -36,14 +36,13 @@ export function chooseRemoved(statements: Statements, run: LinkRun, horizons: re
   }
   const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row) !== null))
   const neighbour = `SELECT revision FROM change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ?`
-  const select = statements.select(
-    {
+  const select = statements
+    .select({
       next: int64.orNull(`(${neighbour} AND revision > ? ORDER BY revision LIMIT 1)`),
       previous: int64.orNull(`(${neighbour} AND revision < ? ORDER BY revision DESC LIMIT 1)`),
       ...ofTable('r', { beforeRevision: int64.orNull, firstRevision: int64.orNull }),
-    },
-    'FROM (SELECT 1) AS one LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?',
-  )
+    })
+    .from('(SELECT 1) AS one LEFT JOIN removed AS r ON r.key_id = ? AND r.epoch_id = ? AND r.before_revision > ?')
   const around = statements.each(keys, ([keyId, own]) => {
     const [first, last] = [own[0]?.revision, own.at(-1)?.revision]
     return [select, ...[last, first, first].flatMap((revision) => [keyId, run.epochId, revision])]
@@ -81,13 +80,11 @@ function rowsOf(statements: Statements, run: LinkRun): Candidate[] {
   const from: ChainPosition = run.after === beforeAll ? beforeAll : run.after
   const to = positionAt(run.through.revision, run.through.ordinal)
   return statements
-    .select(
-      columns,
-      `FROM change AS c ${statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+    .select(columns)
+    .from(`change AS c ${statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
        WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
          AND NOT EXISTS (SELECT 1 FROM late_change AS l
                          WHERE l.epoch_id = c.epoch_id AND l.revision = c.revision AND l.ordinal = c.ordinal)
-       ORDER BY c.revision, c.ordinal`,
-    )
+       ORDER BY c.revision, c.ordinal`)
     .all(run.epochId, from.revision, from.ordinal, to.revision, to.ordinal)
 }

@@ -9,6 +9,7 @@ import {
 } from '../../codes'
 import type { ClassCost, Cutoffs } from '../../retention'
 import type { ClusterRef } from '../../store'
+import { changeOfKeyAt } from '../changes/changeReader'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import { flag, int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -83,14 +84,12 @@ async function countChanges(
     changes: int(`count(CASE WHEN significance = ${code} THEN 1 END)`),
     freed: int(`count(CASE WHEN significance = ${code} AND revision <= ? THEN 1 END)`),
   }))
-  const select = statements.select(
-    Object.fromEntries(counts.entries()),
-    `FROM change WHERE epoch_id = ? AND revision >= ? AND revision < ?`,
-  )
-  const oldest = statements.select(
-    int('at_ms'),
-    'FROM change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1',
-  )
+  const select = statements
+    .select(Object.fromEntries(counts.entries()))
+    .from(`change WHERE epoch_id = ? AND revision >= ? AND revision < ?`)
+  const oldest = statements
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
   for (let from = firstRevision(statements, epoch) ?? epoch.cursor + 1n; from <= epoch.cursor; from += stepRevisions) {
     signal?.throwIfAborted()
@@ -120,17 +119,16 @@ async function countEvents(
 ): Promise<void> {
   const [heartbeats, own] = [tallies[0], tallies[CLASS_EVENTS]]
   if (heartbeats === undefined || own === undefined) return
-  const select = statements.select(
-    {
+  const select = statements
+    .select({
       lastKey: int.orNull('max(k.id)'),
       changes: int('count(c.revision)'),
       freedAsHeartbeats: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
       freedAsEvents: int('count(CASE WHEN c.revision <= ? THEN 1 END)'),
       first: int.orNull('min(c.revision)'),
-    },
-    `FROM (SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
-     LEFT JOIN change AS c ${statements.dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`,
-  )
+    })
+    .from(`(SELECT id FROM key WHERE cluster_id = ? AND resource_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+     LEFT JOIN change AS c ${statements.dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision <= ?`)
   const [asHeartbeats, asEvents] = [limits[0] ?? -1n, limits[CLASS_EVENTS] ?? -1n]
   let oldest: number | null = null
   for (let lastKey = 0; ; ) {
@@ -146,7 +144,8 @@ async function countEvents(
     await new Promise(setImmediate)
   }
   const at = statements
-    .select(int('at_ms'), 'FROM change WHERE epoch_id = ? AND revision = ? LIMIT 1')
+    .select(int('at_ms'))
+    .from('change WHERE epoch_id = ? AND revision = ? LIMIT 1')
     .get(epoch.id, oldest)
   own.oldestMs ??= at ?? null
 }
@@ -162,21 +161,18 @@ async function keepInForce(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { dialect } = statements
-  const newest = `(SELECT revision FROM change ${dialect.indexedBy('change_key')}
-    WHERE key_id = k.id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
   const bounds = [...new Set(limits.filter((limit) => limit !== null))]
   for (const bound of bounds) {
-    const select = statements.select(
-      {
+    const select = statements
+      .select({
         id: int('k.id'),
         isEvent: flag('k.resource_id = ?'),
         significance: int.orNull('c.significance'),
         isDelete: flag(`c.op = ${OP_DELETE}`),
-      },
-      `FROM (SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
-       ${dialect.leftLookupJoin('change', 'c', `c.epoch_id = ? AND c.key_id = k.id AND c.revision = ${newest}`)}
-       ORDER BY k.id`,
-    )
+      })
+      .from(`(SELECT id, resource_id FROM key WHERE cluster_id = ? AND id > ? ORDER BY id LIMIT ${keysAStep}) AS k
+       ${dialect.leftLookupJoin('change', 'c', changeOfKeyAt(dialect))}
+       ORDER BY k.id`)
     for (let lastKey = 0; ; ) {
       signal?.throwIfAborted()
       const rows = select.all(events, cluster.id, lastKey, epoch.id, epoch.id, bound)
@@ -196,7 +192,7 @@ async function keepInForce(
 }
 
 const firstRevision = (statements: Statements, epoch: EpochBounds) =>
-  statements.select(int64('revision'), 'FROM change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
+  statements.select(int64('revision')).from('change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
 
 /** Sizes of stored values at places spread evenly over the epoch. */
 async function sampleBytes(statements: Statements, epoch: EpochBounds, tallies: readonly Tally[]): Promise<void> {

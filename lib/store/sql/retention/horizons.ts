@@ -16,10 +16,8 @@ export const classColumn = mapped(int, (code): RetentionClass => classCodes[code
 
 export function readHorizons(statements: Statements, epochId: number): Horizon[] {
   return statements
-    .select(
-      { class: classColumn, revision: int64, atMs: int, visitedSeq: int, revisitSeq: int },
-      'FROM horizon WHERE epoch_id = ? ORDER BY class',
-    )
+    .select({ class: classColumn, revision: int64, atMs: int, visitedSeq: int, revisitSeq: int })
+    .from('horizon WHERE epoch_id = ? ORDER BY class')
     .all(epochId)
 }
 
@@ -48,5 +46,5 @@ export function classCodeOf(significance: number, isEvent: boolean): number {
 
 /** Id of the label under which Events stand; -1, which no key has, when there are none. */
 export function eventsLabel(statements: Statements): number {
-  return statements.select(int('id'), 'FROM label WHERE text = ?').get(eventsResource) ?? -1
+  return statements.select(int('id')).from('label WHERE text = ?').get(eventsResource) ?? -1
 }

@@ -98,7 +98,7 @@ export async function proveRun(
 function statementOf(statements: Statements, clusterId: number, link: RunLink) {
   const thinned = readThinned(link.body)
   if (thinned === null) return null
-  const select = statements.select({ body: unchecked, kind: int }, 'FROM chain_link WHERE cluster_id = ? AND seq = ?')
+  const select = statements.select({ body: unchecked, kind: int }).from('chain_link WHERE cluster_id = ? AND seq = ?')
   const row = select.get(clusterId, thinned.by)
   if (row === undefined || row.kind !== codeOf(linkCodes, 'retention')) return null
   const said = readStatement(row.body)

@@ -159,10 +159,8 @@ function membership(removed: readonly ToRemove[]): (position: ChainPosition) => 
 /** As the newest retention link of the epoch states it: never from the table, which somebody may have altered. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
   const body = statements
-    .select(
-      unchecked('body'),
-      'FROM chain_link WHERE cluster_id = ? AND epoch_id = ? AND kind = ? ORDER BY seq DESC LIMIT 1',
-    )
+    .select(unchecked('body'))
+    .from('chain_link WHERE cluster_id = ? AND epoch_id = ? AND kind = ? ORDER BY seq DESC LIMIT 1')
     .get(clusterId, epoch.id, codeOf(linkCodes, 'retention'))
   const said = readStatement(body)
   return (said === null ? null : sumOf(said.stretches)) ?? noStretches

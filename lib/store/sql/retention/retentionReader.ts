@@ -7,21 +7,19 @@ import { storedSizes } from './storedSizes'
 
 /** What the record says of retention. */
 export function createRetentionReader(statements: Statements): Omit<RetentionReader, 'usage'> {
-  const horizons = statements.select(
-    { epoch: int('e.epoch'), ...ofTable('h', { class: classColumn, revision: int64, atMs: int }) },
-    `FROM horizon AS h JOIN epoch AS e ON e.id = h.epoch_id
-     WHERE e.cluster_id = ? ORDER BY e.epoch, h.class`,
-  )
-  const removed = statements.select(
-    {
+  const horizons = statements
+    .select({ epoch: int('e.epoch'), ...ofTable('h', { class: classColumn, revision: int64, atMs: int }) })
+    .from(`horizon AS h JOIN epoch AS e ON e.id = h.epoch_id
+     WHERE e.cluster_id = ? ORDER BY e.epoch, h.class`)
+  const removed = statements
+    .select({
       epoch: int('e.epoch'),
       ...ofTable('r', { beforeRevision: int64, firstRevision: int64, lastRevision: int64, changes: int }),
-    },
-    `FROM key AS k JOIN removed AS r ON r.key_id = k.id JOIN epoch AS e ON e.id = r.epoch_id
-     WHERE k.cluster_id = ? AND k.key = ? ORDER BY e.epoch DESC, r.before_revision DESC LIMIT ?`,
-  )
-  const policy = statements.select({ policy: json, setMs: int }, 'FROM retention_policy WHERE cluster_id = ?')
-  const state = statements.select(json('state'), 'FROM retention_state WHERE cluster_id = ?')
+    })
+    .from(`key AS k JOIN removed AS r ON r.key_id = k.id JOIN epoch AS e ON e.id = r.epoch_id
+     WHERE k.cluster_id = ? AND k.key = ? ORDER BY e.epoch DESC, r.before_revision DESC LIMIT ?`)
+  const policy = statements.select({ policy: json, setMs: int }).from('retention_policy WHERE cluster_id = ?')
+  const state = statements.select(json('state')).from('retention_state WHERE cluster_id = ?')
   return {
     horizons: async (cluster) => horizons.all(cluster.id),
     removedOf: async (cluster, key, limit) => removed.all(cluster.id, key, limit),

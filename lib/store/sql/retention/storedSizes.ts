@@ -21,21 +21,21 @@ export async function* sampledSizes(
 ): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
   const { dialect } = statements
   // Apart: joined, a PostgreSQL that does not know the epoch yet tries each of its changes at each place.
-  const following = statements.select(
-    int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS BIGINT)
+  const following = statements
+    .select(
+      int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS BIGINT)
       ORDER BY revision LIMIT 1)`),
-    `FROM ${dialect.jsonItems} AS place`,
-  )
-  const select = statements.select(
-    {
+    )
+    .from(`${dialect.jsonItems} AS place`)
+  const select = statements
+    .select({
       resource: text("coalesce(l.text, '')"),
       significance: int('c.significance'),
       bytes: int(`${rowBytes} + coalesce(length(v.bytes) + ${valueHeadBytes}, 0) + coalesce(length(c.fingerprint), 0)`),
-    },
-    `FROM change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
+    })
+    .from(`change AS c LEFT JOIN key AS k ON k.id = c.key_id LEFT JOIN label AS l ON l.id = k.resource_id
        LEFT JOIN value AS v ON v.id = c.value_id
-     WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision ${dialect.inIntegers}`,
-  )
+     WHERE c.epoch_id = ? AND c.ordinal = 0 AND c.revision ${dialect.inIntegers}`)
   const step = (within.to - within.from) / places + 1n
   for (let from = within.from; from <= within.to; from += step * BigInt(placesAStep)) {
     const some = Array.from({ length: placesAStep }, (_, at) => from + step * BigInt(at))

@@ -106,10 +106,8 @@ export function sumOf(text: unknown): bigint | null {
 export function stretchSums(statements: Statements, clusterId: number): Map<number, bigint> {
   const sums = new Map<number, bigint>()
   const rows = statements
-    .select(
-      { epochId: int('r.epoch_id'), key: blob('k.key'), stretch: stretchColumns },
-      `FROM removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?`,
-    )
+    .select({ epochId: int('r.epoch_id'), key: blob('k.key'), stretch: stretchColumns })
+    .from(`removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?`)
     .iterate(clusterId)
   for (const { epochId, key, stretch } of rows) {
     sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, key, stretch))

@@ -46,7 +46,7 @@ export function countPurge(statements: Statements): void {
 }
 
 export function createSweepTurns(statements: Statements): SweepTurns {
-  const select = statements.select({ turn: counter(turnName), untilMs: counter(untilName) }, '')
+  const select = statements.selectExpressions({ turn: counter(turnName), untilMs: counter(untilName) })
   const upsert = statements.upsert('upkeep', 'name', 'value')
   const present = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {

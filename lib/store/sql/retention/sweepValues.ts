@@ -51,7 +51,7 @@ export async function sweepValues(
   const turns = createSweepTurns(statements)
   const begin = () =>
     parts.write(() => {
-      const newest = statements.select(int.orNull('max(id)'), 'FROM value').get() ?? 0
+      const newest = statements.select(int.orNull('max(id)')).from('value').get() ?? 0
       return { newest, turn: turns.begin(newest, nowMs()) }
     })
   let { newest, turn } = begin()
@@ -96,14 +96,15 @@ export async function sweepValues(
 /** Marks a value with all that it is made from, once. The sources of a newer one were told when it was stored. */
 function createWholeMarker({ statements, used, newest }: Sweep): (id: number) => void {
   const whole = createMarks(newest)
-  const closure = statements.select(
-    int('id'),
-    'FROM source WHERE id IS NOT NULL',
-    `WITH RECURSIVE source (id) AS (
+  const closure = statements
+    .select(
+      int('id'),
+      `WITH RECURSIVE source (id) AS (
        SELECT CAST(? AS BIGINT) UNION SELECT CASE side WHEN 0 THEN v.base_id ELSE v.aid_id END
        FROM source ${statements.dialect.lookupJoin('value', 'v', 'v.id = source.id')} CROSS JOIN (SELECT 0 AS side UNION ALL SELECT 1) AS sides
      ) SELECT`,
-  )
+    )
+    .from('source WHERE id IS NOT NULL')
   return (id) => {
     if (id > newest || whole.has(id)) return
     for (const source of closure.all(id)) {
@@ -114,12 +115,11 @@ function createWholeMarker({ statements, used, newest }: Sweep): (id: number) =>
 }
 
 async function markUsed({ statements, used, pause, signal }: Sweep): Promise<void> {
-  const page = statements.select(
-    { revision: int64, ordinal: int, valueId: int.orNull },
-    `FROM change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
-     ORDER BY revision, ordinal LIMIT ${changesAPage}`,
-  )
-  for (const epochId of statements.select(int('id'), 'FROM epoch ORDER BY id').all()) {
+  const page = statements
+    .select({ revision: int64, ordinal: int, valueId: int.orNull })
+    .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
+     ORDER BY revision, ordinal LIMIT ${changesAPage}`)
+  for (const epochId of statements.select(int('id')).from('epoch ORDER BY id').all()) {
     let after = { revision: -1n, ordinal: 0 }
     while (!signal.aborted) {
       const rows = page.all(epochId, after.revision, after.ordinal)
@@ -138,7 +138,7 @@ async function eachValue<T extends { id: number }>(
   columns: Column<T>,
   look: (rows: readonly T[]) => Promise<void>,
 ): Promise<void> {
-  const page = sweep.statements.select(columns, `FROM value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesAPage}`)
+  const page = sweep.statements.select(columns).from(`value WHERE id > ? AND id <= ? ORDER BY id LIMIT ${valuesAPage}`)
   for (let from = 0; !sweep.signal.aborted; ) {
     const rows = page.all(from, sweep.newest)
     const last = rows.at(-1)
@@ -171,14 +171,15 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
 /** Of these values, of their bases, and so on. */
 function basesOf(statements: Statements, ids: readonly number[]): Map<number, number | null> {
   const { dialect } = statements
-  const select = statements.select(
-    { id: int, baseId: int.orNull },
-    'FROM line',
-    `WITH RECURSIVE line (id, base_id) AS (
+  const select = statements
+    .select(
+      { id: int, baseId: int.orNull },
+      `WITH RECURSIVE line (id, base_id) AS (
        SELECT id, base_id FROM value WHERE id ${dialect.inIntegers}
        UNION SELECT v.id, v.base_id FROM line ${dialect.lookupJoin('value', 'v', 'v.id = line.base_id')}
      ) SELECT`,
-  )
+    )
+    .from('line')
   return new Map(select.all(JSON.stringify(ids)).map(({ id, baseId }) => [id, baseId]))
 }
 

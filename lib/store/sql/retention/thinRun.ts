@@ -1,5 +1,4 @@
 import { ScopeError } from '@/lib/core/errors'
-import { codeOf, linkCodes } from '../../codes'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/recordHead'
@@ -34,7 +33,8 @@ export function thinRun(
   const { statements, chain } = parts
   const { clusterId, epoch } = place
   const bodies = statements
-    .select(unchecked('body'), 'FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
+    .select(unchecked('body'))
+    .from('chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ? ORDER BY seq')
     .all(clusterId, run.links[0]?.seq ?? 0, run.links.at(-1)?.seq ?? 0)
   if (run.links.some(({ body }, at) => body !== bodies[at])) {
     throw new Unproven('a purge changed the history after it was verified')
@@ -63,22 +63,13 @@ export function thinRun(
     .run(clusterId, first.seq, last.seq)
   if (gone.changes !== run.links.length)
     throw new ScopeError('INTERNAL', 'The hash chain links to prune differ from the links that were verified.')
-  statements
-    .run(
-      `INSERT INTO chain_link (cluster_id, seq, kind, epoch_id, through_revision, through_ordinal, hash, body, checksums)
-       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-    )
-    .run(
-      clusterId,
-      last.seq,
-      codeOf(linkCodes, 'thinned'),
-      run.epochId,
-      run.through.revision,
-      run.through.ordinal,
-      last.hash,
-      JSON.stringify({ from, by }),
-      checksumBytes(left.checksums),
-    )
+  const link = {
+    to: run.through,
+    hash: last.hash,
+    body: JSON.stringify({ from, by }),
+    checksums: checksumBytes(left.checksums),
+  }
+  chain.put({ clusterId, epoch, kind: 'thinned', seq: last.seq }, link)
   chain.act(clusterId, epoch, 'retention', {
     links: [from, last.seq],
     before: run.before.toString('hex'),
@@ -100,16 +91,15 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
   for (const { keyId, revision } of all) byKey.get(keyId)?.push(revision)
   const own = `SELECT revision FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id AND epoch_id = ?`
-  const select = statements.select(
-    {
+  const select = statements
+    .select({
       key: blob('k.key'),
       revision: int64.orNull('c.revision'),
       newest: int64.orNull(`(${own} ORDER BY revision DESC LIMIT 1)`),
-    },
-    `FROM key AS k LEFT JOIN change AS c ${dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
+    })
+    .from(`key AS k LEFT JOIN change AS c ${dialect.indexedBy('change_key')} ON c.key_id = k.id AND c.epoch_id = ? AND c.revision > ?
        AND c.revision <= (${own} AND revision > ? ORDER BY revision LIMIT 1)
-     WHERE k.id = ? ORDER BY c.revision`,
-  )
+     WHERE k.id = ? ORDER BY c.revision`)
   const keys = [...byKey]
   const found = statements.each(keys, ([keyId, removed]) => [
     select,
@@ -135,15 +125,13 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
 function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, keys: readonly ThinnedKey[]): void {
   const { dialect } = statements
   if (keys.length === 0) return
-  const among = `${dialect.inIntegers}`
+  const among = dialect.inIntegers
   // Its number must not come back for another key while somebody remembers it: the newest stays.
   const unused = statements
-    .select(
-      { id: int, key: blob },
-      `FROM key AS k WHERE id ${among}
+    .select({ id: int, key: blob })
+    .from(`key AS k WHERE id ${among}
          AND id < (SELECT max(id) FROM key)
-         AND (SELECT min(epoch_id) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id) IS NULL`,
-    )
+         AND (SELECT min(epoch_id) FROM change ${dialect.indexedBy('change_key')} WHERE key_id = k.id) IS NULL`)
     .all(JSON.stringify(keys.map(({ keyId }) => keyId)))
   const ids = JSON.stringify(unused.map(({ id }) => id))
   statements.run(`DELETE FROM key_before WHERE key_id ${among}`).run(ids)

@@ -11,10 +11,9 @@ const pageColumns = { through: int64('through_revision'), texts: blob, after: pa
  * page of none goes. Runs inside the transaction that removed them.
  */
 export function thinSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
-  const covering = statements.select(
-    pageColumns,
-    `FROM summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1`,
-  )
+  const covering = statements
+    .select(pageColumns)
+    .from(`summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1`)
   const late = statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id = ?')
   const ascending = removed.toSorted((a, b) => (a.revision < b.revision ? -1 : 1))
   let done = -1n
@@ -35,7 +34,8 @@ export interface Removed {
 
 function thinPage(statements: Statements, epochId: number, { through, texts, after }: RowOf<typeof pageColumns>): void {
   const left = statements
-    .select(filteredColumns, `FROM change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
+    .select(filteredColumns)
+    .from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
     .all(epochId, after, through)
   const here = 'epoch_id = ? AND through_revision = ?'
   if (left.length === 0) {

@@ -32,19 +32,13 @@ export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
   WHERE r.key_id = k.id AND r.epoch_id = ? AND r.before_revision > ? AND r.first_revision <= ?)`
 
 export function createThinnedState(statements: Statements): ThinnedState {
-  const greatest = statements.select(int64.orNull('max(revision)'), 'FROM horizon WHERE epoch_id = ?')
-  const behind = statements.select(
-    stretchColumns,
-    `FROM removed
-     WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1`,
-  )
-  const keyOf = statements.select({ id: int, resourceId: int.orNull }, 'FROM key WHERE cluster_id = ? AND key = ?')
-  const following = statements.select(
-    int('significance'),
-    `FROM change ${statements.dialect.indexedBy('change_key')}
-     WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`,
-  )
-  const horizonOfClass = statements.select(int64('revision'), 'FROM horizon WHERE epoch_id = ? AND class = ?')
+  const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
+  const behind = statements.select(stretchColumns).from(`removed
+     WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1`)
+  const keyOf = statements.select({ id: int, resourceId: int.orNull }).from('key WHERE cluster_id = ? AND key = ?')
+  const following = statements.select(int('significance')).from(`change ${statements.dialect.indexedBy('change_key')}
+     WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`)
+  const horizonOfClass = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')
 
   function stretchAt(keyId: number, epochId: number, revision: bigint): Stretch | null {
     const row = behind.get(keyId, epochId, revision)

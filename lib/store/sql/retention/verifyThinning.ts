@@ -56,7 +56,8 @@ export function statementFor(
     thinned === null
       ? undefined
       : statements
-          .select(unchecked('body'), 'FROM chain_link WHERE cluster_id = ? AND seq = ?')
+          .select(unchecked('body'))
+          .from('chain_link WHERE cluster_id = ? AND seq = ?')
           .get(clusterId, thinned.by)
   const said = readStatement(body)
   if (thinned === null || said === null || said.links[0] !== thinned.from || said.links[1] !== link.seq) {

@@ -45,7 +45,8 @@ export function createMetricImporter(parts: {
     },
     async firstSampleMs(cluster, metric) {
       const found = statements
-        .select(int('id'), 'FROM series WHERE cluster_id = ? AND metric = ?')
+        .select(int('id'))
+        .from('series WHERE cluster_id = ? AND metric = ?')
         .all(cluster.id, metric)
       const firsts = found.flatMap((id) => sampleLevels.flatMap(({ level }) => pages.firstMs(id, level) ?? []))
       return firsts.length === 0 ? null : Math.min(...firsts)

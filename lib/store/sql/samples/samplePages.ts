@@ -48,22 +48,15 @@ export const looseRows = (level: number): string =>
 const stretchOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
 export function createSamplePages(statements: Statements): SamplePages {
-  const raw = statements.select(
-    mapped(rawColumns, asBucket),
-    `FROM sample
-     WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`,
-  )
-  const rolled = statements.select(
-    rollupColumns,
-    `FROM sample_rollup
-     WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`,
-  )
-  const pages = statements.select(
-    { fromMs: int, samples: blob },
-    'FROM sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms',
-  )
+  const raw = statements.select(mapped(rawColumns, asBucket)).from(`sample
+     WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`)
+  const rolled = statements.select(rollupColumns).from(`sample_rollup
+     WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`)
+  const pages = statements
+    .select({ fromMs: int, samples: blob })
+    .from('sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms')
   const write = statements.upsert('sample_page', 'series_id, level, from_ms', 'samples')
-  const firstPage = statements.select(int.orNull('min(from_ms)'), 'FROM sample_page WHERE series_id = ? AND level = ?')
+  const firstPage = statements.select(int.orNull('min(from_ms)')).from('sample_page WHERE series_id = ? AND level = ?')
 
   const loose = ([seriesId, level, fromMs, toMs]: SampleRange): Query<SampleRow> =>
     level === 0 ? [raw, seriesId, fromMs, toMs] : [rolled, seriesId, level, fromMs, toMs]
@@ -97,7 +90,7 @@ export function createSamplePages(statements: Statements): SamplePages {
         found.map((row) => [...rollupFields.map((field) => row[field]), row.histogram]),
       ),
     firstMs(seriesId, level) {
-      const first = statements.select(int.orNull('min(t_ms)'), `FROM ${looseRows(level)} series_id = ?`)
+      const first = statements.select(int.orNull('min(t_ms)')).from(`${looseRows(level)} series_id = ?`)
       const looseMs = first.get(seriesId) ?? null
       const pageMs = firstPage.get(seriesId, level) ?? null
       const packed = pageMs === null ? undefined : rows(seriesId, level, pageMs, pageMs + pageSpanMs(level))[0]?.tMs

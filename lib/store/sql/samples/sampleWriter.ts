@@ -29,10 +29,9 @@ function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSampl
 
 export function createSampleWriter(statements: Statements, pulses: PulseWriter): SampleWriter {
   const ids = new Map<string, number>()
-  const select = statements.select(
-    int('id'),
-    'FROM series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?',
-  )
+  const select = statements
+    .select(int('id'))
+    .from('series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?')
   const insert = statements.returning(
     int('id'),
     'INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?)',

@@ -34,8 +34,8 @@ const seriesColumns = { id: int, kind: code(kindCodes), labels: text, bounds: te
 type Series = RowOf<typeof seriesColumns>
 
 export function createSeriesReader(statements: Statements): SeriesReader {
-  const marked = statements.select({ name: text, value: int }, `FROM upkeep WHERE name ${statements.dialect.inTexts}`)
-  const ofMetric = statements.select(seriesColumns, 'FROM series WHERE cluster_id = ? AND metric = ? ORDER BY id')
+  const marked = statements.select({ name: text, value: int }).from(`upkeep WHERE name ${statements.dialect.inTexts}`)
+  const ofMetric = statements.select(seriesColumns).from('series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
   /** What each level holds: [from, to), its start on a whole bucket of the next coarser one. */
   function heldByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
@@ -108,11 +108,8 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   return {
     async metricNames(cluster) {
       return statements
-        .select(
-          { metric: text, kind: code(kindCodes) },
-          'FROM series WHERE cluster_id = ? ORDER BY metric',
-          'SELECT DISTINCT',
-        )
+        .select({ metric: text, kind: code(kindCodes) }, 'SELECT DISTINCT')
+        .from('series WHERE cluster_id = ? ORDER BY metric')
         .all(cluster.id)
     },
 

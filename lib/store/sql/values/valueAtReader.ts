@@ -15,7 +15,7 @@ import type { Statements } from '../engine/statements'
 import type { ThinnedState } from '../retention/thinnedState'
 import type { ValueReader } from './valueReader'
 
-const ofEpoch = 'FROM epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
+const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 
 /** A key's value at a revision, reconstructed and checked; NOT_COVERED where retention has removed what it was. */
 export function createValueAt(parts: {
@@ -27,15 +27,14 @@ export function createValueAt(parts: {
   const { statements, words, values, thinned } = parts
   const { dialect } = statements
   // The key's id first: joined with the key, PostgreSQL reads and sorts all of its changes.
-  const select = statements.select(
-    changeColumns,
-    `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id ${ofEpoch})
-       AND c.revision <= (SELECT min(?, cursor_revision) ${ofEpoch})
-     ORDER BY c.revision DESC LIMIT 1`,
-  )
+  const select = statements
+    .select(changeColumns)
+    .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id FROM ${ofEpoch})
+       AND c.revision <= (SELECT min(?, cursor_revision) FROM ${ofEpoch})
+     ORDER BY c.revision DESC LIMIT 1`)
   const horizon = int64('(SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id)')
-  const bounds = statements.select({ epochId: int('id'), cursor: int64('cursor_revision'), horizon }, ofEpoch)
+  const bounds = statements.select({ epochId: int('id'), cursor: int64('cursor_revision'), horizon }).from(ofEpoch)
   return gathered((calls: readonly Parameters<RecordReader['valueAt']>[]) => {
     const changes = calls.map(
       ([{ id }, epoch, key, revision]) =>

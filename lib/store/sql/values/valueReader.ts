@@ -31,19 +31,20 @@ type Link = RowOf<typeof linkColumns>
 export function createValueReader(statements: Statements, cacheBytes: number): ValueReader {
   const { dialect } = statements
   const cache = createBoundedCache<number, StoredValue>(cacheBytes)
-  const select = statements.select(linkColumns, 'FROM value WHERE id = ?')
-  const small = `FROM value WHERE length(bytes) <= ${fetchedBytes}`
-  const own = () => statements.select(linkColumns, `${small} AND id ${dialect.inIntegers}`)
+  const select = statements.select(linkColumns).from('value WHERE id = ?')
+  const small = `value WHERE length(bytes) <= ${fetchedBytes}`
+  const own = () => statements.select(linkColumns).from(`${small} AND id ${dialect.inIntegers}`)
   /** Values and all their sources. Only PostgreSQL accepts this statement, so it is prepared on demand. */
   const closure = () =>
-    statements.select(
-      linkColumns,
-      `${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`,
-      `WITH RECURSIVE source (id) AS (
+    statements
+      .select(
+        linkColumns,
+        `WITH RECURSIVE source (id) AS (
          SELECT CAST(value AS BIGINT) FROM ${dialect.jsonItems} UNION
          SELECT unnest(ARRAY[v.base_id, v.aid_id]) FROM source ${dialect.lookupJoin('value', 'v', 'v.id = source.id')}
        ) SELECT`,
-    )
+      )
+      .from(`${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`)
 
   /** Links that were asked for together, before their values are. */
   let fetched = new Map<number, Link>()

@@ -90,16 +90,14 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const ofFamily = createBoundedCache<string, StoredValue>(familyCacheBytes)
   const ofTurn = createBoundedCache<string, StoredValue>(turnCacheBytes)
   let reader = createValueReader(statements, readCacheBytes)
-  const byHash = statements.select(
-    int('id'),
-    `FROM value WHERE hash = ? AND lookup = 1 ORDER BY id DESC LIMIT ${candidateLimit}`,
-  )
+  const byHash = statements
+    .select(int('id'))
+    .from(`value WHERE hash = ? AND lookup = 1 ORDER BY id DESC LIMIT ${candidateLimit}`)
   const insert = statements.inserter(valueRows)
-  const among = statements.select(
-    { hash: int64, id: int },
-    `FROM value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers}
-     ORDER BY id DESC`,
-  )
+  const among = statements
+    .select({ hash: int64, id: int })
+    .from(`value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers}
+     ORDER BY id DESC`)
   const numbers = createNumbers(statements, 'value')
   const hashes = new Map<Uint8Array, bigint>()
   /** Ids of values by hash, newest first, of all that were looked up together. */

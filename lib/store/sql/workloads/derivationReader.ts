@@ -18,6 +18,7 @@ import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import type { ValueReader } from '../values/valueReader'
+import { epochIdOf } from './derivedWriter'
 import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColumns } from './workloadColumns'
 
 /** What the derivation of workloads reads of the record, over the writer's connection. */
@@ -45,12 +46,6 @@ export function createDerivationReader(parts: {
     keyName: lazy(keyNameColumns(labels)),
   }
 
-  function epochIdOf(cluster: ClusterRef, epoch: number): number {
-    const id = statements.select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
-    if (id === undefined) throw new ScopeError('INTERNAL', `${cluster.name} has no epoch ${epoch}.`)
-    return id
-  }
-
   function objectsOf(rows: readonly RowOf<typeof objectColumns>[]): ObjectRow[] {
     values.fetch(rows.flatMap(({ valueId }) => valueId ?? []))
     return statements.reading(() =>
@@ -71,11 +66,10 @@ export function createDerivationReader(parts: {
     }
   }
 
-  const newestSteps = statements.select(
-    stepColumns(labels),
-    `FROM workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ?
-     ORDER BY s.revision DESC LIMIT ?`,
-  )
+  const newestSteps = statements
+    .select(stepColumns(labels))
+    .from(`workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ?
+     ORDER BY s.revision DESC LIMIT ?`)
 
   /** `first`: the newest {@link firstSteps}. */
   function recentSteps(
@@ -106,7 +100,8 @@ export function createDerivationReader(parts: {
   function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): ResourceGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
     return statements
-      .select(gapWithTimes, 'FROM gap AS g WHERE epoch_id = ? ORDER BY from_revision')
+      .select(gapWithTimes)
+      .from('gap AS g WHERE epoch_id = ? ORDER BY from_revision')
       .all(epochId)
       .flatMap(({ keyPrefixes, afterMs, ...gap }): ResourceGap[] => {
         if (keyPrefixes === null) return [{ ...gap, resources: null }]
@@ -125,10 +120,8 @@ export function createDerivationReader(parts: {
     if (known !== undefined) return known
     const from = Buffer.from(prefix)
     const found = statements
-      .select(
-        labels.column('resource_id'),
-        'FROM key WHERE cluster_id = ? AND key >= ? AND key < ? ORDER BY key LIMIT 1',
-      )
+      .select(labels.column('resource_id'))
+      .from('key WHERE cluster_id = ? AND key >= ? AND key < ? ORDER BY key LIMIT 1')
       .get(clusterId, from, prefixEnd(from))
     const resource = found ?? null
     if (resource !== null) resourceOfPrefix.set(id, resource)
@@ -138,15 +131,13 @@ export function createDerivationReader(parts: {
   /** What retention removed before it was read is a gap like any other: behind the horizon the state is exact. */
   function gapsOf(epochId: number, through: bigint, declared: readonly ResourceGap[]): ResourceGap[] {
     const removed = statements
-      .select(
-        {
-          toRevision: int64('revision'),
-          atMs: int,
-          beforeMs: int.orNull(`(SELECT c.at_ms FROM change AS c
+      .select({
+        toRevision: int64('revision'),
+        atMs: int,
+        beforeMs: int.orNull(`(SELECT c.at_ms FROM change AS c
             WHERE c.epoch_id = horizon.epoch_id AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1)`),
-        },
-        `FROM horizon WHERE epoch_id = ? AND revision > ? ORDER BY revision DESC LIMIT 1`,
-      )
+      })
+      .from(`horizon WHERE epoch_id = ? AND revision > ? ORDER BY revision DESC LIMIT 1`)
       .all(through, epochId, through)
     const horizon = removed[0]?.toRevision ?? through
     const known = declared.filter(({ toRevision }) => horizon === through || toRevision > horizon)
@@ -194,30 +185,26 @@ export function createDerivationReader(parts: {
   ): bigint | null {
     const starts = JSON.stringify(gaps.map(({ fromRevision }) => String(fromRevision)))
     const row = statements
-      .select(
-        int64.orNull('min(l.revision)'),
-        `FROM late_change AS l
+      .select(int64.orNull('min(l.revision)'))
+      .from(`late_change AS l
          ${dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')}
          ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE l.epoch_id = ? AND l.seq > ? AND ((${wantedRows}) OR EXISTS (
            SELECT 1 FROM gap AS g WHERE g.epoch_id = l.epoch_id AND g.from_revision > l.revision
              AND g.from_revision ${dialect.inIntegers} AND NOT EXISTS (
              SELECT 1 FROM change AS n
-             WHERE n.epoch_id = l.epoch_id AND n.revision > l.revision AND n.revision < g.from_revision)))`,
-      )
+             WHERE n.epoch_id = l.epoch_id AND n.revision > l.revision AND n.revision < g.from_revision)))`)
       .get(epochId, seq, ...wantedIds(filter), starts)
     const gap = statements
-      .select(
-        int64.orNull(`min(CAST(${dialect.jsonField('body', 'from')} AS BIGINT))`),
-        `FROM chain_link
+      .select(int64.orNull(`min(CAST(${dialect.jsonField('body', 'from')} AS BIGINT))`))
+      .from(`chain_link
          WHERE cluster_id = ? AND seq > ? AND epoch_id = ? AND kind = ?
-           AND CAST(${dialect.jsonField('body', 'from')} AS BIGINT) ${dialect.inIntegers}`,
-      )
+           AND CAST(${dialect.jsonField('body', 'from')} AS BIGINT) ${dialect.inIntegers}`)
       .get(cluster.id, seq, epochId, codeOf(linkCodes, 'gap'), starts)
     const found = [row, gap].flatMap((one) => one ?? [])
     if (found.length === 0) return null
     // What was derived below a horizon cannot be derived anew.
-    const horizon = statements.select(int64.orNull('max(revision)'), 'FROM horizon WHERE epoch_id = ?').get(epochId)
+    const horizon = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?').get(epochId)
     return maxBigInt(found.reduce(minBigInt), horizon ?? 0n)
   }
 
@@ -225,16 +212,14 @@ export function createDerivationReader(parts: {
     async derivation(cluster, filter, taken) {
       const chainSeq = newestSeq(statements, cluster.id)
       return statements
-        .select(
-          {
-            epochId: int('e.id'),
-            epoch: int('e.epoch'),
-            storedRevision: int64('e.cursor_revision'),
-            derivedThrough: int64.orNull('d.through'),
-            lateSeq: int('coalesce(d.late_seq, 0)'),
-          },
-          `FROM epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch`,
-        )
+        .select({
+          epochId: int('e.id'),
+          epoch: int('e.epoch'),
+          storedRevision: int64('e.cursor_revision'),
+          derivedThrough: int64.orNull('d.through'),
+          lateSeq: int('coalesce(d.late_seq, 0)'),
+        })
+        .from(`epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch`)
         .all(cluster.id)
         .map(({ epochId, lateSeq, ...row }): DerivationEpoch => {
           const takenSeq = Math.max(lateSeq, taken?.epoch === row.epoch ? taken.chainSeq : 0)
@@ -250,46 +235,37 @@ export function createDerivationReader(parts: {
 
     async underived() {
       return statements
-        .select(
-          ofTable('c', { id: int, name: text }),
-          `FROM cluster AS c JOIN epoch AS e ON e.cluster_id = c.id
+        .select(ofTable('c', { id: int, name: text }), 'SELECT DISTINCT')
+        .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id
            LEFT JOIN derivation AS d ON d.epoch_id = e.id
-           WHERE e.cursor_revision > coalesce(d.through, 0) ORDER BY c.id`,
-          'SELECT DISTINCT',
-        )
+           WHERE e.cursor_revision > coalesce(d.through, 0) ORDER BY c.id`)
         .all()
     },
 
     async derivationRest(cluster, epoch, recentMs) {
-      const epochId = epochIdOf(cluster, epoch)
+      const epochId = epochIdOf(statements, cluster.id, epoch)
       const alive = statements
-        .select(
-          {
-            ...ofTable('w', { keyId: int, role: code(roleCodes), firstRevision: int64 }),
-            kind: text('kind.text'),
-            group: text('grp.text'),
-          },
-          `FROM workload AS w
+        .select({
+          ...ofTable('w', { keyId: int, role: code(roleCodes), firstRevision: int64 }),
+          kind: text('kind.text'),
+          group: text('grp.text'),
+        })
+        .from(`workload AS w
            JOIN label AS kind ON kind.id = w.kind_id JOIN label AS grp ON grp.id = w.group_id
-           WHERE w.epoch_id = ? AND w.ended_revision IS NULL`,
-        )
+           WHERE w.epoch_id = ? AND w.ended_revision IS NULL`)
         .all(epochId)
       const newestMs = statements
-        .select(
-          int('at_ms'),
-          `FROM change WHERE epoch_id = ? AND revision <= (SELECT through FROM derivation WHERE epoch_id = ?)
-           ORDER BY revision DESC LIMIT 1`,
-        )
+        .select(int('at_ms'))
+        .from(`change WHERE epoch_id = ? AND revision <= (SELECT through FROM derivation WHERE epoch_id = ?)
+           ORDER BY revision DESC LIMIT 1`)
         .get(epochId, epochId)
       const sinceMs = (newestMs ?? 0) - recentMs
-      const newestInsights = statements.select(
-        { insights: insightsColumn, revision: int64 },
-        'FROM workload_insight WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1',
-      )
-      const allRollouts = statements.select(
-        rolloutColumns,
-        `FROM rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision`,
-      )
+      const newestInsights = statements
+        .select({ insights: insightsColumn, revision: int64 })
+        .from('workload_insight WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1')
+      const allRollouts = statements
+        .select(rolloutColumns)
+        .from(`rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision`)
       const tracked: TrackedRest[] = []
       for (let from = 0; from < alive.length; from += keysPerPage) {
         if (from > 0) await new Promise(setImmediate)
@@ -309,19 +285,19 @@ export function createDerivationReader(parts: {
         }
       }
       const owned = statements
-        .select(ownedColumns(labels), `FROM owned_object WHERE epoch_id = ? AND to_revision IS NULL`)
+        .select(ownedColumns(labels))
+        .from(`owned_object WHERE epoch_id = ? AND to_revision IS NULL`)
         .all(epochId)
       return { tracked, owned }
     },
 
     async *objectsAt(cluster, epoch, revision, filter) {
-      const epochId = epochIdOf(cluster, epoch)
-      const keys = statements.select(int('id'), 'FROM key WHERE cluster_id = ? AND resource_id = ?')
-      const newest = statements.select(
-        objectColumns,
-        `FROM change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-         WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`,
-      )
+      const epochId = epochIdOf(statements, cluster.id, epoch)
+      const keys = statements.select(int('id')).from('key WHERE cluster_id = ? AND resource_id = ?')
+      const newest = statements
+        .select(objectColumns)
+        .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+         WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`)
       for (const { id } of resources.of(filter)) {
         const ids = keys.all(cluster.id, id)
         for (let at = 0; at < ids.length; at += keysPerPage) {
@@ -333,15 +309,14 @@ export function createDerivationReader(parts: {
     },
 
     async objectChanges(cluster, epoch, { after, through }, filter, limit) {
-      const epochId = epochIdOf(cluster, epoch)
+      const epochId = epochIdOf(statements, cluster.id, epoch)
       const [all, noisy] = wantedIds(filter)
-      const select = statements.select(
-        objectColumns,
-        `FROM change AS c ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+      const select = statements
+        .select(objectColumns)
+        .from(`change AS c ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
          WHERE c.epoch_id = ? AND c.revision > ? AND c.revision <= ?
            AND ${wantedRows}
-         ORDER BY c.revision, c.ordinal LIMIT ?`,
-      )
+         ORDER BY c.revision, c.ordinal LIMIT ?`)
       let rows = select.all(epochId, after, through, all, noisy, limit)
       let reached = through
       const last = rows.at(-1)
@@ -375,7 +350,7 @@ function joinedGaps(gaps: readonly ResourceGap[], next: ResourceGap): ResourceGa
 /** Ids of the resources that a filter names. Labels never change, so each is looked at once. */
 function createResourceIds(statements: Statements) {
   const kept = new WeakMap<ObjectFilter, { through: number; ids: { id: number; text: string }[] }>()
-  const newer = statements.select({ id: int, text }, 'FROM label WHERE id > ? ORDER BY id')
+  const newer = statements.select({ id: int, text }).from('label WHERE id > ? ORDER BY id')
   return {
     of(filter: ObjectFilter): readonly { readonly id: number; readonly text: string }[] {
       const known = kept.get(filter) ?? { through: 0, ids: [] }

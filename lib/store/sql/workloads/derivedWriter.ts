@@ -1,10 +1,11 @@
 import { ScopeError } from '@/lib/core/errors'
 import { causeCodes, codeOf, outcomeCodes, podPhaseCodes, roleCodes, stepStatusCodes } from '../../codes'
 import type { DerivedBatch } from '../../workloadStore'
+import { findEpochId } from '../clusters/epochReader'
 import type { LabelWriter } from '../clusters/labels'
 import type { OwnershipTable } from '../clusters/ownership'
 import type { PulseWriter } from '../clusters/pulses'
-import { int, text } from '../engine/columns'
+import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
@@ -53,11 +54,10 @@ export function writeDerivedInTransaction(
     )
   }
   const insight = statements.upsert('workload_insight', 'key_id, epoch_id, revision', 'insights')
-  const before = statements.select(
-    text.orNull('insights'),
-    `FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
-     ORDER BY revision DESC LIMIT 1`,
-  )
+  const before = statements
+    .select(text.orNull('insights'))
+    .from(`workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
+     ORDER BY revision DESC LIMIT 1`)
   const unsay = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
     // Nothing where nothing was said before needs no row: a derivation that stepped back takes back what it said.
@@ -113,7 +113,7 @@ export function writeDerivedInTransaction(
 }
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {
-  const id = statements.select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?').get(clusterId, epoch)
+  const id = findEpochId(statements, clusterId, epoch)
   if (id === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
   return id
 }

@@ -50,11 +50,9 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
     )
     .run({ epochId, through, run: codeOf(causeCodes, 'run') })
   const open = statements
-    .select(
-      rolloutColumns,
-      `FROM rollout
-       WHERE epoch_id = ? AND (ended_revision IS NULL OR ended_revision > ?)`,
-    )
+    .select(rolloutColumns)
+    .from(`rollout
+       WHERE epoch_id = ? AND (ended_revision IS NULL OR ended_revision > ?)`)
     .all(epochId, through)
   const write = statements.run(
     `UPDATE rollout SET outcome = ?, ended_revision = NULL, ended_ms = NULL, converged_ms = NULL, replaced = ?,
@@ -83,22 +81,17 @@ function reviveWorkloads(statements: Statements, epochId: number, through: bigin
        WHERE epoch_id = @epochId AND first_revision <= @through AND ended_revision > @through`,
     )
     .run({ epochId, through })
+  const newestStep = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id
+         AND s.revision = (SELECT max(revision) FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id)`
   const later = statements
-    .select(
-      {
-        ...ofTable('w', { role: int, keyId: int }),
-        newest: int64.orNull('s.revision'),
-        isGone: flag('s.status = @gone'),
-      },
-      `FROM workload AS w
-       ${statements.dialect.leftLookupJoin(
-         'workload_step',
-         's',
-         `s.key_id = w.key_id AND s.epoch_id = w.epoch_id
-         AND s.revision = (SELECT max(revision) FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id)`,
-       )}
-       WHERE w.epoch_id = @epochId AND w.first_revision > @through`,
-    )
+    .select({
+      ...ofTable('w', { role: int, keyId: int }),
+      newest: int64.orNull('s.revision'),
+      isGone: flag('s.status = @gone'),
+    })
+    .from(`workload AS w
+       ${statements.dialect.leftLookupJoin('workload_step', 's', newestStep)}
+       WHERE w.epoch_id = @epochId AND w.first_revision > @through`)
     .all({ epochId, through, gone: codeOf(stepStatusCodes, 'gone') })
   const remove = statements.run('DELETE FROM workload WHERE epoch_id = ? AND role = ? AND key_id = ?')
   const revive = statements.run(

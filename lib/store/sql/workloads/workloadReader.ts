@@ -10,9 +10,10 @@ import type {
   TrackedRow,
   WorkloadReader,
 } from '../../workloadStore'
-import { justAfter } from '../changes/keyRange'
+import { keyPages, keysPerPage } from '../changes/keyRange'
+import { findEpochId } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
-import { blob, code, int, int64, mapped, type RowOf } from '../engine/columns'
+import { code, int, int64, mapped, type RowOf } from '../engine/columns'
 import { gathered } from '../engine/gathered'
 import type { Query, Statements } from '../engine/statements'
 import type { ValueReader } from '../values/valueReader'
@@ -40,7 +41,7 @@ export function createWorkloadReader(parts: {
   const { statements, labels, values } = parts
   const { dialect } = statements
   const keyName = keyNameColumns(labels)
-  const keyById = statements.select(keyName, 'FROM key AS k WHERE k.id = ?')
+  const keyById = statements.select(keyName).from('key AS k WHERE k.id = ?')
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
   const epochIds = new Map<string, number>()
 
@@ -48,7 +49,7 @@ export function createWorkloadReader(parts: {
   function epochIdOf(cluster: ClusterRef, epoch: number): number {
     const name = `${cluster.id} ${epoch}`
     if (!epochIds.has(name)) {
-      const id = statements.select(int('id'), 'FROM epoch WHERE cluster_id = ? AND epoch = ?').get(cluster.id, epoch)
+      const id = findEpochId(statements, cluster.id, epoch)
       if (id !== undefined) epochIds.set(name, id)
     }
     return epochIds.get(name) ?? -1
@@ -87,31 +88,27 @@ export function createWorkloadReader(parts: {
   return {
     async derivedThrough(cluster, epoch) {
       return (
-        statements.select(int64('through'), 'FROM derivation WHERE epoch_id = ?').get(epochIdOf(cluster, epoch)) ?? null
+        statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epochIdOf(cluster, epoch)) ?? null
       )
     },
 
     async trackedAt(cluster, epoch, revision, role) {
       const epochId = epochIdOf(cluster, epoch)
-      const page = statements.select(
-        {
+      const stepAtRevision = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision =
+           (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= ?
+            ORDER BY revision DESC LIMIT 1)`
+      const page = statements
+        .select({
           keyName,
           kind: labelOf('w.kind_id'),
           group: labelOf('w.group_id'),
           step: stepColumns(labels, insightsAt('w.key_id', 'w.epoch_id')),
-        },
-        `FROM workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
-         ${dialect.lookupJoin(
-           'workload_step',
-           's',
-           `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision =
-           (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= ?
-            ORDER BY revision DESC LIMIT 1)`,
-         )}
+        })
+        .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
+         ${dialect.lookupJoin('workload_step', 's', stepAtRevision)}
          WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND (w.ended_revision IS NULL OR w.ended_revision > ?)
            AND s.status < ${FIRST_NO_STATUS}
-         ORDER BY w.key_id LIMIT ${perTurn}`,
-      )
+         ORDER BY w.key_id LIMIT ${perTurn}`)
       const found: TrackedRow[] = []
       for (let after = 0; ; ) {
         const rows = page.all(revision, revision, epochId, codeOf(roleCodes, role), after, revision)
@@ -125,11 +122,9 @@ export function createWorkloadReader(parts: {
 
     async trackedStep(cluster, epoch, keyId, revision) {
       const step = statements
-        .select(
-          stepColumns(labels, insightsAt('?', '?')),
-          `FROM workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? AND s.revision <= ?
-           ORDER BY s.revision DESC LIMIT 1`,
-        )
+        .select(stepColumns(labels, insightsAt('?', '?')))
+        .from(`workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? AND s.revision <= ?
+           ORDER BY s.revision DESC LIMIT 1`)
         .get(...[0, 1].flatMap(() => [keyId, epochIdOf(cluster, epoch), revision]))
       return step === undefined || step.status === 'gone' || step.status === 'unrecorded' ? null : step
     },
@@ -140,19 +135,16 @@ export function createWorkloadReader(parts: {
       const groupId = group === null ? null : (labels.idsOf([group])[0] ?? -1)
       if (kindId === undefined) return null
       // All keys of a kind begin alike: any one of them shows how, and then the key is known.
-      const samples = statements.select(
-        { groupId: int('one.group_id'), sample: keyName },
-        `FROM
-           (SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
+      const samples = statements
+        .select({ groupId: int('one.group_id'), sample: keyName })
+        .from(`(SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
             WHERE w.epoch_id = ? AND w.role = 0 AND w.kind_id = ? ${groupId === null ? '' : 'AND w.group_id = ?'}
             GROUP BY w.group_id, own.resource_id) AS one
-         ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`,
-      )
-      const exact = statements.select(
-        keyName,
-        `FROM key AS k ${dialect.lookupJoin('workload', 'w', 'w.key_id = k.id AND w.epoch_id = ? AND w.role = 0')}
-         WHERE k.cluster_id = ? AND k.key = ?`,
-      )
+         ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`)
+      const exact = statements
+        .select(keyName)
+        .from(`key AS k ${dialect.lookupJoin('workload', 'w', 'w.key_id = k.id AND w.epoch_id = ? AND w.role = 0')}
+         WHERE k.cluster_id = ? AND k.key = ?`)
       for (const row of samples.all(epochId, kindId, ...(groupId === null ? [] : [groupId]))) {
         const { sample } = row
         const tail = `${sample.namespace === null ? '' : `${sample.namespace}/`}${sample.name ?? ''}`
@@ -165,10 +157,9 @@ export function createWorkloadReader(parts: {
     },
 
     workloadSteps: gathered((calls: readonly Parameters<WorkloadReader['workloadSteps']>[]) => {
-      const select = statements.select(
-        stepColumns(labels),
-        `FROM workload_step AS s WHERE ${stepsInForce} ORDER BY s.revision DESC LIMIT ?`,
-      )
+      const select = statements
+        .select(stepColumns(labels))
+        .from(`workload_step AS s WHERE ${stepsInForce} ORDER BY s.revision DESC LIMIT ?`)
       const found = statements.each(calls, ([cluster, epoch, keyId, { from, to, limit }]) => {
         const epochId = epochIdOf(cluster, epoch)
         return [select, keyId, epochId, to, keyId, epochId, minBigInt(from, to), limit]
@@ -179,17 +170,12 @@ export function createWorkloadReader(parts: {
     async statusSteps(cluster, epoch, role, { from, to }) {
       const epochId = epochIdOf(cluster, epoch)
       const workloads = statements
-        .select(
-          { kind: labelOf('w.kind_id'), keyName },
-          `FROM workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
-           WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`,
-        )
+        .select({ kind: labelOf('w.kind_id'), keyName })
+        .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
+           WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`)
         .all(epochId, codeOf(roleCodes, role), from)
-      const select = statements.select(
-        laneColumns,
-        `FROM workload_step AS s
-         WHERE ${stepsInForce} ORDER BY revision`,
-      )
+      const select = statements.select(laneColumns).from(`workload_step AS s
+         WHERE ${stepsInForce} ORDER BY revision`)
       const lanes: StatusLane[] = []
       for (let at = 0; at < workloads.length; at += lanesPerTurn) {
         if (at > 0) await new Promise(setImmediate)
@@ -210,32 +196,29 @@ export function createWorkloadReader(parts: {
 
     async rolloutsWithin(cluster, epoch, { from, to }) {
       const epochId = epochIdOf(cluster, epoch)
-      const keyIds = statements.select(int('key_id'), 'FROM workload WHERE epoch_id = ? AND role = 0').all(epochId)
-      const select = statements.select(
-        rolloutColumns,
-        `FROM rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
-           AND (ended_revision IS NULL OR ended_revision >= ?) ORDER BY from_revision`,
-      )
+      const keyIds = statements.select(int('key_id')).from('workload WHERE epoch_id = ? AND role = 0').all(epochId)
+      const select = statements
+        .select(rolloutColumns)
+        .from(`rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
+           AND (ended_revision IS NULL OR ended_revision >= ?) ORDER BY from_revision`)
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, to, from])
     },
 
     async rollouts(cluster, epoch, keyIds, through) {
       const epochId = epochIdOf(cluster, epoch)
-      const select = statements.select(
-        rolloutColumns,
-        `FROM rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
-         ORDER BY from_revision`,
-      )
+      const select = statements
+        .select(rolloutColumns)
+        .from(`rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
+         ORDER BY from_revision`)
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
     },
 
     async ownedBy(cluster, epoch, ownerIds, { from, to, limit }) {
       const epochId = epochIdOf(cluster, epoch)
-      const select = statements.select(
-        ownedColumns(labels),
-        `FROM owned_object WHERE owner_id = ? AND epoch_id = ? AND from_revision <= ?
-           AND (to_revision IS NULL OR to_revision >= ?)`,
-      )
+      const select = statements
+        .select(ownedColumns(labels))
+        .from(`owned_object WHERE owner_id = ? AND epoch_id = ? AND from_revision <= ?
+           AND (to_revision IS NULL OR to_revision >= ?)`)
       const found: OwnedRow[] = await forEachKey(ownerIds, (ownerId) => [select, ownerId, epochId, to, from])
       found.sort((a, b) =>
         a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : a.keyId - b.keyId,
@@ -245,26 +228,13 @@ export function createWorkloadReader(parts: {
 
     async lastVersions(cluster, epoch, keys, { from, to, limit }) {
       const epochId = epochIdOf(cluster, epoch)
-      const bounded = keys.to.byteLength > 0
-      const page = statements.select(
-        { id: int, key: blob },
-        `FROM key WHERE cluster_id = ? AND key >= ? ${bounded ? 'AND key < ?' : ''} ORDER BY key
-         LIMIT ${perTurn}`,
-      )
-      const newest = statements.select(
-        versionColumns,
-        `FROM change AS c ${dialect.indexedBy('change_key')}
+      const newest = statements.select(versionColumns).from(`change AS c ${dialect.indexedBy('change_key')}
          WHERE key_id = ? AND epoch_id = ? AND revision >= ? AND revision <= ? AND op <> ${OP_DELETE}
-         ORDER BY revision DESC LIMIT 1`,
-      )
+         ORDER BY revision DESC LIMIT 1`)
       const found: RowOf<typeof versionColumns>[] = []
-      for (let first = keys.from; ; ) {
-        const rows = page.all(cluster.id, first, ...(bounded ? [keys.to] : []))
+      for (const rows of keyPages(statements, cluster.id, keys.from, keys.to)) {
         found.push(...statements.each(rows, ({ id: keyId }) => [newest, keyId, epochId, from, to]).flat())
-        const last = rows.at(-1)
-        if (last === undefined || rows.length < perTurn) break
-        first = justAfter(last.key)
-        await new Promise(setImmediate)
+        if (rows.length === keysPerPage) await new Promise(setImmediate)
       }
       const shown = found.sort((a, b) => (a.revision < b.revision ? 1 : -1)).slice(0, limit)
       const names = statements.each(shown, ({ keyId }) => [keyById, keyId])
@@ -279,10 +249,9 @@ export function createWorkloadReader(parts: {
 
     async podSteps(cluster, epoch, keyIds, through) {
       const epochId = epochIdOf(cluster, epoch)
-      const select = statements.select(
-        podStepColumns(labels),
-        `FROM pod_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision`,
-      )
+      const select = statements
+        .select(podStepColumns(labels))
+        .from(`pod_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision`)
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
     },
 
