@@ -2,7 +2,8 @@
 
 import { MessagePort } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { openReader, type RecordReader } from '@/lib/store'
+import { systemClock } from '@/lib/core/clock'
+import { openReader, openWriter, type RecordReader } from '@/lib/store'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
 import { bytes, change, noEnd, testRecord } from '../unit/store/recordFixture'
@@ -143,3 +144,60 @@ it('a cluster that came after the statistics were made is read by its indexes', 
   expect(read).toBeGreaterThan(2_000)
   expect(read).toBeLessThan(12_000)
 })
+
+it.each(['before', 'after'])(
+  'a few of many keys are read by their index, with statistics from %s they came',
+  async (when) => {
+    const { writer, reader: first, cluster, ownership, databaseUrl, append } = await testRecord()
+    const tables = openTables(databaseUrl)
+    onTestFinished(tables.close)
+    const numbered = (at: number) => bytes(`/app/${String(at).padStart(5, '0')}`)
+    const put = (revision: number, at: number) =>
+      change({ revision: BigInt(revision), key: numbered(at), namespace: `n${at % 500}` })
+    tables.exec('ALTER TABLE key SET (autovacuum_enabled = false)')
+    await append(Array.from({ length: 20 }, (_, at) => put(at + 1, at)))
+    if (when === 'before') tables.exec('ANALYZE')
+    await append(Array.from({ length: 19_980 }, (_, at) => put(at + 21, at + 20)))
+    if (when === 'after') tables.exec('ANALYZE')
+    const indexes = "('key_cluster_id_key_key', 'key_kind', 'label_text_key')"
+    /** A connection reports its counters when it ends. */
+    const readUntil = async (...closed: Pick<RecordReader, 'close'>[]) => {
+      for (const one of closed) await one.close()
+      const open =
+        'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
+      await until('the other connections to end', () => tables.cell(open) === 1)
+      return Number(tables.cell(`SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE indexrelname IN ${indexes}`))
+    }
+    let before = await readUntil(writer, first)
+    const expectFewReads = async (what: string, most: number, connection: Pick<RecordReader, 'close'>) => {
+      const after = await readUntil(connection)
+      expect.soft(after - before, what).toBeLessThan(most)
+      before = after
+    }
+    const range = { from: numbered(5_000), to: numbered(5_010) }
+    const prefix = { from: bytes('/app/'), to: bytes('/app0') }
+    const page = { order: 'asc', limit: 10, after: null } as const
+    const questions: Record<string, [most: number, ask: (reader: RecordReader) => Promise<unknown>]> = {
+      value: [300, (reader) => reader.valueAt(cluster, 1, numbered(7), 20_000n)],
+      history: [300, (reader) => reader.changes(cluster, { key: numbered(7) }, page)],
+      range: [300, (reader) => reader.keysAt(cluster, 1, 20_000n, range, { limit: 10, afterKey: null })],
+      // One step over the keys reads 4,000 of them.
+      prefix: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, prefix, { limit: 10, afterKey: null })],
+      firstPage: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, everyKey, { limit: 10, afterKey: null })],
+    }
+    for (const [name, [most, ask]] of Object.entries(questions)) {
+      const reader = await openReader({ databaseUrl })
+      await ask(reader)
+      await expectFewReads(name, most, reader)
+    }
+    const restarted = await openWriter({ databaseUrl, clock: systemClock })
+    await restarted.append({
+      cluster,
+      epoch: 1,
+      ownership,
+      changes: [put(20_001, 1), put(20_002, 2)],
+      through: 20_002n,
+    })
+    await expectFewReads('append', 300, restarted)
+  },
+)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { ChangeFilter, ChangeInput, ChangePosition, ChangeRow } from '@/lib/store'
 import { seededRandom } from '../../support/seededRandom'
 import { type HistoryModel, historyModel } from './historyModel'
-import { bytes, noEnd, type TestRecord, testRecord, text } from './recordFixture'
+import { bytes, change, noEnd, type TestRecord, testRecord, text } from './recordFixture'
 
 const seeds = [1, 20_240_607]
 
@@ -265,3 +265,9 @@ function treeModel(live: readonly ChangeInput[], prefix: string) {
   }
   return [...items].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item)
 }
+
+it('a search for a user finds nothing without an audit log', async () => {
+  const { reader, cluster, append } = await testRecord()
+  await append([change({ revision: 1n })])
+  expect(await reader.changes(cluster, { user: 'alice' }, { order: 'asc', limit: 1, after: null })).toEqual([])
+})

@@ -38,10 +38,10 @@ export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFil
   }
 
   key.add('k.cluster_id = ?', clusterId)
-  if (filter.key !== undefined) key.add('k.key = ?', filter.key)
+  if (filter.key !== undefined) key.add(dialect.keyEquals, filter.key)
   if (filter.keyRange !== undefined) {
-    key.add('k.key >= ?', filter.keyRange.from)
-    if (filter.keyRange.to.byteLength > 0) key.add('k.key < ?', filter.keyRange.to)
+    key.add(dialect.keyAtLeast, filter.keyRange.from)
+    if (filter.keyRange.to.byteLength > 0) key.add(dialect.keyBelow, filter.keyRange.to)
   }
   if (filter.orUnnamedWriter === true) {
     const ids = labels.idsOf(filter.resources ?? [])

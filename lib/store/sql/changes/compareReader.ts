@@ -159,7 +159,7 @@ export function createCompareReader(parts: {
     const thinnedValues = thinnedSides.flatMap((side) => [side.epochId, side.revision, side.revision])
     return statements
       .select(candidateColumns)
-      .from(`key AS k WHERE ${range.sql} AND (${moved} ${unknown}) ORDER BY key`)
+      .from(`key AS k WHERE ${range.sql} AND (${moved} ${unknown}) ORDER BY ${dialect.keyOrder}`)
       .all(...range.values, ...sides, ...thinnedValues)
   }
 
@@ -186,7 +186,7 @@ export function createCompareReader(parts: {
       }
       return null
     }
-    const range = keysWithin(cluster.id, fromKey ?? keys.from, keys.to)
+    const range = keysWithin(statements, cluster.id, fromKey ?? keys.from, keys.to)
     const gathered = candidatesByChange(range, from, to)
     if (gathered !== null) return { rows, nextKey: await takeAll(gathered) }
     let steps = 0

@@ -26,12 +26,14 @@ export function justAfter(key: Uint8Array): Uint8Array {
 }
 
 /** The keys of a cluster in a range, as a condition on the table `key` and the values that it binds. */
-export function keysWithin(clusterId: number, from: Uint8Array, to: Uint8Array) {
+export function keysWithin({ dialect }: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   const isBounded = to.byteLength > 0
-  const sql = `cluster_id = ? AND key >= ? ${isBounded ? 'AND key < ?' : ''}`
+  const sql = `cluster_id = ? AND ${dialect.keyAtLeast} ${isBounded ? `AND ${dialect.keyBelow}` : ''}`
   return { from, to, sql, values: isBounded ? [clusterId, from, to] : [clusterId, from] }
 }
 export type KeyRange = ReturnType<typeof keysWithin>
+
+export const byKey = (a: { key: Uint8Array }, b: { key: Uint8Array }) => Buffer.compare(a.key, b.key)
 
 /** These limit how long one statement blocks the event loop. */
 const keysPerStep = 4_000
@@ -40,12 +42,13 @@ export const keysPerPage = 2_000
 /** Splits a range into steps of a few thousand keys, and yields to the event loop between them. */
 export async function* keySteps(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    const { sql, values } = keysWithin(clusterId, start, to)
+    // Any later key can end a step. Excluding the start ensures progress among keys that the index does not sort.
+    const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))
-      .from(`key WHERE ${sql} ORDER BY key LIMIT 1 OFFSET ${keysPerStep}`)
+      .from(`key WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerStep - 1}`)
       .get(...values)
-    yield { ...keysWithin(clusterId, start, end ?? to), isLast: end === undefined }
+    yield { ...keysWithin(statements, clusterId, start, end ?? to), isLast: end === undefined }
     if (end === undefined) return
     start = end
   }
@@ -54,14 +57,14 @@ export async function* keySteps(statements: Statements, clusterId: number, from:
 /** The keys of a range in order, one page at a time. */
 export function* keyPages(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; ) {
-    const { sql, values } = keysWithin(clusterId, start, to)
+    const { sql, values } = keysWithin(statements, clusterId, start, to)
     const rows = statements
       .select({ id: int, key: blob })
-      .from(`key WHERE ${sql} ORDER BY key LIMIT ${keysPerPage}`)
+      .from(`key WHERE ${sql} ${statements.dialect.firstKeys(keysPerPage)}`)
       .all(...values)
-    yield rows
-    const last = rows[keysPerPage - 1]
-    if (last === undefined) return
+    yield rows.sort(byKey)
+    const last = rows.at(-1)
+    if (last === undefined || rows.length < keysPerPage) return
     start = justAfter(last.key)
   }
 }

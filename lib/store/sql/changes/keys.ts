@@ -53,14 +53,10 @@ export function createKeyWriter(
   const { dialect } = statements
   const cache = createBoundedCache<string, KeyRow>(cacheBytes)
   const insert = statements.inserter(keyRows)
-  // Each by itself and in order: a PostgreSQL that knows the table as small reads all keys of the cluster otherwise.
-  const among = statements.select({ id: int('k.id'), ...keyColumns }).from(`${dialect.jsonItems} AS wanted
-     ${dialect.lookupJoin(
-       'key',
-       'k',
-       `k.id = (SELECT own.id FROM key AS own
-       WHERE own.cluster_id = ? AND own.key BETWEEN unhex(wanted.value) AND unhex(wanted.value) ORDER BY own.key LIMIT 1)`,
-     )}`)
+  const idOfWanted = `k.id = (SELECT id FROM key WHERE cluster_id = ? AND ${dialect.keyLookup('unhex(wanted.value)')})`
+  const among = statements
+    .select({ id: int('k.id'), ...keyColumns })
+    .from(`${dialect.jsonItems} AS wanted ${dialect.lookupJoin('key', 'k', idOfWanted)}`)
   const describe = statements.run(
     'UPDATE key SET resource_id = ?, namespace_id = ?, name_tail = ?, name = ? WHERE id = ?',
   )

@@ -8,7 +8,7 @@ import type { Statements } from '../engine/statements'
 import { type ThinnedState, unknownSql } from '../retention/thinnedState'
 import { NO_LABEL } from './activityWriter'
 import { changeOfKeyAt, leaseColumn } from './changeReader'
-import { justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEnd } from './keyRange'
+import { byKey, justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEnd } from './keyRange'
 import { describeKey, keyColumns } from './keys'
 
 /** The keyspace at a revision: for each key one seek to its newest change at or below it. */
@@ -65,9 +65,10 @@ export function createKeysReader(parts: {
     )
     const select = (range: KeyRange) =>
       statements.select<Column<KeyAtRow>>(isThinned ? flagged : columnOf(columns)).from(`${newestPerKey}
-        WHERE ${range.sql} AND c.op <> ${OP_DELETE} ${whose} ORDER BY key LIMIT ?`)
+        WHERE ${range.sql} AND c.op <> ${OP_DELETE} ${whose} ${dialect.firstKeys('?')}`)
     const values = [...(isThinned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
-    return statements.each(ranges, (range) => [select(range), ...values, ...range.values, limit])
+    const found = statements.each(ranges, (range) => [select(range), ...values, ...range.values, limit])
+    return found.map((rows) => rows.sort(byKey).slice(0, limit))
   }
 
   /** Live keys of one step counted by what leads up to the next delimiter; a leaf is a group of its own. */
@@ -172,7 +173,7 @@ export function createKeysReader(parts: {
       for await (const step of keySteps(statements, cluster.id, from, prefixEnd(prefix))) {
         const groups = groupedRows(at.bounds.id, at.revision, step, prefix.byteLength, delimiter, whose)
         const leaves = groups.filter(({ isLeaf }) => isLeaf).slice(0, limit - items.length)
-        const ranges = leaves.map(({ prefix: key }) => keysWithin(cluster.id, key, justAfter(key)))
+        const ranges = leaves.map(({ prefix: key }) => keysWithin(statements, cluster.id, key, justAfter(key)))
         const leafRows = liveRows(at, ranges, 1, whose)
         for (const { isLeaf, ...group } of groups) {
           const branch = isLeaf ? null : group

@@ -28,15 +28,15 @@ export async function liveKeys(
   const columns = { key: blob('k.key'), isLive: flag(`c.op <> ${OP_DELETE}`), state: lazy(state) }
   const live: LiveKey[] = []
   for (let from = fromKey; ; ) {
-    const { sql, values } = keysWithin(clusterId, from, toKey)
+    const { sql, values } = keysWithin(statements, clusterId, from, toKey)
     const rows = statements
       .select(columns)
-      .from(`(SELECT id, key FROM key WHERE ${sql} ORDER BY key LIMIT ${keysPerPage}) AS k
+      .from(`(SELECT id, key FROM key WHERE ${sql} ${dialect.firstKeys(keysPerPage)}) AS k
         ${dialect.leftLookupJoin('change', 'c', newestChange(dialect))} ORDER BY k.key`)
       .all(...values, epochId, epochId)
     for (const { key, isLive, state } of rows) if (isLive) live.push({ key, ...state() })
-    const last = rows[keysPerPage - 1]
-    if (last === undefined) return live
+    const last = rows.at(-1)
+    if (last === undefined || rows.length < keysPerPage) return live
     from = justAfter(last.key)
     await new Promise(setImmediate)
   }

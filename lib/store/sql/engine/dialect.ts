@@ -20,6 +20,18 @@ export interface Dialect {
   textOf(bytes: string): string
   /** Searches bytes for a lowercase text, ignoring ASCII case. Binds the text. False positives are possible. */
   mayContain(bytes: string): string
+  /** Conditions on the column `key`, which each bind one key. A plain comparison cannot use PostgreSQL's index. */
+  readonly keyEquals: string
+  readonly keyAtLeast: string
+  readonly keyBelow: string
+  /** Sorts by `key`. Do not combine it with a limit: PostgreSQL may read and sort the whole range first. */
+  readonly keyOrder: string
+  /** The order of the index. On PostgreSQL, long keys that start alike are adjacent but not sorted. */
+  readonly keyIndexOrder: string
+  /** Ends a query, and selects at least the `count` lowest keys in {@link keyIndexOrder}. No key in between is left out. */
+  firstKeys(count: number | '?'): string
+  /** Ends a query that looks up one `key` for each row of another table. */
+  keyLookup(bytes: string): string
 }
 
 const indexedBy = (index?: string) => (index === undefined ? '' : `INDEXED BY ${index}`)
@@ -35,6 +47,13 @@ export const sqliteDialect: Dialect = {
   leftLookupJoin: (table, alias, on, index) => `LEFT JOIN ${table} AS ${alias} ${indexedBy(index)} ON ${on}`,
   textOf: (bytes) => `CAST(${bytes} AS TEXT)`,
   mayContain: (bytes) => `instr(lower(CAST(${bytes} AS TEXT)), ?) > 0`,
+  keyEquals: 'key = ?',
+  keyAtLeast: 'key >= ?',
+  keyBelow: 'key < ?',
+  keyOrder: 'key',
+  keyIndexOrder: 'key',
+  firstKeys: (count) => `ORDER BY key LIMIT ${count}`,
+  keyLookup: (bytes) => `key = ${bytes}`,
 }
 
 /** Without the offset, the planner may reverse the join, or run a subquery of the condition for every version of a key. */
@@ -62,4 +81,13 @@ export const postgresDialect: Dialect = {
     `(CASE WHEN strpos(${escaped(bytes)}, '\\') = 0 THEN ${escaped(bytes)} ELSE text_of(${bytes}) END) COLLATE "C"`,
   // This is faster than converting each key to text. The digits of an escaped byte can match by accident.
   mayContain: (bytes) => `${escaped(bytes)} COLLATE "C" ILIKE (SELECT '%' || ${likeLiteral} || '%')`,
+  keyEquals: 'key_equals(key, ?)',
+  keyAtLeast: 'key_at_least(key, ?)',
+  keyBelow: 'key_below(key, ?)',
+  keyOrder: 'key_head(key), key',
+  keyIndexOrder: 'key_head(key)',
+  firstKeys: (count) => `ORDER BY key_head(key) FETCH FIRST (${count}) ROWS WITH TIES`,
+  // The order selects the index. Without it, a planner that knows the table as small reads all keys of the cluster.
+  keyLookup: (bytes) => `key_head(key) BETWEEN key_head(${bytes}) AND key_head(${bytes})
+    AND key_digest(key) = key_digest(${bytes}) ORDER BY key_head(key) LIMIT 1`,
 }

@@ -17,7 +17,7 @@ export function createRetentionReader(statements: Statements): Omit<RetentionRea
       ...ofTable('r', { beforeRevision: int64, firstRevision: int64, lastRevision: int64, changes: int }),
     })
     .from(`key AS k JOIN removed AS r ON r.key_id = k.id JOIN epoch AS e ON e.id = r.epoch_id
-     WHERE k.cluster_id = ? AND k.key = ? ORDER BY e.epoch DESC, r.before_revision DESC LIMIT ?`)
+     WHERE k.cluster_id = ? AND ${statements.dialect.keyEquals} ORDER BY e.epoch DESC, r.before_revision DESC LIMIT ?`)
   const policy = statements.select({ policy: json, setMs: int }).from('retention_policy WHERE cluster_id = ?')
   const state = statements.select(json('state')).from('retention_state WHERE cluster_id = ?')
   return {

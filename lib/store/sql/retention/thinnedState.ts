@@ -35,7 +35,9 @@ export function createThinnedState(statements: Statements): ThinnedState {
   const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
   const behind = statements.select(stretchColumns).from(`removed
      WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1`)
-  const keyOf = statements.select({ id: int, resourceId: int.orNull }).from('key WHERE cluster_id = ? AND key = ?')
+  const keyOf = statements
+    .select({ id: int, resourceId: int.orNull })
+    .from(`key WHERE cluster_id = ? AND ${statements.dialect.keyEquals}`)
   const following = statements.select(int('significance')).from(`change ${statements.dialect.indexedBy('change_key')}
      WHERE key_id = ? AND epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1`)
   const horizonOfClass = statements.select(int64('revision')).from('horizon WHERE epoch_id = ? AND class = ?')

@@ -30,7 +30,7 @@ export function createValueAt(parts: {
   const select = statements
     .select(changeColumns)
     .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND key = ?) AND c.epoch_id = (SELECT id FROM ${ofEpoch})
+     WHERE c.key_id = (SELECT id FROM key WHERE cluster_id = ? AND ${dialect.keyEquals}) AND c.epoch_id = (SELECT id FROM ${ofEpoch})
        AND c.revision <= (SELECT min(?, cursor_revision) FROM ${ofEpoch})
      ORDER BY c.revision DESC LIMIT 1`)
   const horizon = int64('(SELECT coalesce(max(revision), -1) FROM horizon WHERE epoch_id = e.id)')

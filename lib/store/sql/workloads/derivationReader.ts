@@ -121,7 +121,9 @@ export function createDerivationReader(parts: {
     const from = Buffer.from(prefix)
     const found = statements
       .select(labels.column('resource_id'))
-      .from('key WHERE cluster_id = ? AND key >= ? AND key < ? ORDER BY key LIMIT 1')
+      .from(
+        `key WHERE cluster_id = ? AND ${dialect.keyAtLeast} AND ${dialect.keyBelow} ORDER BY ${dialect.keyIndexOrder} LIMIT 1`,
+      )
       .get(clusterId, from, prefixEnd(from))
     const resource = found ?? null
     if (resource !== null) resourceOfPrefix.set(id, resource)

@@ -144,7 +144,7 @@ export function createWorkloadReader(parts: {
       const exact = statements
         .select(keyName)
         .from(`key AS k ${dialect.lookupJoin('workload', 'w', 'w.key_id = k.id AND w.epoch_id = ? AND w.role = 0')}
-         WHERE k.cluster_id = ? AND k.key = ?`)
+         WHERE k.cluster_id = ? AND ${dialect.keyEquals}`)
       for (const row of samples.all(epochId, kindId, ...(groupId === null ? [] : [groupId]))) {
         const { sample } = row
         const tail = `${sample.namespace === null ? '' : `${sample.namespace}/`}${sample.name ?? ''}`
@@ -234,7 +234,7 @@ export function createWorkloadReader(parts: {
       const found: RowOf<typeof versionColumns>[] = []
       for (const rows of keyPages(statements, cluster.id, keys.from, keys.to)) {
         found.push(...statements.each(rows, ({ id: keyId }) => [newest, keyId, epochId, from, to]).flat())
-        if (rows.length === keysPerPage) await new Promise(setImmediate)
+        if (rows.length >= keysPerPage) await new Promise(setImmediate)
       }
       const shown = found.sort((a, b) => (a.revision < b.revision ? 1 : -1)).slice(0, limit)
       const names = statements.each(shown, ({ keyId }) => [keyById, keyId])
