@@ -81,8 +81,9 @@ export function createAttributionWriter({ statements, pageOf, write, wordId }: P
     async saveAttributions(cluster, epoch, attributions) {
       const epochId = findEpochId(statements, cluster.id, epoch)
       if (epochId === undefined) return
-      const select = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
-         WHERE epoch_id = ? AND revision ${dialect.inIntegers}`)
+      const select = statements
+        .select({ revision: int64, ...matchColumns })
+        .from(`audit_match WHERE epoch_id = ? AND revision ${dialect.inIntegers}`)
       for (let from = 0; from < attributions.length; from += rowsPerTransaction) {
         const part = attributions.slice(from, from + rowsPerTransaction)
         const rows = select.all(epochId, JSON.stringify(part.map(({ revision }) => String(revision))))

@@ -14,14 +14,9 @@ export function createAuditReader(statements: Statements): AuditReader {
   const pageOf = createPageReader(statements)
   return {
     async auditSpan(cluster) {
-      return (
-        statements
-          .select(
-            optional({ requests: int('sum(requests)'), firstMs: int('min(first_ms)'), lastMs: int('max(last_ms)') }),
-          )
-          .from('audit_page WHERE cluster_id = ? AND packed IS NOT NULL')
-          .get(cluster.id) ?? null
-      )
+      const span = { requests: int('sum(requests)'), firstMs: int('min(first_ms)'), lastMs: int('max(last_ms)') }
+      const select = statements.select(optional(span)).from('audit_page WHERE cluster_id = ? AND packed IS NOT NULL')
+      return select.get(cluster.id) ?? null
     },
     async authorsOf(cluster, revisions) {
       const find = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
@@ -77,8 +72,7 @@ export function createAuditReader(statements: Statements): AuditReader {
         .select(
           mapped({ minute: int, requests: int }, ({ minute, requests }) => [minute * minuteMs, requests] as const),
         )
-        .from(`audit_load
-         WHERE cluster_id = ? AND minute >= ? AND minute <= ? AND client_id = ? ORDER BY minute`)
+        .from('audit_load WHERE cluster_id = ? AND minute >= ? AND minute <= ? AND client_id = ? ORDER BY minute')
       return totals.map(({ clientId, client, ...sums }, at) => ({
         ...clientOf(client),
         ...sums,
@@ -96,8 +90,7 @@ export function createAuditReader(statements: Statements): AuditReader {
           ids: blob.orNull,
           packed: blob.orNull,
         })
-        .from(`audit_page
-         WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesATurn}`)
+        .from(`audit_page WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${pagesATurn}`)
       let [head, seq]: [Uint8Array, number] = [firstHash, 0]
       const answer = (firstBad: number | null) => ({
         pages: seq,

@@ -48,7 +48,7 @@ export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof ga
 export function adoptRecord(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
     .select({ identity: epochIdentity, id: int, cursor: int64('cursor_revision') })
-    .from(`epoch WHERE cluster_id = ? ORDER BY epoch`)
+    .from('epoch WHERE cluster_id = ? ORDER BY epoch')
     .all(cluster.id)
   for (const { identity, id, cursor } of epochs) {
     const epoch = { id, epoch: identity.epoch }

@@ -1,9 +1,9 @@
 import { type ChainedChange, createLinkHasher, firstPrevious, type LinkHasher } from '../../chain/linkHasher'
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
+import { blob, int } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
-import { selectNewestLink } from './recordHead'
 
 /**
  * Extends a cluster's chain. Everything here runs inside the transaction of what it covers, and the head is read
@@ -79,6 +79,9 @@ interface OpenLink {
   readonly checksums: number[]
   last: ChainPosition | null
 }
+
+export const selectNewestLink = (statements: Statements) =>
+  statements.select({ seq: int, hash: blob }).from('chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
 
 export function createChainWriter(statements: Statements): ChainWriter {
   const hasher = createLinkHasher()

@@ -1,8 +1,9 @@
-import { blob, int, int64 } from '../engine/columns'
+import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody, readHorizons } from '../retention/horizons'
 import { noStretches, stretchSums } from '../retention/stretches'
 import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
+import { selectNewestLink } from './chainWriter'
 
 /** What the tables say of a cluster's record at one instant; verify checks up to here, whatever is written meanwhile. */
 export interface RecordHead {
@@ -31,9 +32,6 @@ export interface EpochFacts {
 export const newestSeq = (statements: Statements, clusterId: number): number =>
   statements.select(int.orNull('max(seq)')).from('chain_link WHERE cluster_id = ?').get(clusterId) ?? 0
 
-export const selectNewestLink = (statements: Statements) =>
-  statements.select({ seq: int, hash: blob }).from('chain_link WHERE cluster_id = ? ORDER BY seq DESC LIMIT 1')
-
 export function readNewestLink(statements: Statements, clusterId: number): Pick<RecordHead, 'links' | 'hash'> {
   const newest = selectNewestLink(statements).get(clusterId)
   return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
@@ -50,7 +48,7 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
       firstRevision: int64.orNull,
       lastMs: int.orNull,
     })
-    .from(`epoch WHERE cluster_id = ? ORDER BY epoch`)
+    .from('epoch WHERE cluster_id = ? ORDER BY epoch')
     .all(clusterId)
   const sums = stretchSums(statements, clusterId)
   return {

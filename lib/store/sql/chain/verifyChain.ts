@@ -49,8 +49,9 @@ export interface ChainWalk {
  */
 export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<Finding | null> {
   const { cluster, head, signal } = walk
-  const links = statements.select(linkColumns).from(`chain_link
-     WHERE cluster_id = ? AND seq > ? AND seq <= ? ORDER BY seq LIMIT ${linksAPage}`)
+  const links = statements
+    .select(linkColumns)
+    .from(`chain_link WHERE cluster_id = ? AND seq > ? AND seq <= ? ORDER BY seq LIMIT ${linksAPage}`)
   const trails = new Map(head.epochs.map((facts) => [facts.id, trailOf(facts)]))
   const walker = createLinkWalker(statements, walk)
   let trail: EpochTrail | undefined = [...trails.values()][0]

@@ -96,7 +96,7 @@ function declareGap({ statements, chain }: WriteParts, clusterId: number, state:
   if (changes === 0) return
   const row = statements
     .select(gapColumns)
-    .from(`gap WHERE epoch_id = ? AND from_revision = ?`)
+    .from('gap WHERE epoch_id = ? AND from_revision = ?')
     .get(state.id, gap.fromRevision)
   if (row !== undefined) chain.act(clusterId, state, 'gap', gapBody(row))
 }

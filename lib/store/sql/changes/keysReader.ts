@@ -46,14 +46,15 @@ export function createKeysReader(parts: {
     return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
   }
 
-  /** The first live keys of each range. */
+  /** The first live keys of each range. Either all ranges have an end, or none has. */
   function liveRows(
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
     ranges: readonly KeyRange[],
     limit: number,
     whose: string,
   ): KeyAtRow[][] {
-    if (ranges.length === 0) return []
+    const [first] = ranges
+    if (first === undefined) return []
     const isThinned = revision <= thinned.horizonOf(bounds.id)
     const columns = {
       key: blob('k.key'),
@@ -63,11 +64,11 @@ export function createKeysReader(parts: {
     const flagged = mapped({ row: columns, unknown: flag(unknownSql) }, ({ row, unknown }) =>
       unknown ? { ...row, unknown } : row,
     )
-    const select = (range: KeyRange) =>
-      statements.select<Column<KeyAtRow>>(isThinned ? flagged : columnOf(columns)).from(`${newestPerKey}
-        WHERE ${range.sql} AND c.op <> ${OP_DELETE} ${whose} ${dialect.firstKeys('?')}`)
+    const select = statements
+      .select<Column<KeyAtRow>>(isThinned ? flagged : columnOf(columns))
+      .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${whose} ${dialect.firstKeys('?')}`)
     const values = [...(isThinned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
-    const found = statements.each(ranges, (range) => [select(range), ...values, ...range.values, limit])
+    const found = statements.each(ranges, (range) => [select, ...values, ...range.values, limit])
     return found.map((rows) => rows.sort(byKey).slice(0, limit))
   }
 

@@ -65,7 +65,7 @@ export function addFilters(statements: Statements): boolean {
     .all()
   const changes = statements
     .select(filteredColumns)
-    .from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
+    .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
   for (const { epochId, through, texts, after } of pages) {
     putFilter(statements, epochId, through, changes.all(epochId, after, through), unpacked(texts, through).texts())
   }

@@ -59,7 +59,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
      ORDER BY revision, ordinal LIMIT ${longestPage}`)
   const oneRevision = statements
     .select(unsealedColumns)
-    .from(`change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal`)
+    .from('change WHERE epoch_id = ? AND revision = ? ORDER BY ordinal')
 
   function load(epochId: number, cursor: bigint): EpochSummaries {
     const last = statements.select(int.orNull('max(id)')).from('summary_fresh WHERE epoch_id = ?').get(epochId)

@@ -157,8 +157,7 @@ function opened(
   const { dialect } = statements
   const texts = statements
     .select({ through: int64('through_revision'), texts: blob })
-    .from(`summary_page
-       WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`)
+    .from(`summary_page WHERE epoch_id = ? AND through_revision ${dialect.inIntegers}`)
     .all(epochId, `[${rows.map(({ through }) => through).join()}]`)
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
   return rows.map(({ through, after, hasLate }) => {

@@ -13,8 +13,7 @@ export function putApiResources(statements: Statements, clusterId: number, rows:
 export function readApiResources(statements: Statements, clusterId: number): ApiResourceRow[] {
   return statements
     .select({ resource: text, apiVersion: text, kind: text, namespaced: flag, shortNames: mapped(json, namesOf) })
-    .from(`api_resource
-       WHERE cluster_id = ? ORDER BY resource`)
+    .from('api_resource WHERE cluster_id = ? ORDER BY resource')
     .all(clusterId)
 }
 

@@ -85,7 +85,7 @@ export function createClusterReader(statements: Statements): ClusterReader {
     async leaderChanges(cluster, fromMs, toMs) {
       return statements
         .select(leaderChangeColumns)
-        .from(`leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id`)
+        .from('leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id')
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
   }

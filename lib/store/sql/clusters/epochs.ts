@@ -27,7 +27,7 @@ export interface EpochTable {
 }
 
 export function createEpochTable(statements: Statements): EpochTable {
-  const select = statements.select(stateColumns).from(`epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1`)
+  const select = statements.select(stateColumns).from('epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1')
   const move = statements.run(
     `UPDATE epoch SET cursor_revision = ?, first_revision = coalesce(first_revision, ?),
        first_ms = coalesce(first_ms, ?), last_ms = coalesce(?, last_ms), resync_open = false WHERE id = ?`,

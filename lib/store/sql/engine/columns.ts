@@ -34,7 +34,7 @@ function withNullable<T>(decode: (cell: Cell | undefined) => T, isBig = false) {
 }
 
 export const int = withNullable(numberOf)
-export const real = int
+export const real = withNullable(numberOf)
 export const int64 = withNullable(bigOf, true)
 export const text = withNullable(textOf)
 export const blob = withNullable(bytesOf)
@@ -50,6 +50,17 @@ const isColumn = (shape: Shape): shape is Column<unknown> => Array.isArray(shape
 const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 const records = new WeakMap<Shape, Column<unknown>>()
 
+type Read = Column<unknown>['read']
+const readers = new Map<string, (reads: Read[]) => Read>()
+
+/** An object literal is several times faster than assigning fields by name. Field names come only from our source code. */
+function compiled(literal: string): (reads: Read[]) => Read {
+  const reader =
+    readers.get(literal) ?? (new Function('reads', `return (row, at) => ({ ${literal} })`) as (reads: Read[]) => Read)
+  readers.set(literal, reader)
+  return reader
+}
+
 /** Flattens a shape into one column. The result is cached for shapes that are reused. */
 export function columnOf<S extends Shape>(shape: S): Column<RowOf<S>>
 export function columnOf(shape: Shape): Column<unknown> {
@@ -63,13 +74,10 @@ export function columnOf(shape: Shape): Column<unknown> {
     expressions.push(...own.map((sql) => sql ?? snakeCase(name)))
     return { name, offset, isBig, read }
   })
-  // Copying a template is faster than adding properties one by one.
-  const template: Record<string, unknown> = Object.fromEntries(fields.map(({ name }) => [name, null]))
-  const read = (row: Row, at: number) => {
-    const record = { ...template }
-    for (const field of fields) record[field.name] = field.read(row, at + field.offset)
-    return record
-  }
+  const literal = fields
+    .map(({ name, offset }, at) => `${JSON.stringify(name)}: reads[${at}](row, at + ${offset})`)
+    .join()
+  const read = compiled(literal)(fields.map((field) => field.read))
   const column = { expressions, isBig: fields.some(({ isBig }) => isBig), read }
   records.set(shape, column)
   return column

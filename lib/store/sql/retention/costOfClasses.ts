@@ -86,7 +86,7 @@ async function countChanges(
   }))
   const select = statements
     .select(Object.fromEntries(counts.entries()))
-    .from(`change WHERE epoch_id = ? AND revision >= ? AND revision < ?`)
+    .from('change WHERE epoch_id = ? AND revision >= ? AND revision < ?')
   const oldest = statements
     .select(int('at_ms'))
     .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')

@@ -55,13 +55,14 @@ export function createLinkRuns(statements: Statements): LinkRuns {
   const page = statements
     .select(columns)
     .from(`chain_link WHERE cluster_id = ? AND seq > ? ORDER BY seq LIMIT ${linksARun}`)
-  const one = statements.select(columns).from(`chain_link WHERE cluster_id = ? AND seq <= ? ORDER BY seq DESC LIMIT 1`)
+  const one = statements.select(columns).from('chain_link WHERE cluster_id = ? AND seq <= ? ORDER BY seq DESC LIMIT 1')
   const coveringBefore = statements.select(extentColumns).from(`chain_link
      WHERE cluster_id = ? AND seq < ? AND (kind IN (${coveringCodes}) OR kind = ${codeOf(linkCodes, 'epoch')})
      ORDER BY seq DESC LIMIT 1`)
   const describedAnew = statements.select(int.orNull('min(seq)')).from('key_before WHERE seq > ?')
-  const probe = statements.select({ seq: int, epochId: int, throughRevision: int64 }).from(`chain_link
-     WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`)
+  const probe = statements
+    .select({ seq: int, epochId: int, throughRevision: int64 })
+    .from(`chain_link WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`)
 
   function next(clusterId: number, epochId: number, after: number, limit: bigint): LinkRun | null {
     for (let from = after; ; ) {

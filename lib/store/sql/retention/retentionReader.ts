@@ -9,8 +9,7 @@ import { storedSizes } from './storedSizes'
 export function createRetentionReader(statements: Statements): Omit<RetentionReader, 'usage'> {
   const horizons = statements
     .select({ epoch: int('e.epoch'), ...ofTable('h', { class: classColumn, revision: int64, atMs: int }) })
-    .from(`horizon AS h JOIN epoch AS e ON e.id = h.epoch_id
-     WHERE e.cluster_id = ? ORDER BY e.epoch, h.class`)
+    .from('horizon AS h JOIN epoch AS e ON e.id = h.epoch_id WHERE e.cluster_id = ? ORDER BY e.epoch, h.class')
   const removed = statements
     .select({
       epoch: int('e.epoch'),

@@ -107,7 +107,7 @@ export function stretchSums(statements: Statements, clusterId: number): Map<numb
   const sums = new Map<number, bigint>()
   const rows = statements
     .select({ epochId: int('r.epoch_id'), key: blob('k.key'), stretch: stretchColumns })
-    .from(`removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?`)
+    .from('removed AS r JOIN key AS k ON k.id = r.key_id WHERE k.cluster_id = ?')
     .iterate(clusterId)
   for (const { epochId, key, stretch } of rows) {
     sums.set(epochId, withStretch(sums.get(epochId) ?? noStretches, key, stretch))

@@ -13,7 +13,7 @@ const pageColumns = { through: int64('through_revision'), texts: blob, after: pa
 export function thinSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
   const covering = statements
     .select(pageColumns)
-    .from(`summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1`)
+    .from('summary_page AS p WHERE epoch_id = ? AND through_revision >= ? ORDER BY through_revision LIMIT 1')
   const late = statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id = ?')
   const ascending = removed.toSorted((a, b) => (a.revision < b.revision ? -1 : 1))
   let done = -1n
@@ -35,7 +35,7 @@ export interface Removed {
 function thinPage(statements: Statements, epochId: number, { through, texts, after }: RowOf<typeof pageColumns>): void {
   const left = statements
     .select(filteredColumns)
-    .from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?`)
+    .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
     .all(epochId, after, through)
   const here = 'epoch_id = ? AND through_revision = ?'
   if (left.length === 0) {

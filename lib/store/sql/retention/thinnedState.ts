@@ -33,8 +33,9 @@ export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
 
 export function createThinnedState(statements: Statements): ThinnedState {
   const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
-  const behind = statements.select(stretchColumns).from(`removed
-     WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1`)
+  const behind = statements
+    .select(stretchColumns)
+    .from('removed WHERE key_id = ? AND epoch_id = ? AND before_revision > ? ORDER BY before_revision LIMIT 1')
   const keyOf = statements
     .select({ id: int, resourceId: int.orNull })
     .from(`key WHERE cluster_id = ? AND ${statements.dialect.keyEquals}`)

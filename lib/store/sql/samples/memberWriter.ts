@@ -13,8 +13,9 @@ export interface MemberWriter {
 const stateColumns = { id: int, state: text, term: int64.orNull, name: text, toMs: int }
 
 export function createMemberWriter(statements: Statements, pulses: PulseWriter): MemberWriter {
-  const open = statements.select(stateColumns).from(`member_state
-     WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1`)
+  const open = statements
+    .select(stateColumns)
+    .from('member_state WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1')
   const extend = statements.run('UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id = ?')
   const begin = statements.run(
     'INSERT INTO member_state (cluster_id, member_id, name, state, term, from_ms, to_ms) VALUES (?, ?, ?, ?, ?, ?, ?)',
@@ -26,7 +27,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
   )
   const newestChange = statements
     .select({ term: int64, memberId: text('to_member_id'), lastSeenMs: int('at_ms') })
-    .from(`leader_change WHERE cluster_id = ? ORDER BY term DESC, id DESC LIMIT 1`)
+    .from('leader_change WHERE cluster_id = ? ORDER BY term DESC, id DESC LIMIT 1')
   const newestSeen = statements.select({ term: int64, memberId: text, lastSeenMs: int('to_ms') }).from(`member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`)
 

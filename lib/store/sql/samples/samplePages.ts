@@ -48,10 +48,12 @@ export const looseRows = (level: number): string =>
 const stretchOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
 export function createSamplePages(statements: Statements): SamplePages {
-  const raw = statements.select(mapped(rawColumns, asBucket)).from(`sample
-     WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`)
-  const rolled = statements.select(rollupColumns).from(`sample_rollup
-     WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms`)
+  const raw = statements
+    .select(mapped(rawColumns, asBucket))
+    .from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
+  const rolled = statements
+    .select(rollupColumns)
+    .from('sample_rollup WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
   const pages = statements
     .select({ fromMs: int, samples: blob })
     .from('sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms')

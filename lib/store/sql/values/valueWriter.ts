@@ -96,8 +96,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const insert = statements.inserter(valueRows)
   const among = statements
     .select({ hash: int64, id: int })
-    .from(`value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers}
-     ORDER BY id DESC`)
+    .from(`value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers} ORDER BY id DESC`)
   const numbers = createNumbers(statements, 'value')
   const hashes = new Map<Uint8Array, bigint>()
   /** Ids of values by hash, newest first, of all that were looked up together. */

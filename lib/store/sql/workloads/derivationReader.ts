@@ -68,8 +68,7 @@ export function createDerivationReader(parts: {
 
   const newestSteps = statements
     .select(stepColumns(labels))
-    .from(`workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ?
-     ORDER BY s.revision DESC LIMIT ?`)
+    .from('workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? ORDER BY s.revision DESC LIMIT ?')
 
   /** `first`: the newest {@link firstSteps}. */
   function recentSteps(
@@ -139,7 +138,7 @@ export function createDerivationReader(parts: {
         beforeMs: int.orNull(`(SELECT c.at_ms FROM change AS c
             WHERE c.epoch_id = horizon.epoch_id AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1)`),
       })
-      .from(`horizon WHERE epoch_id = ? AND revision > ? ORDER BY revision DESC LIMIT 1`)
+      .from('horizon WHERE epoch_id = ? AND revision > ? ORDER BY revision DESC LIMIT 1')
       .all(through, epochId, through)
     const horizon = removed[0]?.toRevision ?? through
     const known = declared.filter(({ toRevision }) => horizon === through || toRevision > horizon)
@@ -221,7 +220,7 @@ export function createDerivationReader(parts: {
           derivedThrough: int64.orNull('d.through'),
           lateSeq: int('coalesce(d.late_seq, 0)'),
         })
-        .from(`epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch`)
+        .from('epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch')
         .all(cluster.id)
         .map(({ epochId, lateSeq, ...row }): DerivationEpoch => {
           const takenSeq = Math.max(lateSeq, taken?.epoch === row.epoch ? taken.chainSeq : 0)
@@ -267,7 +266,7 @@ export function createDerivationReader(parts: {
         .from('workload_insight WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1')
       const allRollouts = statements
         .select(rolloutColumns)
-        .from(`rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision`)
+        .from('rollout WHERE key_id = ? AND epoch_id = ? ORDER BY ended_revision')
       const tracked: TrackedRest[] = []
       for (let from = 0; from < alive.length; from += keysPerPage) {
         if (from > 0) await new Promise(setImmediate)
@@ -288,7 +287,7 @@ export function createDerivationReader(parts: {
       }
       const owned = statements
         .select(ownedColumns(labels))
-        .from(`owned_object WHERE epoch_id = ? AND to_revision IS NULL`)
+        .from('owned_object WHERE epoch_id = ? AND to_revision IS NULL')
         .all(epochId)
       return { tracked, owned }
     },

@@ -56,8 +56,7 @@ export function writeDerivedInTransaction(
   const insight = statements.upsert('workload_insight', 'key_id, epoch_id, revision', 'insights')
   const before = statements
     .select(text.orNull('insights'))
-    .from(`workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ?
-     ORDER BY revision DESC LIMIT 1`)
+    .from('workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ? ORDER BY revision DESC LIMIT 1')
   const unsay = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
     // Nothing where nothing was said before needs no row: a derivation that stepped back takes back what it said.

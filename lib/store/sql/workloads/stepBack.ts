@@ -51,8 +51,7 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
     .run({ epochId, through, run: codeOf(causeCodes, 'run') })
   const open = statements
     .select(rolloutColumns)
-    .from(`rollout
-       WHERE epoch_id = ? AND (ended_revision IS NULL OR ended_revision > ?)`)
+    .from('rollout WHERE epoch_id = ? AND (ended_revision IS NULL OR ended_revision > ?)')
     .all(epochId, through)
   const write = statements.run(
     `UPDATE rollout SET outcome = ?, ended_revision = NULL, ended_ms = NULL, converged_ms = NULL, replaced = ?,

@@ -78,18 +78,15 @@ export function createWorkloadReader(parts: {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += perTurn) {
       if (from > 0) await new Promise(setImmediate)
-      for (const rows of statements.each(keyIds.slice(from, from + perTurn), queryOf)) {
-        for (const row of rows) found.push(row)
-      }
+      for (const row of statements.each(keyIds.slice(from, from + perTurn), queryOf).flat()) found.push(row)
     }
     return found
   }
 
   return {
     async derivedThrough(cluster, epoch) {
-      return (
-        statements.select(int64('through')).from('derivation WHERE epoch_id = ?').get(epochIdOf(cluster, epoch)) ?? null
-      )
+      const select = statements.select(int64('through')).from('derivation WHERE epoch_id = ?')
+      return select.get(epochIdOf(cluster, epoch)) ?? null
     },
 
     async trackedAt(cluster, epoch, revision, role) {
@@ -174,8 +171,7 @@ export function createWorkloadReader(parts: {
         .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
            WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`)
         .all(epochId, codeOf(roleCodes, role), from)
-      const select = statements.select(laneColumns).from(`workload_step AS s
-         WHERE ${stepsInForce} ORDER BY revision`)
+      const select = statements.select(laneColumns).from(`workload_step AS s WHERE ${stepsInForce} ORDER BY revision`)
       const lanes: StatusLane[] = []
       for (let at = 0; at < workloads.length; at += lanesPerTurn) {
         if (at > 0) await new Promise(setImmediate)
@@ -208,8 +204,7 @@ export function createWorkloadReader(parts: {
       const epochId = epochIdOf(cluster, epoch)
       const select = statements
         .select(rolloutColumns)
-        .from(`rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
-         ORDER BY from_revision`)
+        .from('rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ? ORDER BY from_revision')
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
     },
 
@@ -251,7 +246,7 @@ export function createWorkloadReader(parts: {
       const epochId = epochIdOf(cluster, epoch)
       const select = statements
         .select(podStepColumns(labels))
-        .from(`pod_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision`)
+        .from('pod_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision')
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
     },
 
