@@ -1,4 +1,5 @@
-import { bytesOf, type Statements } from '../engine/statements'
+import { blob, int } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Ranges over raw key bytes. An empty end means "to the last key", as everywhere in the store. */
 
@@ -24,21 +25,46 @@ export function justAfter(key: Uint8Array): Uint8Array {
   return next
 }
 
-/** Keys looked at in one statement; between statements the event loop gets a turn. */
-const keysPerStep = 4_000
+/** The keys of a cluster in a range, as a condition on the table `key` and the values that it binds. */
+export function keysWithin({ dialect }: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+  const isBounded = to.byteLength > 0
+  const sql = `cluster_id = ? AND ${dialect.keyAtLeast} ${isBounded ? `AND ${dialect.keyBelow}` : ''}`
+  return { from, to, sql, values: isBounded ? [clusterId, from, to] : [clusterId, from] }
+}
+export type KeyRange = ReturnType<typeof keysWithin>
 
-/** End of a step over the keys from `from`: the key some thousands further on, or the end of the range. */
-export function keyStep(
-  statements: Statements,
-  clusterId: number,
-  from: Uint8Array,
-  to: Uint8Array,
-): { end: Uint8Array; last: boolean } {
-  const row = statements
-    .raw(
-      `SELECT key FROM key WHERE cluster_id = ? AND key >= ? ${to.byteLength === 0 ? '' : 'AND key < ?'}
-       ORDER BY key LIMIT 1 OFFSET ${keysPerStep}`,
-    )
-    .get(clusterId, from, ...(to.byteLength === 0 ? [] : [to]))
-  return row === undefined ? { end: to, last: true } : { end: bytesOf(row[0]), last: false }
+export const byKey = (a: { key: Uint8Array }, b: { key: Uint8Array }) => Buffer.compare(a.key, b.key)
+
+/** These limit how long one statement blocks the event loop. */
+const keysPerStep = 4_000
+export const keysPerPage = 2_000
+
+/** Splits a range into steps of a few thousand keys, and yields to the event loop between them. */
+export async function* keySteps(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+  for (let start = from; ; await new Promise(setImmediate)) {
+    // Any later key can end a step. Excluding the start ensures progress among keys that the index does not sort.
+    const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
+    const end = statements
+      .select(blob('key'))
+      .from(`key WHERE ${sql} ORDER BY ${statements.dialect.keyIndexOrder} LIMIT 1 OFFSET ${keysPerStep - 1}`)
+      .get(...values)
+    yield { ...keysWithin(statements, clusterId, start, end ?? to), isLast: end === undefined }
+    if (end === undefined) return
+    start = end
+  }
+}
+
+/** The keys of a range in order, one page at a time. */
+export function* keyPages(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
+  for (let start = from; ; ) {
+    const { sql, values } = keysWithin(statements, clusterId, start, to)
+    const rows = statements
+      .select({ id: int, key: blob })
+      .from(`key WHERE ${sql} ${statements.dialect.firstKeys(keysPerPage)}`)
+      .all(...values)
+    yield rows.sort(byKey)
+    const last = rows.at(-1)
+    if (last === undefined || rows.length < keysPerPage) return
+    start = justAfter(last.key)
+  }
 }

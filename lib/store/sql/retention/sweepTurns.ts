@@ -1,4 +1,5 @@
-import { numberOf, type Statements } from '../engine/statements'
+import { int, sqlOf } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /**
  * One process at a time deletes values, while others go on storing theirs. Each that writes reads here, with its lease,
@@ -27,8 +28,11 @@ const purgesName = 'purges'
 const heldMs = 180_000
 
 const kept = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
-/** Columns for whatever is read at the beginning of a transaction: no further way to a server. */
-export const sweepColumns = `${kept(turnName)}, ${kept(throughName)}, ${kept(purgesName)}`
+const counter = (name: string) => int(`coalesce(${kept(name)}, 0)`)
+/** Can be added to any query at the start of a transaction, which saves a round trip. */
+export const sweepState = { turn: counter(turnName), through: counter(throughName), purges: counter(purgesName) }
+/** Positional forms of {@link sweepState}. */
+export const sweepColumns = sqlOf(sweepState)
 export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep => ({
   turn: Number(turn ?? 0),
   through: Number(through ?? 0),
@@ -37,19 +41,14 @@ export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep
 
 export function countPurge(statements: Statements): void {
   statements
-    .run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT DO UPDATE SET value = upkeep.value + 1')
+    .run('INSERT INTO upkeep (name, value) VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET value = upkeep.value + 1')
     .run(purgesName)
 }
 
 export function createSweepTurns(statements: Statements): SweepTurns {
-  const select = statements.raw(`SELECT coalesce(${kept(turnName)}, 0), coalesce(${kept(untilName)}, 0)`)
-  const upsert = statements.run(
-    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value',
-  )
-  const present = () => {
-    const [turn, untilMs] = select.get() ?? []
-    return { turn: numberOf(turn), untilMs: numberOf(untilMs) }
-  }
+  const select = statements.selectExpressions({ turn: counter(turnName), untilMs: counter(untilName) })
+  const upsert = statements.upsert('upkeep', 'name', 'value')
+  const present = () => select.get() ?? { turn: 0, untilMs: 0 }
   return {
     begin(through, nowMs) {
       const { turn, untilMs } = present()
