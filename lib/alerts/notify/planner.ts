@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, RecordReader } from '../../store'
 import { firingAlerts } from '../answers/firingAlerts'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
@@ -283,8 +284,10 @@ function groupKeyOf(
   labels: Readonly<Record<string, string>>,
   { groupBy }: OpenChannel,
 ): string {
-  if (groupBy.length === 0) return alert.groupKey
-  return JSON.stringify([alert.groupKey, ...groupBy.toSorted().map((name) => [name, labels[name] ?? ''])])
+  const values = groupBy.toSorted().map((name) => [name, labels[name] ?? ''])
+  const key = values.length === 0 ? alert.groupKey : JSON.stringify([alert.groupKey, ...values])
+  // A label can hold a key of any length, and PostgreSQL limits an index entry to 2,704 bytes.
+  return Buffer.byteLength(key) <= 2_000 ? key : createHash('sha256').update(key).digest('hex')
 }
 
 function groupLabelsOf(alerts: Notification['alerts'], { groupBy }: OpenChannel): Record<string, string> {

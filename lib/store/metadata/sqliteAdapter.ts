@@ -10,7 +10,6 @@ import {
 import type { Cell, Database } from '../sql/engine/database'
 import { openForReading } from '../sql/engine/openDatabase'
 import { openSqlite, sqliteCodeOf } from '../sql/engine/sqlite'
-import { createStatements } from '../sql/engine/statements'
 
 const lockRetryMs = 10
 
@@ -52,13 +51,12 @@ function begin(db: Database, mayRetry: boolean): boolean {
 }
 
 function queryable(db: Database): SqlQueryable {
-  const statements = createStatements(db)
   const valuesOf = ({ args, argTypes }: SqlQuery) => args.map((value, at) => parameterOf(value, argTypes[at]))
   return {
     provider: 'sqlite',
     adapterName: 'etcdscope',
     async queryRaw(query) {
-      const statement = statements.big(query.sql)
+      const statement = db.prepare(query.sql, true)
       const columns = statement.columns?.() ?? []
       return {
         rows: statement.all(...valuesOf(query)).map((row) => row.map(resultOf)),
@@ -66,7 +64,7 @@ function queryable(db: Database): SqlQueryable {
         columnTypes: columns.map(({ type }) => columnTypeOf(type)),
       }
     },
-    executeRaw: async (query) => Number(statements.run(query.sql).run(...valuesOf(query)).changes),
+    executeRaw: async (query) => Number(db.prepare(query.sql).run(...valuesOf(query)).changes),
   }
 }
 

@@ -19,6 +19,7 @@ import { readApiResources } from './clusters/apiResources'
 import { createClusterReader } from './clusters/clusterReader'
 import { createEpochReader } from './clusters/epochReader'
 import { createLabelReader } from './clusters/labels'
+import { int, text } from './engine/columns'
 import { createCommitWatch } from './engine/commitWatch'
 import type { Database } from './engine/database'
 import { madeAnew } from './engine/madeAnew'
@@ -38,7 +39,7 @@ import {
   shownLocation,
   writeTroubleAt,
 } from './engine/openDatabase'
-import { createStatements, numberOf, textOf } from './engine/statements'
+import { createStatements } from './engine/statements'
 import { createRetentionReader } from './retention/retentionReader'
 import { createThinnedState } from './retention/thinnedState'
 import { createSeriesReader } from './samples/seriesReader'
@@ -161,16 +162,12 @@ function createQueries(db: Database): Queries {
     version: db.version,
     async pulses() {
       const rows = statements
-        .raw(
-          `SELECT cluster.name, pulse.topic, pulse.seq, pulse.cursor FROM pulse
-           JOIN cluster ON cluster.id = pulse.cluster_id ORDER BY pulse.seq`,
-        )
+        .select({ cluster: text('name'), topic: text, seq: int, cursor: text })
+        .from('pulse JOIN cluster ON cluster.id = pulse.cluster_id ORDER BY seq')
         .all()
       return rows.flatMap((row) => {
-        const topic = topics.find((known) => known === row[1])
-        return topic === undefined
-          ? []
-          : [{ cluster: textOf(row[0]), topic, seq: numberOf(row[2]), cursor: textOf(row[3]) }]
+        const topic = topics.find((known) => known === row.topic)
+        return topic === undefined ? [] : { ...row, topic }
       })
     },
   }

@@ -2,7 +2,7 @@ import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
 import { isOwnerGone } from '../../core/ownerName'
 import type { ClusterRef, RecordWriter, SnapshotInput } from '../store'
-import { adoptRecord, epochBody, epochColumns, namedBody } from './chain/chainActions'
+import { adoptRecord, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
 import { createActivityTally } from './changes/activityWriter'
 import { appendInTransaction, dropDrafts, type WriteParts } from './changes/append'
@@ -19,13 +19,14 @@ import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createPulseWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
+import { int, json } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { madeAnew } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
 import { refuseWithoutLocks } from './engine/postgresql/heldLocks'
 import { sqliteCodeOf } from './engine/sqlite'
-import { createStatements, numberOf } from './engine/statements'
+import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
 import { createMemberWriter } from './samples/memberWriter'
 import { createMetricImporter } from './samples/metricImport'
@@ -180,7 +181,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       if (db.engine === 'sqlite') return true
       return write(() => {
         statements.run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO NOTHING').run(keyCheck, check)
-        return numberOf(statements.raw('SELECT value FROM upkeep WHERE name = ?').get(keyCheck)?.[0]) === check
+        return statements.select(int('value')).from('upkeep WHERE name = ?').get(keyCheck) === check
       })
     },
     async presentCollectors(owner, ttlMs, nowMs) {
@@ -188,12 +189,10 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       return write(
         () => {
           const now = agreed(nowMs)
-          statements
-            .run('INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value')
-            .run(`${presence}${owner}`, now + ttlMs)
+          statements.upsert('upkeep', 'name', 'value').run(`${presence}${owner}`, now + ttlMs)
           const ours = `substr(name, 1, ${presence.length}) = '${presence}'`
           statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
-          return numberOf(statements.raw(`SELECT count(*) FROM upkeep WHERE ${ours}`).get()?.[0])
+          return statements.select(int('count(*)')).from(`upkeep WHERE ${ours}`).get() ?? 0
         },
         { id: HEARTBEAT_SCOPE },
       )
@@ -256,10 +255,8 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     writeSamples: (cluster, atMs, scraped, isNews) =>
       writeStatus(() => samples.write(cluster.id, atMs, scraped, isNews), cluster),
     ...createMetricImporter({ statements, samples, upkeep, pulses, write }),
-    async snapshotDocument(cluster) {
-      const row = statements.raw('SELECT document FROM snapshot WHERE cluster_id = ?').get(cluster.id)
-      return row === undefined ? null : JSON.parse(String(row[0]))
-    },
+    snapshotDocument: async (cluster) =>
+      statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,
     writeSnapshot: (cluster, snapshot) => writeStatus(() => writeSnapshot(cluster, snapshot), cluster),
     maintainSamples: upkeep.maintain,
     async maintainSummaries() {
@@ -276,9 +273,9 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   }
 
   function ensureCluster(name: string, source: string, demo: boolean): number {
-    const found = statements.raw('SELECT id FROM cluster WHERE name = ?').get(name)
+    const found = statements.select(int('id')).from('cluster WHERE name = ?').get(name)
     if (found !== undefined) {
-      const id = numberOf(found[0])
+      const id = found
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
       if (chain.isEmpty(id)) adoptRecord(statements, chain, { id, name })
       return id
@@ -294,17 +291,13 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     const { lastInsertRowid } = statements
       .run('INSERT INTO epoch (cluster_id, epoch, etcd_cluster_id, started_ms, reason) VALUES (?, ?, ?, ?, ?)')
       .run(cluster.id, epoch, etcdId, atMs, reason)
-    const row = statements.big(`SELECT ${epochColumns} FROM epoch WHERE id = ?`).get(lastInsertRowid)
-    if (row !== undefined)
-      chain.act(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', epochBody(cluster, row))
+    const entry = epochEntry(cluster, { epoch, etcdClusterId: etcdId, startedMs: atMs, reason })
+    chain.act(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 
   function writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): void {
     statements
-      .run(
-        `INSERT INTO snapshot (cluster_id, state, document, at_ms) VALUES (?, ?, ?, ?)
-         ON CONFLICT DO UPDATE SET state = excluded.state, document = excluded.document, at_ms = excluded.at_ms`,
-      )
+      .upsert('snapshot', 'cluster_id', 'state, document, at_ms')
       .run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)
     if (snapshot.isNews !== false) pulses.bump(cluster.id, 'state')
   }

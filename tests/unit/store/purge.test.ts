@@ -76,7 +76,7 @@ const everythingStored = (record: Recorded) =>
   withDatabase(record, (statements) => {
     const column = (sql: string) =>
       statements
-        .raw(sql)
+        .run(sql)
         .all()
         .map(([cell]) => cell)
     const values = createValueReader(statements, 1 << 24)

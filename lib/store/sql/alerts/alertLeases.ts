@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import { isOwnerGone } from '@/lib/core/ownerName'
 import type { AlertWriter } from '../../alerts'
 import type { OperatorParts } from '../access/operatorParts'
+import { int, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
-import { numberOf, numberOrNull, textOf, textOrNull } from '../engine/statements'
 
 /** Rendezvous hashing. Every process computes the same winner, and few clusters move when a process joins or leaves. */
 const scoreOf = (clusterId: number, owner: string) =>
@@ -11,23 +11,15 @@ const scoreOf = (clusterId: number, owner: string) =>
 
 export function createShareAlerts({ statements, leaseMs, write }: OperatorParts): AlertWriter['shareAlerts'] {
   const run = (sql: string, ...values: unknown[]) => void statements.run(sql).run(...values)
-  const offers = () =>
-    statements
-      .raw('SELECT cluster_id, owner, token, evaluated_ms, error FROM alert_lease')
-      .all()
-      .map((row) => ({
-        clusterId: numberOf(row[0]),
-        owner: textOf(row[1]),
-        token: numberOrNull(row[2]),
-        evaluatedMs: numberOrNull(row[3]),
-        error: textOrNull(row[4]),
-      }))
+  const offers = statements
+    .select({ clusterId: int, owner: text, token: int.orNull, evaluatedMs: int.orNull, error: text.orNull })
+    .from('alert_lease')
 
   return async (owner, clusterIds, ttlMs, report) =>
     write(() => {
       const nowMs = leaseMs()
       run('DELETE FROM alert_lease WHERE expires_ms <= ? AND owner <> ?', nowMs, owner)
-      const all = offers()
+      const all = offers.all()
       const gone = new Set([...new Set(all.map((offer) => offer.owner))].filter((name) => isOwnerGone(name)))
       for (const name of gone) run('DELETE FROM alert_lease WHERE owner = ?', name)
       const others = all.filter((offer) => offer.owner !== owner && !gone.has(offer.owner))

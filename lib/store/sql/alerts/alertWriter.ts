@@ -3,10 +3,10 @@ import { isOwnerGone } from '@/lib/core/ownerName'
 import type { AlertLease, AlertWriter } from '../../alerts'
 import type { Ownership } from '../../identity'
 import type { OperatorParts } from '../access/operatorParts'
+import { int, int64, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
-import { bigOf, numberOf, textOf } from '../engine/statements'
 import { createShareAlerts } from './alertLeases'
-import { cellsOf, openAlertOfRow, selectOpen, upsertAlert } from './alertRows'
+import { alertTables, openAlertColumns, saveAlert } from './alertRows'
 
 /** Alerts dropped in one transaction: bounds the time for which other writers wait. */
 const droppedAtOnce = 500
@@ -15,14 +15,14 @@ const droppedAtOnce = 500
 export function createAlertWriter(parts: OperatorParts): AlertWriter {
   const { statements, pulses, clock, leaseMs } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
-  const lease = statements.big('SELECT owner, token, expires_ms FROM alert_engine')
+  const lease = statements.select({ owner: text, token: int64, expiresMs: int }).from('alert_engine')
 
   const held = () => {
     const row = lease.get()
     if (row === undefined) throw new ScopeError('INTERNAL', 'The alert engine row is missing from the database.')
-    return { owner: textOf(row[0]), token: bigOf(row[1]), expiresMs: numberOf(row[2]) }
+    return row
   }
-  const clusterLease = statements.raw('SELECT 1 FROM alert_lease WHERE cluster_id = ? AND owner = ? AND token = ?')
+  const clusterLease = statements.select(int('1')).from('alert_lease WHERE cluster_id = ? AND owner = ? AND token = ?')
   const holds = (ownership: Ownership | AlertLease) => {
     if ('clusterId' in ownership)
       return clusterLease.get(ownership.clusterId, ownership.owner, ownership.token) !== undefined
@@ -54,14 +54,15 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
     shareAlerts: createShareAlerts(parts),
     openAlerts: async (clusterId) =>
       statements
-        .big(`${selectOpen} AND alert.cluster_id = coalesce(?, alert.cluster_id) ORDER BY alert.active_ms, alert.id`)
-        .all(clusterId ?? null)
-        .map(openAlertOfRow),
+        .select(openAlertColumns)
+        .from(`${alertTables} WHERE alert.phase IN ('pending', 'firing') AND alert.cluster_id = coalesce(?, alert.cluster_id)
+          ORDER BY alert.active_ms, alert.id`)
+        .all(clusterId ?? null),
 
     writeEvaluation: async (ownership, { alerts, steps, faults }) =>
       write(() => {
         check(ownership)
-        for (const alert of alerts) statements.run(upsertAlert).run(...cellsOf(alert))
+        for (const alert of alerts) saveAlert(statements, alert)
         for (const { alertId, kind, atMs, value, summary } of steps) {
           statements
             .run('INSERT INTO alert_transition (alert_id, kind, at_ms, value, summary) VALUES (?, ?, ?, ?, ?)')
@@ -89,7 +90,11 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
       write(() => {
         check(ownership)
         const before = JSON.stringify(
-          statements.raw(`SELECT id, name, document FROM alert_rule WHERE source = 'settings' ORDER BY id`).all(),
+          statements
+            .select({ id: text, name: text, document: text })
+            .from(`alert_rule WHERE source = 'settings' ORDER BY id`)
+            .all()
+            .map(Object.values),
         )
         const wanted = rules.map(({ id, name, document }) => [id, name, JSON.stringify(document)] as const)
         if (JSON.stringify(wanted.toSorted((a, b) => (a[0] < b[0] ? -1 : 1))) === before) return
@@ -104,12 +109,13 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
       write(() => {
         check(ownership)
         const ids = statements
-          .raw(
-            `SELECT id FROM alert WHERE phase = 'resolved' AND ends_ms < ? OR phase = 'cancelled' AND ends_ms < ?
+          .select(text('id'))
+          .from(
+            `alert WHERE phase = 'resolved' AND ends_ms < ? OR phase = 'cancelled' AND ends_ms < ?
              LIMIT ${droppedAtOnce}`,
           )
           .all(resolvedMs, cancelledMs)
-        for (const [id] of ids) {
+        for (const id of ids) {
           for (const table of ['alert_transition', 'alert_acknowledgement'] as const) {
             statements.run(`DELETE FROM ${table} WHERE alert_id = ?`).run(id)
           }

@@ -1,40 +1,32 @@
 import type { MetadataReader } from '../../metadata/metadataReader'
 import type { NotificationState, NotifyReader } from '../../notify'
-import { numberOf, type Statements, textOf } from '../engine/statements'
+import { int, mapped, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 
 /** Reads the notification outbox. */
 export function createNotifyReader(statements: Statements): Omit<NotifyReader, keyof MetadataReader> {
   return {
     outboxCounts: async () =>
       statements
-        .raw(
-          `SELECT channel_id, count(CASE WHEN state = 'waiting' THEN 1 END),
-             count(CASE WHEN state = 'failed' THEN 1 END) FROM notification
-           WHERE state IN ('waiting', 'failed') GROUP BY channel_id`,
-        )
-        .all()
-        .map((row) => ({ channelId: textOf(row[0]), waiting: numberOf(row[1]), failed: numberOf(row[2]) })),
+        .select({ channelId: text, waiting: inState('waiting'), failed: inState('failed') })
+        .from("notification WHERE state IN ('waiting', 'failed') GROUP BY channel_id")
+        .all(),
     async notifiedOf(alertIds) {
-      const newest = statements.raw(
-        `SELECT channel_id, coalesce(ended_ms, created_ms), state FROM notification WHERE id IN
+      const newest = statements
+        .select({ channelId: text, atMs: int('coalesce(ended_ms, created_ms)'), state: mapped(text, stateOf) })
+        .from(
+          `notification WHERE id IN
            (SELECT max(sent.id) FROM notification_alert AS about JOIN notification AS sent ON sent.id = about.notification_id
             WHERE about.alert_id = ? GROUP BY sent.channel_id) ORDER BY channel_id`,
-      )
-      return alertIds.flatMap((alertId) =>
-        newest.all(alertId).map((row) => ({
-          alertId,
-          channelId: textOf(row[0]),
-          atMs: numberOf(row[1]),
-          state: stateOf(textOf(row[2])),
-        })),
-      )
+        )
+      return alertIds.flatMap((alertId) => newest.all(alertId).map((row) => ({ alertId, ...row })))
     },
-    async notifyState() {
-      const row = statements.raw('SELECT cursor, revision FROM notify_state').get()
-      return { cursor: numberOf(row?.[0] ?? 0), revision: numberOf(row?.[1] ?? 0) }
-    },
+    notifyState: async () =>
+      statements.select({ cursor: int, revision: int }).from('notify_state').get() ?? { cursor: 0, revision: 0 },
   }
 }
+
+const inState = (state: NotificationState) => int(`count(CASE WHEN state = '${state}' THEN 1 END)`)
 
 function stateOf(word: string): NotificationState {
   if (word === 'waiting' || word === 'sent' || word === 'failed') return word

@@ -1,8 +1,8 @@
 import { ScopeError } from '@/lib/core/errors'
-import type { NotificationRow, NotifyGroupRow, NotifyWriter } from '../../notify'
+import type { NotifyWriter } from '../../notify'
 import type { OperatorParts } from '../access/operatorParts'
+import { int, json, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
-import { numberOf, numberOrNull, type Row, textOf } from '../engine/statements'
 
 /** Rows dropped in one transaction: bounds the time for which other writers wait. */
 const droppedAtOnce = 500
@@ -13,8 +13,8 @@ const dueAtOnce = 500
 export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
   const { statements, pulses } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
-  const groupColumns = 'channel_id, group_key, due_ms, document'
-  const among = 'channel_id IN (SELECT value FROM json_each(?))'
+  const { inTexts, jsonField, jsonItems } = statements.dialect
+  const groups = statements.select({ channelId: text, groupKey: text, dueMs: int.orNull, document: json })
   const announce = () => pulses.bumpAll('alerts')
 
   /** Health is upserted in parts: what an outcome does not say stays. */
@@ -29,29 +29,21 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
 
   return {
     dueGroups: async (channelIds, nowMs) =>
-      statements
-        .raw(
-          `SELECT ${groupColumns} FROM notify_group WHERE due_ms <= ? AND ${among} ORDER BY due_ms LIMIT ${dueAtOnce}`,
-        )
-        .all(nowMs, JSON.stringify(channelIds))
-        .map(groupOf),
-    groupsOf: async (channelId) =>
-      statements.raw(`SELECT ${groupColumns} FROM notify_group WHERE channel_id = ?`).all(channelId).map(groupOf),
-    async group(channelId, groupKey) {
-      const row = statements
-        .raw(`SELECT ${groupColumns} FROM notify_group WHERE channel_id = ? AND group_key = ?`)
-        .get(channelId, groupKey)
-      return row === undefined ? null : groupOf(row)
-    },
+      groups
+        .from(`notify_group WHERE due_ms <= ? AND channel_id ${inTexts} ORDER BY due_ms LIMIT ${dueAtOnce}`)
+        .all(nowMs, JSON.stringify(channelIds)),
+    groupsOf: async (channelId) => groups.from('notify_group WHERE channel_id = ?').all(channelId),
+    group: async (channelId, groupKey) =>
+      groups.from('notify_group WHERE channel_id = ? AND group_key = ?').get(channelId, groupKey) ?? null,
     nextDueMs: async (channelIds) =>
-      numberOrNull(
-        statements.raw(`SELECT min(due_ms) FROM notify_group WHERE ${among}`).get(JSON.stringify(channelIds))?.[0] ??
-          null,
-      ),
+      statements
+        .select(int.orNull('min(due_ms)'))
+        .from(`notify_group WHERE channel_id ${inTexts}`)
+        .get(JSON.stringify(channelIds)) ?? null,
 
     commitPlan: async ({ ownership, fromCursor, cursor, groups, removedGroups, notifications }) =>
       write(() => {
-        const owns = statements.big('SELECT 1 FROM alert_engine WHERE owner = ? AND token = ?')
+        const owns = statements.select(int('1')).from('alert_engine WHERE owner = ? AND token = ?')
         if (owns.get(ownership.owner, ownership.token) === undefined) throw foreign()
         const { changes } = statements
           .run('UPDATE notify_state SET cursor = ? WHERE cursor = ?')
@@ -62,7 +54,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         }
         for (const { channelId, groupKey, dueMs, document } of groups) {
           statements
-            .run(`INSERT OR REPLACE INTO notify_group (${groupColumns}) VALUES (?, ?, ?, ?)`)
+            .upsert('notify_group', 'channel_id, group_key', 'due_ms, document')
             .run(channelId, groupKey, dueMs, JSON.stringify(document))
         }
         for (const { channelId, groupKey, key, createdMs, document, alertIds } of notifications) {
@@ -72,7 +64,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
                VALUES (?, ?, ?, 'waiting', 0, ?, ?)`,
             )
             .run(channelId, groupKey, key, createdMs, JSON.stringify(document))
-          const about = statements.run('INSERT OR IGNORE INTO notification_alert VALUES (?, ?)')
+          const about = statements.run('INSERT INTO notification_alert VALUES (?, ?) ON CONFLICT DO NOTHING')
           for (const alertId of alertIds) about.run(alertId, lastInsertRowid)
         }
         if (notifications.length > 0) announce()
@@ -81,8 +73,9 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     // Of each group the oldest, and the one that was tried least: it may be asked for whose fault a failure is.
     waiting: async (channelId, limit) =>
       statements
-        .raw(
-          `SELECT id, channel_id, group_key, key, attempts, created_ms, document FROM notification WHERE id IN
+        .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })
+        .from(
+          `notification WHERE id IN
              (SELECT id FROM
                (SELECT id, row_number() OVER (PARTITION BY group_key ORDER BY id) AS by_age,
                   row_number() OVER (PARTITION BY group_key ORDER BY attempts, id) AS by_attempts
@@ -90,17 +83,15 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
               WHERE by_age = 1 OR by_attempts = 1)
            ORDER BY id LIMIT ?`,
         )
-        .all(channelId, limit)
-        .map(notificationOf),
+        .all(channelId, limit),
     async waitingGroups(channelId) {
       const rows = statements
-        .raw(
-          `SELECT group_key, count(*) FROM notification WHERE channel_id = ? AND state = 'waiting' GROUP BY group_key`,
-        )
+        .select({ groupKey: text, count: int('count(*)') })
+        .from(`notification WHERE channel_id = ? AND state = 'waiting' GROUP BY group_key`)
         .all(channelId)
       return {
-        groups: new Set(rows.map((row) => textOf(row[0]))),
-        notifications: rows.reduce((sum, row) => sum + numberOf(row[1]), 0),
+        groups: new Set(rows.map((row) => row.groupKey)),
+        notifications: rows.reduce((sum, row) => sum + row.count, 0),
       }
     },
 
@@ -137,7 +128,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     dropOtherChannels: async (channelIds) =>
       write(() => {
         const kept = JSON.stringify(channelIds)
-        const gone = 'channel_id NOT IN (SELECT value FROM json_each(?))'
+        const gone = `channel_id NOT IN (SELECT value FROM ${jsonItems})`
         statements
           .run(`DELETE FROM notification_alert WHERE notification_id IN (SELECT id FROM notification WHERE ${gone})`)
           .run(kept)
@@ -148,13 +139,14 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     dropEnded: async ({ notificationsMs, repeatsMs, silencesMs }) =>
       write(() => {
         const ids = statements
-          .raw(
-            `SELECT id FROM notification WHERE ended_ms < ?
-               OR ended_ms < ? AND state = 'sent' AND json_extract(document, '$.reason') = 'repeat'
+          .select(int('id'))
+          .from(
+            `notification WHERE ended_ms < ?
+               OR ended_ms < ? AND state = 'sent' AND ${jsonField('document', 'reason')} = 'repeat'
              LIMIT ${droppedAtOnce}`,
           )
           .all(notificationsMs, repeatsMs)
-        for (const [id] of ids) {
+        for (const id of ids) {
           statements.run('DELETE FROM notification_alert WHERE notification_id = ?').run(id)
           statements.run('DELETE FROM notification WHERE id = ?').run(id)
         }
@@ -165,22 +157,4 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
 
 function foreign(): ScopeError {
   return new ScopeError('NOT_OWNER', 'Another process has taken over sending notifications.')
-}
-
-function groupOf(row: Row): NotifyGroupRow {
-  const document: unknown = JSON.parse(textOf(row[3]))
-  return { channelId: textOf(row[0]), groupKey: textOf(row[1]), dueMs: numberOrNull(row[2] ?? null), document }
-}
-
-function notificationOf(row: Row): NotificationRow {
-  const document: unknown = JSON.parse(textOf(row[6]))
-  return {
-    id: numberOf(row[0]),
-    channelId: textOf(row[1]),
-    groupKey: textOf(row[2]),
-    key: textOf(row[3]),
-    attempts: numberOf(row[4]),
-    createdMs: numberOf(row[5]),
-    document,
-  }
 }

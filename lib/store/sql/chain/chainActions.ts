@@ -1,6 +1,6 @@
 import type { ClusterRef } from '../../store'
-import { columnOf, int, int64, type RowOf, sqlOf, text } from '../engine/columns'
-import type { Row, Statements } from '../engine/statements'
+import { int, int64, type RowOf, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
@@ -26,11 +26,6 @@ type Body = Readonly<Record<string, unknown>>
 export function epochEntry(cluster: Pick<ClusterRef, 'name'>, identity: EpochIdentity): Body {
   return { cluster: cluster.name, ...identity }
 }
-
-/** Positional forms of {@link epochIdentity} and {@link epochEntry}. */
-export const epochColumns = sqlOf(epochIdentity)
-export const epochBody = (cluster: Pick<ClusterRef, 'name'>, row: Row) =>
-  epochEntry(cluster, columnOf(epochIdentity).read(row, 0))
 
 export function namedBody(etcdClusterId: string): Body {
   return { etcdClusterId }

@@ -1,7 +1,8 @@
 import { ScopeError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
-import { bigOf, numberOf, type Query, type Row, type Statements, textOf } from '../engine/statements'
-import { type Sweep, sweepColumns, sweepOf } from '../retention/sweepTurns'
+import { int, int64, type RowOf, text } from '../engine/columns'
+import type { Query, Statements } from '../engine/statements'
+import { type Sweep, sweepState } from '../retention/sweepTurns'
 
 /** Who may write a cluster. Every new owner gets a greater token; a write with an older one is refused. */
 export interface OwnershipTable {
@@ -16,36 +17,27 @@ export interface OwnershipTable {
   renew(clusterId: number, ownership: Ownership, expiresMs: number): boolean
   release(clusterId: number, ownership: Ownership): void
   /** Throws NOT_OWNER. Called inside the transaction that it guards. */
-  check(clusterId: number, ownership: Ownership, lease?: readonly Row[]): void
+  check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]): void
   /** What `check` reads, for who asks for more with it. */
-  query(clusterId: number): Query
+  query(clusterId: number): Query<Lease>
 }
 
 /** Nobody's name: what a released lease is left with, so that its token keeps growing. */
 const NOBODY = ''
 
+const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepState }
+type Lease = RowOf<typeof leaseColumns>
+const noLease: Lease = { owner: NOBODY, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
+
 /** `onSweep`: told by each check what other processes may have deleted. */
 export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sweep) => void): OwnershipTable {
-  const select = statements.big(`SELECT owner, token, expires_ms, ${sweepColumns} FROM lease WHERE cluster_id = ?`)
-  const upsert = statements.run(
-    `INSERT INTO lease (cluster_id, owner, token, expires_ms) VALUES (?, ?, ?, ?)
-     ON CONFLICT DO UPDATE SET owner = excluded.owner, token = excluded.token, expires_ms = excluded.expires_ms`,
-  )
+  const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')
+  const upsert = statements.upsert('lease', 'cluster_id', 'owner, token, expires_ms')
   const free = statements.run(
     `UPDATE lease SET owner = '', expires_ms = 0 WHERE cluster_id = ? AND owner = ? AND token = ?`,
   )
 
-  const read = (clusterId: number, [row]: readonly Row[] = select.all(clusterId)) => {
-    return row === undefined
-      ? { owner: NOBODY, token: 0n, expiresMs: 0, sweep: sweepOf(0, 0, 0) }
-      : {
-          owner: textOf(row[0]),
-          token: bigOf(row[1]),
-          expiresMs: numberOf(row[2]),
-          sweep: sweepOf(row[3], row[4], row[5]),
-        }
-  }
-
+  const read = (clusterId: number, [lease]: readonly Lease[] = select.all(clusterId)) => lease ?? noLease
   const isAvailable: OwnershipTable['isAvailable'] = (clusterId, owner, nowMs, isGone) => {
     const held = read(clusterId)
     return held.owner === owner || held.owner === NOBODY || held.expiresMs <= nowMs || isGone(held.owner)

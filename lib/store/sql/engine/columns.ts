@@ -145,7 +145,3 @@ export function bytesOf(cell: Cell | undefined): Buffer {
   if (cell instanceof Uint8Array) return Buffer.from(cell.buffer, cell.byteOffset, cell.byteLength)
   throw new TypeError(`expected bytes, got ${typeof cell}`)
 }
-
-export function bytesOrNull(cell: Cell | undefined): Buffer | null {
-  return cell === null ? null : bytesOf(cell)
-}

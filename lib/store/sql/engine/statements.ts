@@ -2,7 +2,6 @@ import { columnOf, type RowOf, type Shape, sqlOf } from './columns'
 import type { Database, Row, Statement } from './database'
 import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
 
-export { bigOf, bytesOf, bytesOrNull, numberOf, numberOrNull, textOf, textOrNull } from './columns'
 export type { Cell, Insert, Row } from './database'
 
 /** A prepared statement that returns rows of type `T`. A plain {@link Statement} is a `Select<Row>`. */
@@ -40,10 +39,6 @@ export interface Statements {
   each<Item, T>(items: readonly Item[], queryOf: (item: Item) => Query<T>): T[][]
   /** Like {@link each}, for two lists of queries that have different row types. */
   batches<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
-  /** Returns rows as arrays, with integers as numbers. Prefer {@link select}. */
-  raw(sql: string): Statement
-  /** Returns rows as arrays, with integers as bigint. Prefer {@link select}. */
-  big(sql: string): Statement
   /** For statements that return no rows. */
   run(sql: string): Statement
   /** Inserts a row, or updates the row with the same key. Binds both comma-separated lists of columns, in order. */
@@ -109,8 +104,6 @@ export function createStatements(db: Database): Statements {
       const found = db.reading(() => [...stream<unknown>([...first, ...second])])
       return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]
     },
-    raw: (sql) => remember(sql, false),
-    big: (sql) => remember(sql, true),
     run: (sql) => remember(sql, false),
     upsert(table, key, others) {
       const columns = `${key}, ${others}`

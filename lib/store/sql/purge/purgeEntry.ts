@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { codeOf, linkCodes } from '../../codes'
+import { unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
 
 /**
@@ -30,13 +31,13 @@ export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => rea
 
 /** Returns the digest that a purge stated for a link, or null if none did. */
 export function createPurgedDigests(statements: Statements, clusterId: number) {
-  const select = statements.raw('SELECT body FROM chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
+  const select = statements.select(unchecked('body')).from('chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
   let last: { seq: number; entry: PurgeEntry | null } | null = null
   return ({ seq, body }: { readonly seq: number; readonly body: string | null }): string | null => {
     const by = read(pointerShape, body)?.purgedBy
     if (by === undefined || by <= seq) return null
     if (last?.seq !== by) {
-      last = { seq: by, entry: readPurgeEntry(select.get(clusterId, by, codeOf(linkCodes, 'purge'))?.[0]) }
+      last = { seq: by, entry: readPurgeEntry(select.get(clusterId, by, codeOf(linkCodes, 'purge'))) }
     }
     return last.entry?.digests[seq] ?? null
   }

@@ -1,4 +1,4 @@
-import { int, sqlOf } from '../engine/columns'
+import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 /**
@@ -31,13 +31,6 @@ const kept = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}'
 const counter = (name: string) => int(`coalesce(${kept(name)}, 0)`)
 /** Can be added to any query at the start of a transaction, which saves a round trip. */
 export const sweepState = { turn: counter(turnName), through: counter(throughName), purges: counter(purgesName) }
-/** Positional forms of {@link sweepState}. */
-export const sweepColumns = sqlOf(sweepState)
-export const sweepOf = (turn: unknown, through: unknown, purges: unknown): Sweep => ({
-  turn: Number(turn ?? 0),
-  through: Number(through ?? 0),
-  purges: Number(purges ?? 0),
-})
 
 export function countPurge(statements: Statements): void {
   statements

@@ -1,6 +1,7 @@
-import { addHistograms, decodeHistogram, encodeHistogram } from '../../histogram'
-import { bytesOrNull, type Insert, numberOf, numberOrNull, type Row, type Statements } from '../engine/statements'
-import type { Bucket } from './buckets'
+import { encodeHistogram } from '../../histogram'
+import { int } from '../engine/columns'
+import type { Insert, Statements } from '../engine/statements'
+import { addRow, type Bucket } from './buckets'
 import { createSamplePages, looseRows, pageSpanMs } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
@@ -42,19 +43,14 @@ export interface SampleUpkeep {
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
 export function createSampleUpkeep(statements: Statements, write: <T>(work: () => T) => T): SampleUpkeep {
-  const mark = (name: string) =>
-    numberOrNull(statements.raw('SELECT value FROM upkeep WHERE name = ?').get(name)?.[0] ?? null)
+  const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
   // Never back: another collector may have come further.
   const moveMark = statements.run(
-    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT DO UPDATE SET value = max(upkeep.value, excluded.value)',
+    'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )
-  const idsOf = (sql: string, ...values: unknown[]) =>
-    statements
-      .raw(sql)
-      .all(...values)
-      .map(([id]) => numberOf(id))
-  const clusters = () => idsOf('SELECT id FROM cluster')
-  const seriesOf = (clusterId: number) => idsOf('SELECT id FROM series WHERE cluster_id = ?', clusterId)
+  const clusters = () => statements.select(int('id')).from('cluster').all()
+  const seriesOf = (clusterId: number) =>
+    statements.select(int('id')).from('series WHERE cluster_id = ?').all(clusterId)
   const keptRaw = (clusterId: number) => mark(keptRawMark(clusterId)) ?? -1
   const insert = statements.inserter(rollupRows)
   const pages = createSamplePages(statements)
@@ -99,9 +95,11 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   /** Whole buckets; returns how many. */
   function rollUpSeries(ids: readonly number[], level: 60 | 600, fromMs: number, toMs: number): number {
     let written = 0
-    const found = pages.rowsOfEach(ids.map((id) => [id, level === 60 ? 0 : 60, fromMs, toMs]))
+    const found = pages.samplesOfEach(ids.map((id) => [id, level === 60 ? 0 : 60, fromMs, toMs]))
     for (const [at, id] of ids.entries()) {
-      for (const [tMs, { min, max, sum, count, last, spanMs, histogram }] of merged(found[at] ?? [], level * 1000)) {
+      const buckets = new Map<number, Bucket>()
+      for (const row of found[at] ?? []) addRow(buckets, row, level * 1000)
+      for (const [tMs, { min, max, sum, count, last, spanMs, histogram }] of buckets) {
         insert([id, level, tMs, min, max, sum, count, last, spanMs, histogram && encodeHistogram(histogram)])
         written++
       }
@@ -111,11 +109,9 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
 
   /** Where the stretch of this width begins that has the level's first row outside of pages. */
   function firstRow(level: number, widthMs: number, fromMsOf: (clusterId: number) => number): number | null {
-    const select = statements.raw(
-      `SELECT min((SELECT t_ms FROM ${looseRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))
-       FROM series AS s WHERE s.cluster_id = ?`,
-    )
-    const firsts = clusters().flatMap((id) => numberOrNull(select.get(fromMsOf(id), id)?.[0] ?? null) ?? [])
+    const first = `min((SELECT t_ms FROM ${looseRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))`
+    const select = statements.select(int.orNull(first)).from('series AS s WHERE s.cluster_id = ?')
+    const firsts = clusters().flatMap((id) => select.get(fromMsOf(id), id) ?? [])
     return firsts.length === 0 ? null : Math.floor(Math.min(...firsts) / widthMs) * widthMs
   }
 
@@ -126,7 +122,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
     const [name, before] = [`dropped:${level}`, Math.min(nowMs - keptMs, rolledMs)]
     if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
     // First, so that readers ask the next level. It goes back with a clock that was wrong.
-    write(() => statements.run('INSERT OR REPLACE INTO upkeep (name, value) VALUES (?, ?)').run(name, before))
+    write(() => statements.upsert('upkeep', 'name', 'value').run(name, before))
     const dropped = await inSteps(seriesPerStep.rolled, (ids, clusterId) =>
       pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),
     )
@@ -172,30 +168,4 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
       }
     },
   }
-}
-
-/** Rows of one series, ascending, merged into buckets. */
-function merged(rows: readonly Row[], widthMs: number): Map<number, Bucket> {
-  const buckets = new Map<number, Bucket>()
-  for (const row of rows) {
-    const tMs = Math.floor(numberOf(row[0]) / widthMs) * widthMs
-    const [min, max, sum, count, last, spanMs] = row.slice(1, 7).map(numberOf)
-    if (min === undefined || max === undefined || sum === undefined) continue
-    if (count === undefined || last === undefined || spanMs === undefined) continue
-    const bytes = bytesOrNull(row[7])
-    const histogram = bytes === null ? null : decodeHistogram(bytes)
-    const bucket = buckets.get(tMs)
-    if (bucket === undefined) {
-      buckets.set(tMs, { min, max, sum, count, last, spanMs, histogram })
-      continue
-    }
-    bucket.min = Math.min(bucket.min, min)
-    bucket.max = Math.max(bucket.max, max)
-    bucket.sum += sum
-    bucket.count += count
-    bucket.last = last
-    bucket.spanMs += spanMs
-    if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
-  }
-  return buckets
 }

@@ -1,6 +1,6 @@
 import { packSamples, unpackSamples } from '../../samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, real } from '../engine/columns'
-import type { Query, Row, Statements } from '../engine/statements'
+import type { Query, Statements } from '../engine/statements'
 
 /**
  * Samples and their roll-ups as they are stored: new ones as rows, and once nothing is made of them any more, all of a
@@ -9,8 +9,6 @@ import type { Query, Row, Statements } from '../engine/statements'
 export interface SamplePages {
   /** The samples of each range in ascending order, in one round trip. */
   samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][]
-  /** Positional form of {@link samplesOfEach}: time, min, max, sum, count, last, span, histogram. */
-  rowsOfEach(ranges: readonly SampleRange[]): Row[][]
   firstMs(seriesId: number, level: number): number | null
   /** Stores imported raw samples, which must be in ascending order. */
   put(seriesId: number, samples: readonly RawSample[]): void
@@ -87,10 +85,6 @@ export function createSamplePages(statements: Statements): SamplePages {
 
   return {
     samplesOfEach,
-    rowsOfEach: (ranges) =>
-      samplesOfEach(ranges).map((found) =>
-        found.map((row) => [...rollupFields.map((field) => row[field]), row.histogram]),
-      ),
     firstMs(seriesId, level) {
       const first = statements.select(int.orNull('min(t_ms)')).from(`${looseRows(level)} series_id = ?`)
       const looseMs = first.get(seriesId) ?? null

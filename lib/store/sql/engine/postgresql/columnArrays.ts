@@ -1,5 +1,4 @@
 import type { Cell, Insert } from '../database'
-import type { TableShape } from './dialect'
 import { type Run, storedText } from './messages'
 
 /**
@@ -25,4 +24,11 @@ function itemOf(cell: Cell | undefined): string {
   if (typeof cell === 'string') return `"${storedText(cell).replace(/["\\]/g, '\\$&')}"`
   if (typeof cell !== 'object') return String(cell)
   return `"\\\\x${Buffer.from(cell.buffer, cell.byteOffset, cell.length).toString('hex')}"`
+}
+
+export interface TableShape {
+  readonly columns: readonly string[]
+  /** The type of each column. */
+  readonly types: readonly string[]
+  readonly primaryKey: readonly string[]
 }

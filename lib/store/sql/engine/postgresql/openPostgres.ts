@@ -4,9 +4,8 @@ import { bundleFile } from '../bundleFile'
 import { isCancelled, throwIfCancelled } from '../cancellation'
 import type { Database, OpenOptions, Query, Row, Statement } from '../database'
 import { createHeldRows } from '../heldRows'
-import { insertOfArrays } from './columnArrays'
+import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
-import { type TableShape, type Translated, translate } from './dialect'
 import { lockPart, transactionPreamble } from './locks'
 import {
   type Answer,
@@ -19,6 +18,7 @@ import {
   type Settings,
   storedText,
 } from './messages'
+import { type Translated, translate } from './placeholders'
 import { PostgresError } from './postgresError'
 import { usageOf } from './usage'
 
@@ -150,7 +150,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   function prepare(written: string, bigIntegers = false): Statement {
     let translated: Translated | null = null
     const bound = (values: unknown[]): Run => {
-      translated ??= translate(written, shapeOf)
+      translated ??= translate(written)
       return { text: translated.sql, values: placed(translated, values, written) }
     }
     const question = (values: unknown[]): RowsQuestion => ({ kind: 'rows', bigIntegers, ...bound(values) })

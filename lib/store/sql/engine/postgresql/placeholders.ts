@@ -1,0 +1,23 @@
+/** Numbers the placeholders of a statement. Other differences between the engines belong in `../dialect.ts`. */
+
+export interface Translated {
+  readonly sql: string
+  /** In the order of `$1`, `$2` …; null where the statement counts its places by `?`. */
+  readonly names: readonly string[] | null
+  readonly places: number
+}
+
+/** Literals and quoted names, so that nothing in them counts, and placeholders. */
+const placeholders = /'[^']*'|"[^"]*"|\?|@\w+/g
+
+export function translate(written: string): Translated {
+  const names: string[] = []
+  let places = 0
+  const sql = written.replace(placeholders, (found) => {
+    if (found === '?') return `$${++places}`
+    if (!found.startsWith('@')) return found
+    if (!names.includes(found.slice(1))) names.push(found.slice(1))
+    return `$${names.indexOf(found.slice(1)) + 1}`
+  })
+  return { sql, names: names.length === 0 ? null : names, places: names.length === 0 ? places : names.length }
+}
