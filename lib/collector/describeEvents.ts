@@ -28,7 +28,7 @@ export interface EventTiming extends Bounds {
 
 /**
  * Describes whole revisions in order. Reads the predecessors it needs from the writer, so it must run
- * after the batch before it was appended.
+ * after the batch before it was passed to the writer, which runs calls in order.
  */
 export async function describeEvents(
   told: readonly KeyEvent[],

@@ -72,6 +72,7 @@ export async function recordSession(
   let end: SessionEnd = null
   let told: Told = { lastAtMs: cursor.lastAtMs, tellsTimes: false }
   let through = cursor.revision
+  let appending: Promise<void> = Promise.resolve()
   try {
     for (;;) {
       const items = await inbox.take()
@@ -80,13 +81,19 @@ export async function recordSession(
       let [written, catchingUp] = [0, false]
       for (const item of deliveriesOf(items)) {
         if ('kind' in item) {
+          await appending
           if (item.kind === 'connection') context.onConnection(item)
           else if (item.kind === 'missing' || item.kind === 'compacted' || item.kind === 'restored') end = item
           else await takeAside(item, through, told, { ...context, epoch: cursor.epoch })
         } else {
           for (const transaction of transactionsOf(item)) {
             if (transaction.through <= through) continue
-            told = await write(transaction, told, { epoch: cursor.epoch, through }, context)
+            // The store's thread writes one batch while this thread prepares the next.
+            const batch = await write(transaction, told, { epoch: cursor.epoch, through }, context)
+            const previous = appending
+            appending = batch.stored
+            await previous
+            told = batch.told
             through = transaction.through
             written += transaction.events.length
             catchingUp = transaction.catchingUp
@@ -96,6 +103,7 @@ export async function recordSession(
           }
         }
       }
+      await appending
       // Waiting comes after a commit, so a write after a quiet period is committed at once.
       const { gatherBytes } = batchLimits
       const { commitIntervalMs } = context
@@ -107,7 +115,7 @@ export async function recordSession(
     // A failing store must also end the session, or its pump would wait for room forever.
     own.abort()
     inbox.close()
-    await pump
+    await Promise.allSettled([pump, appending])
   }
   return end
 }
@@ -159,38 +167,36 @@ interface Reached {
   readonly through: bigint
 }
 
-function write(delivery: Delivery, told: Told, reached: Reached, context: RecorderContext): Promise<Told> {
-  const facts = { 'etcdscope.cluster': context.cluster.name, 'etcdscope.events': delivery.events.length }
-  return traced('record batch', { facts }, () => writeBatch(delivery, told, reached, context))
-}
-
-async function writeBatch(
+/** Resolves when the batch is queued for the store. If the batch before it fails, `after` makes this one fail too. */
+async function write(
   delivery: Delivery,
   told: Told,
   { epoch, through: after }: Reached,
   context: RecorderContext,
-): Promise<Told> {
+): Promise<{ told: Told; stored: Promise<void> }> {
   const { writer, cluster } = context
-  const changes = await describeEvents(
-    delivery.events,
-    { ...delivery, ...told, notAfterMs: context.notAfterMs, isDoubted: context.isTimeDoubted?.() ?? false },
-    { ...context, epoch },
-  )
-  const ownership = context.ownership()
-  await writer.append({ cluster, epoch, ownership, changes, after, through: delivery.through })
-  context.onDurable({
-    through: delivery.through,
-    changes: changes.length,
-    lagMs:
-      changes.length === 0
-        ? 0
-        : context.nowMs() - (delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs),
-    catchingUp: delivery.catchingUp,
+  const { through, catchingUp } = delivery
+  const facts = { 'etcdscope.cluster': cluster.name, 'etcdscope.events': delivery.events.length }
+  return traced('record batch', { facts }, async () => {
+    const timing = {
+      ...delivery,
+      ...told,
+      notAfterMs: context.notAfterMs,
+      isDoubted: context.isTimeDoubted?.() ?? false,
+    }
+    const changes = await describeEvents(delivery.events, timing, { ...context, epoch })
+    const stored = writer
+      .append({ cluster, epoch, ownership: context.ownership(), changes, after, through })
+      .then(() => {
+        const receivedMs = delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs
+        const lagMs = changes.length === 0 ? 0 : context.nowMs() - receivedMs
+        context.onDurable({ through, changes: changes.length, lagMs, catchingUp })
+      })
+    // It can fail before the caller waits for it.
+    stored.catch(() => undefined)
+    const tellsTimes = told.tellsTimes || changes.some(isOfKubernetes)
+    return { told: { lastAtMs: changes.at(-1)?.atMs ?? told.lastAtMs, tellsTimes }, stored }
   })
-  return {
-    lastAtMs: changes.at(-1)?.atMs ?? told.lastAtMs,
-    tellsTimes: told.tellsTimes || changes.some(isOfKubernetes),
-  }
 }
 
 function weightOf(item: SessionItem): number {

@@ -1,22 +1,14 @@
 import { openSecrets, type SecretKeys, sealSecrets } from '../alerts/notify/sealedSecrets'
-import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
-import { openOperatorWriter, openReader } from '../store'
+import type { ServerStores } from '../store'
 
 /**
  * Encrypts what is stored with the first key, at each start, so that an old key can go after it. What no key opens is
  * left as it is: it opens again once its key is back.
  */
-export async function renewSecrets(options: {
-  databaseUrl: string
-  keys: SecretKeys
-  clock: Clock
-  log: Log
-}): Promise<void> {
-  const { databaseUrl, keys, clock, log } = options
+export async function renewSecrets(stores: ServerStores, keys: SecretKeys, log: Log): Promise<void> {
   const [first, ...others] = keys
-  const reader = await openReader({ databaseUrl })
-  const channels = await reader.channels().finally(() => reader.close())
+  const channels = await stores.reader.channels()
   const old = channels.filter(({ id, sealed }) => openSecrets([first], id, sealed) === null)
   const unreadable = old.filter(({ id, sealed }) => openSecrets(others, id, sealed) === null)
   if (unreadable.length > 0) {
@@ -28,11 +20,10 @@ export async function renewSecrets(options: {
     )
   }
   if (old.length === unreadable.length) return
-  const operator = await openOperatorWriter({ databaseUrl, clock })
+  const { operator } = await stores.openForWeb()
   for (const { id, sealed } of old) {
     const secrets = openSecrets(others, id, sealed)
     if (secrets !== null) await operator.resealChannel(id, { from: sealed, to: sealSecrets(keys, id, secrets) })
   }
-  await operator.close()
   log('Channel secrets were re-encrypted with the first key. Earlier backups still need the old key.')
 }

@@ -67,10 +67,10 @@ export async function serve(options: ServeOptions): Promise<Service> {
     prepareDataFolder(settings.dataDir)
     loadFingerprintKey(settings)
     await prepareDatabase(settings, clock, log)
-    await renewSecrets({ ...settings, keys: loadSecretKeys(settings), clock, log })
-    if (settings.role !== 'web') closers.push(startAlerts(options), ...startCollection(options, watched))
     const stores = await openServerStores({ databaseUrl: settings.databaseUrl })
     closers.push(stores.close)
+    await renewSecrets(stores, loadSecretKeys(settings), log)
+    if (settings.role !== 'web') closers.push(startAlerts(options), ...startCollection(options, watched))
     if (settings.role !== 'web') {
       const { reader } = stores
       closers.push(tellRedaction({ ...settings, reader, clock, log }), watchStorage({ settings, reader, clock, log }))

@@ -9,7 +9,6 @@ export async function readiness(): Promise<{ ready: boolean; text: string }> {
   const serving = servingIfProvided()
   if (!serving) return { ready: false, text: 'not ready: the database is not open\n' }
   try {
-    serving.reader.version()
     await serving.reader.pulses()
     return { ready: true, text: 'ready\n' }
   } catch (error) {

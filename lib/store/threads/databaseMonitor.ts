@@ -2,7 +2,9 @@ import { systemClock } from '../../core/clock'
 import type { RecordReader } from '../store'
 import type { StoreThread } from './storeThread'
 
-const probeEveryMs = 1_000
+const probeEveryMs = 2_000
+/** Following commits costs CPU, so it stops when nobody has asked for them for this long. */
+const followForMs = 5_000
 /** Longer than a busy machine delays a trivial query. */
 const hungAfterMs = 10_000
 
@@ -15,7 +17,13 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
   const stop = new AbortController()
   const call = (method: string, ...args: unknown[]) => thread.call({ store: 'reader', method }, args)
   const wakers = new Set<AbortController>()
-  let [version, isHung] = [0, false]
+  let [version, isHung, askedMs] = [0, false, Number.NEGATIVE_INFINITY]
+  let rest = new AbortController()
+  const isFollowed = () => wakers.size > 0 || performance.now() - askedMs < followForMs
+  function asked(): void {
+    askedMs = performance.now()
+    rest.abort()
+  }
 
   const running = (async () => {
     for (let seen: unknown = null, probedMs = Number.NEGATIVE_INFINITY; !stop.signal.aborted; ) {
@@ -25,10 +33,14 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
       }, hungAfterMs)
       try {
         if (performance.now() - probedMs >= probeEveryMs) {
-          await call('pulses')
+          await call('notifyState')
           probedMs = performance.now()
         }
-        if (seen !== null && !stop.signal.aborted) await call('nextCommit', seen, probeEveryMs, stop.signal)
+        if (seen !== null && !stop.signal.aborted) {
+          rest = new AbortController()
+          if (isFollowed()) await call('nextCommit', seen, probeEveryMs, stop.signal)
+          else await systemClock.sleep(probeEveryMs, rest.signal)
+        }
         const now = stop.signal.aborted ? seen : await call('version')
         if (now !== seen) {
           version++
@@ -47,8 +59,12 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
 
   return {
     isHung: () => isHung,
-    version: () => version,
+    version() {
+      asked()
+      return version
+    },
     async nextCommit(seen, ms, signal) {
+      asked()
       if (version !== seen || signal.aborted) return
       const waker = new AbortController()
       const wake = () => waker.abort()
@@ -60,6 +76,7 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
     },
     async close() {
       stop.abort()
+      rest.abort()
       await thread.close()
       await running
     },

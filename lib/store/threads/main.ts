@@ -27,7 +27,7 @@ const { databaseUrl, cancelled }: ThreadData = workerData
 const stores = new Map<StoreName, Promise<{ close(): Promise<void> }>>()
 const aborts = new Map<number, AbortController>()
 const callbacks = new Map<number, () => void>()
-const send = batched<Reply>((replies) => parentPort?.postMessage(replies))
+const send = batched<Reply>((replies, transferred) => parentPort?.postMessage(replies, transferred))
 cancelReadsThrough(cancelled)
 
 function open(name: StoreName) {

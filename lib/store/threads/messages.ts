@@ -36,10 +36,21 @@ export type Reply = { readonly id: number } & (
 )
 
 /** Sends the messages of one turn together. This saves wake-ups, and lets small writes share a commit. */
-export function batched<Message>(post: (messages: Message[]) => void): (message: Message) => void {
+export function batched<Message extends Request | Reply>(
+  post: (messages: Message[], transferred: ArrayBuffer[]) => void,
+): (message: Message) => void {
   const queue: Message[] = []
+  const flush = () => {
+    const messages = queue.splice(0)
+    // Each serialized value has a buffer of its own, which can be moved instead of copied.
+    const bytes = messages.flatMap((message) => Object.values(message).filter((field) => field instanceof Uint8Array))
+    post(
+      messages,
+      bytes.map(({ buffer }) => buffer as ArrayBuffer),
+    )
+  }
   return (message) => {
-    if (queue.push(message) === 1) process.nextTick(() => post(queue.splice(0)))
+    if (queue.push(message) === 1) process.nextTick(flush)
   }
 }
 

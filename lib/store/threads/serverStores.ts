@@ -16,7 +16,7 @@ export interface ServerStores {
   readonly reader: RecordReader
   /** Cancels the history reads of `work` when the signal aborts or the deadline passes. */
   cancellable<T>(signal: AbortSignal, deadlineMs: number | null, work: () => Promise<T>): Promise<T>
-  /** Only a process that serves the API opens these. */
+  /** A process that only records does not need these. */
   openForWeb(): Promise<{ operator: OperatorWriter; audit: AuditStore; access: AccessStore }>
   close(): Promise<void>
 }

@@ -5,6 +5,8 @@ import { bundleFile } from '../sql/engine/bundleFile'
 import { batched, errorOf, type Reply, type Request, type Target, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
+/** By default, each thread's young generation grows to 48 MiB. */
+const resourceLimits = { maxYoungGenerationSizeMb: 6 }
 
 interface Waiting {
   resolve(value: unknown): void
@@ -19,9 +21,9 @@ export class StoreThread {
   #isClosed = false
   readonly #waiting = new Map<number, Waiting>()
   readonly #cancelled = new Int32Array(new SharedArrayBuffer(4))
-  readonly #send = batched<Request>((requests) => {
+  readonly #send = batched<Request>((requests, transferred) => {
     if (!this.#isClosed) this.#worker ??= this.#start()
-    this.#worker?.postMessage(requests)
+    this.#worker?.postMessage(requests, transferred)
   })
 
   constructor(private readonly databaseUrl: string) {}
@@ -84,7 +86,7 @@ export class StoreThread {
   #start(): Worker {
     let cause: unknown = new Error('The database thread has stopped.')
     const workerData: ThreadData = { databaseUrl: this.databaseUrl, cancelled: this.#cancelled }
-    return new Worker(bundleFile('store.js'), { workerData })
+    return new Worker(bundleFile('store.js'), { workerData, resourceLimits })
       .on('message', (replies: Reply[]) => {
         for (const reply of replies) this.#receive(reply)
       })

@@ -6,7 +6,7 @@ import { openSecrets, sealSecrets } from '@/lib/alerts/notify/sealedSecrets'
 import { systemClock as clock } from '@/lib/core/clock'
 import { loadSecretKeys } from '@/lib/runtime/dataFolder'
 import { renewSecrets } from '@/lib/runtime/renewSecrets'
-import { openOperatorWriter, openReader, openWriter } from '@/lib/store'
+import { openOperatorWriter, openReader, openServerStores, openWriter } from '@/lib/store'
 
 const [old, young] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
 
@@ -20,7 +20,8 @@ it('secrets move to the first key at each start, and what no key opens waits for
   async function start(...secretKeys: Uint8Array[]) {
     const told: string[] = []
     const keys = loadSecretKeys({ dataDir, secretKeys })
-    await renewSecrets({ databaseUrl, keys, clock, log: (line) => told.push(line) })
+    const stores = await openServerStores({ databaseUrl })
+    await renewSecrets(stores, keys, (line) => told.push(line)).finally(stores.close)
     const reader = await openReader({ databaseUrl })
     const [row] = await reader.channels()
     const entries = await reader.operatorLog({ limit: 10, beforeSeq: null })

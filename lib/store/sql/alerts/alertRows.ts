@@ -1,4 +1,4 @@
-import { severity } from '@/lib/contract'
+import { severities } from '@/lib/contract/words'
 import type { AcknowledgeableAlert, AlertInput } from '../../alerts'
 import { int, int64, json, mapped, ofTable, optional, real, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -6,7 +6,7 @@ import type { Statements } from '../engine/statements'
 function oneOf<const Word extends string>(words: readonly Word[]) {
   return mapped(text, (word) => {
     const known = words.find((one) => one === word)
-    if (known === undefined) throw new TypeError(`unknown alert phase: ${word}`)
+    if (known === undefined) throw new TypeError(`expected one of ${words.join(', ')}, got ${word}`)
     return known
   })
 }
@@ -20,7 +20,7 @@ const stored = {
   fingerprint: text,
   ruleId: text,
   rule: text,
-  severity: mapped(text, (word) => severity.parse(word)),
+  severity: oneOf(severities),
   phase: oneOf(phases),
   activeMs: int,
   startsMs: int.orNull,
