@@ -21,6 +21,7 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
   workloads: async () => (await import('./workloads/WorkloadsScreen')).WorkloadsScreen,
   'workloads/configuration': async () =>
     (await import('./workloads/configuration/ConfigurationScreen')).ConfigurationScreen,
+  'workloads/releases': async () => (await import('./workloads/releases/ReleasesScreen')).ReleasesScreen,
   'workloads/*/*/*': async () => (await import('./workloads/workload/WorkloadScreen')).WorkloadScreen,
   history: async () => (await import('./history/HistoryScreen')).HistoryScreen,
   'history/object': async () => (await import('./history/object/ObjectScreen')).ObjectScreen,

@@ -14,6 +14,7 @@ const ofOneCluster = [
   'revisions',
   'workloads',
   'workloads/configuration',
+  'workloads/releases',
   'workloads/*/*/*',
   'history',
   'history/object',

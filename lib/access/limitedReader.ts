@@ -153,6 +153,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     lastVersions: async (cluster, epoch, keys, range) =>
       (await ofCluster(reader.lastVersions)(cluster, epoch, keys, range)).filter(isShown),
     keyNames: theirKeyNames,
+    isRebuilding: ofCluster(reader.isRebuilding),
     trackedStep: ofCluster(reader.trackedStep),
     workloadSteps: ofCluster(reader.workloadSteps),
     rollouts: ofCluster(reader.rollouts),

@@ -133,7 +133,16 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const moments = createWriteMoments(clock, [write, sample, lease, members.grow])
   const writing = moments.run(signal)
 
-  const deriver = createDeriver({ cluster, writer, clock, signal, log, troubles, ownership: () => ownership })
+  const deriver = createDeriver({
+    cluster,
+    writer,
+    clock,
+    signal,
+    log,
+    troubles,
+    ownership: () => ownership,
+    healthRules: settings.healthRules,
+  })
   const deriving = deriver.run()
   const kinds = settings.kubernetes
     ? watchKinds({ kubernetes: settings.kubernetes, cluster, ownership: () => ownership, writer, clock, signal, log })

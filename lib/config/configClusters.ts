@@ -37,7 +37,9 @@ export function configClusters(config: ReadConfig, around: Surroundings): Cluste
       throw badSetting(at, `${at} repeats the name "${cluster.name}". Cluster names must be unique.`)
     }
     names.add(cluster.name)
-    return configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), common, around)
+    const settings = configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), common, around)
+    const healthRules = config.content.health
+    return healthRules === undefined ? settings : { ...settings, healthRules }
   })
 }
 

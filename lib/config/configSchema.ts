@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { alertRuleInput, channelInput, grant, quietHours } from '../contract'
+import { healthWords } from '../core/healthRule'
 import { redactionDefaultNames, redactionDefaults } from '../core/redactionRule'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from './clusterDefaults'
 import { addressRules } from './settings'
@@ -214,9 +215,38 @@ const access = z.strictObject({
   ),
 })
 
+const healthCheck = z
+  .strictObject({
+    field: may(text, 'A path in the object, such as `status.state`.'),
+    condition: may(text, 'The type of a condition. Its status is compared.'),
+    in: may(
+      z.array(z.union([z.string(), z.number(), z.boolean()])).min(1),
+      'Values that match. Case is ignored.',
+      'any value of a field, or True',
+    ),
+    health: z.enum(healthWords).describe('The health if this check matches.'),
+    reason: may(
+      z.string().regex(/^[\w./-]{1,80}$/, 'one word of up to 80 characters'),
+      'The reason to show.',
+      "the value, or the condition's reason",
+    ),
+  })
+  .refine(
+    ({ field, condition }) => (field === undefined) !== (condition === undefined),
+    'a check with either field or condition',
+  )
+const healthRule = z.strictObject({
+  group: text.describe('An API group. `*.example.com` matches its subgroups.'),
+  kinds: may(list, 'Kinds in that group.', 'all'),
+  checks: may(z.array(healthCheck).max(100), 'The first check that matches decides. Otherwise the conventions apply.'),
+  ignoreConditions: may(list, 'Condition types that do not affect health.'),
+  omitsZeroCounts: may(z.boolean(), 'Treats missing ready and available replica counts as zero.', 'false'),
+})
+
 export const configFile = z.strictObject({
   clusters: z.array(configCluster).min(1).describe('Clusters to watch.'),
   alerts: may(alerts, 'Alert rules and notification channels.'),
+  health: may(z.array(healthRule).max(500), 'Health rules for custom resources.'),
   access: may(access, 'Authentication and authorization.'),
   externalUrl: may(
     list,

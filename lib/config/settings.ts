@@ -1,4 +1,5 @@
 import type { AlertRuleInput, ChannelInput, Grant } from '../contract'
+import type { HealthRule } from '../core/healthRule'
 import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
 
 /** The settings as the rest of the program sees them: checked, complete, every limit with its unit. */
@@ -70,6 +71,7 @@ export interface ClusterSettings {
   /** As the file says; absent: what is set on the screen holds, and otherwise everything is kept. */
   readonly retention?: RetentionSettings | undefined
   readonly audit?: AuditSettings | undefined
+  readonly healthRules?: readonly HealthRule[] | undefined
   readonly demo: boolean
 }
 

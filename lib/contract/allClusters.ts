@@ -5,7 +5,7 @@ import { leaderChange } from './member'
 import { retentionHorizon } from './retention'
 import { searchAnswer, searchQuery } from './search'
 import { point } from './series'
-import { statusCounts, workloadItem } from './workload'
+import { healthCounts, statusCounts, workloadItem } from './workload'
 
 /** Questions about all clusters at once. */
 
@@ -41,6 +41,7 @@ export const overviewItem = z.object({
     .nullable()
     .optional()
     .describe('Current counts by status. Null if the caller has no access or nothing is recorded yet.'),
+  workloadHealth: healthCounts.nullable().optional().describe('The same workloads, counted by health.'),
   written: z
     .object({
       stepMs: z.number().int(),

@@ -64,6 +64,7 @@ import { cluster, health } from './cluster'
 import { clusterName, instantParam, pageOf } from './common'
 import { compareAnswer, compareQuery, exportQuery } from './compare'
 import { hangingDeletion } from './deletion'
+import { gitopsAnswer, gitopsQuery, releaseAnswer, releaseQuery, releasesAnswer } from './delivery'
 import { encryptionAnswer } from './encryption'
 import { connectionAnswer, connectionInput, etcdUsersAnswer, leasesAnswer } from './etcdNow'
 import { fightsAnswer, fightsQuery } from './fight'
@@ -286,7 +287,7 @@ export const endpoints = {
     produces: 'text/csv',
   },
   deletions: atCluster(routes.deletions, 'List pending deletions, oldest first', none, pageOf(hangingDeletion)),
-  fights: atCluster(routes.fights, 'List field manager conflicts', fightsQuery, fightsAnswer),
+  fights: atCluster(routes.fights, 'List fields that keep returning to an earlier value', fightsQuery, fightsAnswer),
   encryption: {
     ...atCluster(routes.encryption, 'List the keys used for encryption at rest', none, encryptionAnswer),
     place: 'costly',
@@ -389,6 +390,14 @@ export const endpoints = {
     params: ofRule,
     answer: z.object({ rule: alertRule.nullable() }),
   },
+  releases: atCluster(routes.releases, 'List the revisions of Helm releases', none, releasesAnswer),
+  release: atCluster(
+    routes.release,
+    'Get what a Helm install, upgrade or rollback changed',
+    releaseQuery,
+    releaseAnswer,
+  ),
+  gitops: atCluster(routes.gitops, 'Get the Argo CD or Flux sync behind a change', gitopsQuery, gitopsAnswer),
   workloads: atCluster(
     routes.workloads,
     'List the desired and actual state of workloads at a point in time',

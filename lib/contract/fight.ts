@@ -3,19 +3,30 @@ import { instantParam, pageOf, time } from './common'
 
 export const fightsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
 
-/** An object in which two managers set the same field to different values, in turn. */
+/** A field that keeps returning to an earlier value. */
 export const fight = z.object({
   key: z.string(),
   resource: z.string(),
   namespace: z.string().nullable(),
   name: z.string(),
-  field: z.string().describe('Field path as shown in diffs, such as spec.replicas.'),
-  managers: z.array(z.string()).length(2),
-  turns: z.number().int().describe('Number of times one manager overwrote the other.'),
+  field: z
+    .string()
+    .describe(
+      'Field path as shown in diffs, such as spec.replicas. It is (existence) if the object is created and deleted in turn.',
+    ),
+  managers: z
+    .array(z.string())
+    .length(2)
+    .describe(
+      'The two most frequent writers. A name repeats if there is only one, and is unknown if it was not recorded.',
+    ),
+  turns: z.number().int().describe('Number of times that the field returned to an earlier value.'),
   lastAt: time,
 })
 export type Fight = z.infer<typeof fight>
 
 export const fightsAnswer = pageOf(fight).extend({
-  truncated: z.boolean().describe('True if only the newest 2,000 updates in the range were examined.'),
+  truncated: z
+    .boolean()
+    .describe('True if only the newest 20,000 changes in the range, or 100 changes of a listed object, were examined.'),
 })

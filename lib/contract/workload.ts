@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { healthWords } from '../core/healthRule'
 import { change } from './change'
 import { atParam, clusterName, instantParam, int64, pageParams, time } from './common'
 import { point } from './series'
@@ -6,12 +7,28 @@ import { point } from './series'
 /**
  * Desired versus actual of workloads, at any moment of the record and over time. Listed are Deployments, StatefulSets,
  * DaemonSets, CronJobs, Jobs, ReplicaSets and Pods that no workload owns, ReplicationControllers, and custom resources
- * that report conditions, an observed generation, or replicas.
+ * that report conditions, a phase, an observed generation or replicas, or that have a health rule.
  */
 
 /** As kstatus names it; Unknown where the object contradicts itself, with the reason. */
 export const workloadStatus = z.enum(['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'])
 export type WorkloadStatus = z.infer<typeof workloadStatus>
+
+export const workloadHealth = z
+  .enum(healthWords)
+  .describe('Unlike status, this considers the conventions of operators and the state of the Pods.')
+export type WorkloadHealth = z.infer<typeof workloadHealth>
+
+const count = z.number().int()
+export const healthCounts = z.object({
+  total: count,
+  Healthy: count,
+  Progressing: count,
+  Degraded: count,
+  Suspended: count,
+  Unknown: count,
+})
+export type HealthCounts = z.infer<typeof healthCounts>
 
 export const insightKind = z.enum([
   'PodsImage',
@@ -98,6 +115,7 @@ export const workloadStep = z.object({
   desired: replicas,
   available: replicas,
   status: workloadStatus,
+  health: workloadHealth,
 })
 
 export const workloadItem = z.object({
@@ -108,6 +126,10 @@ export const workloadItem = z.object({
   status: workloadStatus,
   reason: z.string().nullable(),
   message: z.string().nullable(),
+  health: workloadHealth,
+  healthReason: z.string().nullable().describe('One word. Null if the workload is healthy.'),
+  healthMessage: z.string().nullable(),
+  healthSince: time.describe('When this health began. A change between Progressing and Degraded does not reset it.'),
   insights: z.array(insight),
   since: time.describe('When the current status began.'),
   usualConvergeMs: z
@@ -138,6 +160,7 @@ export const workloadsQuery = z.object({
   kind: listOf.describe('Comma-separated kinds, case-insensitive.'),
   namespace: listOf.describe('Comma-separated namespaces. A leading minus excludes one.'),
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
+  health: listOf.describe('Comma-separated health values.'),
   insight: z.enum(['true']).optional().describe('Returns only workloads that have an insight.'),
   q: z
     .string()
@@ -164,11 +187,12 @@ const derivedThrough = int64.describe(
     'database is being reprocessed.',
 )
 
-/** Ordered: not Current first (Failed before the others), then with an insight, then by namespace and name. */
+/** Ordered by health, the worst first, then with an insight, then by namespace and name. */
 export const workloadsAnswer = z.object({
   revision: int64,
   at: time,
   counts: statusCounts.describe('Counts after applying the kind, namespace and q filters.'),
+  healthCounts,
   withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
   derivedThrough,
   items: z.array(workloadItem),
@@ -199,6 +223,7 @@ export const timelineStep = z.object({
   at: time,
   ...figures,
   status: workloadStatus,
+  health: workloadHealth,
   reason: z.string().nullable(),
   generation: int64.nullable(),
   observedGeneration: int64.nullable(),
@@ -370,12 +395,30 @@ export const workloadVolume = z.object({
   pods: z.array(z.string()).describe('Names of the Pods that mount the volume.'),
 })
 
+/** What started the current problem of a workload, as far as the history shows. */
+export const workloadCause = z.object({
+  change: change
+    .nullable()
+    .describe('The last change to the spec of the workload within ten minutes before the problem began.'),
+  node: z
+    .object({
+      name: z.string(),
+      problem: z.enum(['notReady', 'drained']),
+      change: change.nullable().describe('The change that cordoned the Node.'),
+      workloads: z.array(z.object(identity)).describe('The other unhealthy workloads that had Pods on the Node.'),
+      truncated: z.boolean().describe('True if only the first 50 unhealthy workloads were examined.'),
+    })
+    .nullable(),
+})
+export type WorkloadCause = z.infer<typeof workloadCause>
+
 export const workloadAnswer = z.object({
   ...identity,
   epoch: z.number().int(),
   revision: int64.describe('The revision at the end of the range.'),
   derivedThrough,
   current: workloadItem.nullable().describe('State at the end of the range. Null if the workload had been deleted.'),
+  cause: workloadCause.nullable().describe('Null unless the workload is Progressing or Degraded.'),
   deletedAt: time.nullable(),
   timeline: z.array(timelineStep).describe('Oldest first. The first entry is the state at `from`.'),
   truncated: z.boolean().describe('True if the range has more than 20,000 transitions. Only the newest are returned.'),
@@ -387,6 +430,12 @@ export const workloadAnswer = z.object({
   pods: z.array(workloadPod).describe('The newest 500 Pods, oldest first.'),
   podsTotal: z.number().int(),
   events: z.array(workloadEvent).describe('Up to 200 events for the workload and the objects it owns, newest first.'),
+  eventsCluster: z
+    .string()
+    .nullable()
+    .describe(
+      'The cluster in which the events were looked up. It differs if Events have their own etcd. Null if no Events were recorded in the range.',
+    ),
   config: z.array(workloadConfig),
   ownership: z.array(ownedObject).describe('Owners first. Pods that ended before the range are omitted.'),
   services: z.array(workloadService),
@@ -406,6 +455,8 @@ export const workloadSummaryQuery = z.object({
 export const workloadGroup = z.object({
   label: z.string().nullable().describe('The namespace or kind. Null for cluster-scoped objects.'),
   counts: statusCounts.describe('Counts at the end of the range.'),
+  healthCounts,
+  unhealthy: z.array(point).describe('Like notCurrent, for workloads that were Progressing or Degraded.'),
   notCurrent: z
     .array(point)
     .describe(
@@ -432,5 +483,5 @@ export const workloadSummaryAnswer = z.object({
     ),
   groups: z
     .array(workloadGroup)
-    .describe('Sorted by the number of workloads that are not Current, highest first, then by label.'),
+    .describe('Sorted by the number of workloads that are Progressing or Degraded, highest first, then by label.'),
 })

@@ -53,6 +53,7 @@ export const stepStatusCodes = [
   'gone',
   'unrecorded',
 ] as const satisfies readonly StepStatus[]
+export const healthCodes = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
 export const podPhaseCodes = [
   'pending',
   'notReady',

@@ -1,4 +1,12 @@
-import type { ChangeOp, InsightKind, PodPhase, RolloutCause, RolloutOutcome, WorkloadStatus } from '../contract'
+import type {
+  ChangeOp,
+  InsightKind,
+  PodPhase,
+  RolloutCause,
+  RolloutOutcome,
+  WorkloadHealth,
+  WorkloadStatus,
+} from '../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
@@ -32,7 +40,14 @@ export interface StepFigures {
   readonly available: number | null
 }
 
-export interface WorkloadStepRow extends StepFigures {
+export interface StepHealth {
+  readonly health: WorkloadHealth
+  readonly healthReason: string | null
+  /** A change between Progressing and Degraded does not reset it. */
+  readonly healthSinceMs: number
+}
+
+export interface WorkloadStepRow extends StepFigures, StepHealth {
   readonly keyId: number
   readonly revision: bigint
   readonly atMs: number
@@ -138,6 +153,8 @@ export interface ObjectFilter {
   readonly custom: boolean
   /** Resources of which also heartbeats are read. */
   readonly withHeartbeats: ReadonlySet<string>
+  /** Identifies the health rules. An epoch that was derived with others is derived again. */
+  readonly rules: string
 }
 
 export interface DerivationGap {
@@ -159,6 +176,8 @@ export interface DerivationEpoch {
   readonly gaps: readonly DerivationGap[]
   /** Where the record has changed below what was there: a row that came late or a gap; null when nowhere. */
   readonly lateFrom: bigint | null
+  /** The epoch was derived with other health rules, and `lateFrom` is its oldest revision that can be derived again. */
+  readonly isOutdated: boolean
   /** The newest link of the cluster's chain, which tells what came late from what does later. */
   readonly chainSeq: number
 }
@@ -190,6 +209,7 @@ export interface DerivedBatch {
   readonly through: bigint
   /** What came late up to this link is in these rows or above `through`. */
   readonly chainSeq: number
+  readonly rules: string
   readonly tracked: readonly TrackedInput[]
   readonly steps: readonly WorkloadStepRow[]
   readonly insights: readonly InsightRow[]
@@ -199,7 +219,7 @@ export interface DerivedBatch {
   readonly owned: readonly OwnedRow[]
 }
 
-export type DerivedStepBack = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq'>
+export type DerivedStepBack = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
 
 export interface WorkloadWriter {
   /** Clusters of which not everything that is stored is derived. */
@@ -232,7 +252,7 @@ export interface WorkloadWriter {
   stepBackDerived(to: DerivedStepBack): Promise<void>
 }
 
-export interface StatusStepRow {
+export interface StatusStepRow extends StepHealth {
   readonly atMs: number
   readonly sinceMs: number
   readonly status: StepStatus
@@ -263,6 +283,8 @@ export interface TrackedRow extends KeyName {
 
 export interface WorkloadReader {
   derivedThrough(cluster: ClusterRef, epoch: number): Promise<bigint | null>
+  /** True until an epoch's history has been derived again with the current health rules. */
+  isRebuilding(cluster: ClusterRef, epoch: number): Promise<boolean>
   /** Those alive at the revision, with the newest step at or below it. No order. */
   trackedAt(cluster: ClusterRef, epoch: number, revision: bigint, role: TrackedRole): Promise<TrackedRow[]>
   /** The step that holds at the revision; null before the first, after a deletion, and in a gap. */

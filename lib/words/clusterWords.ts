@@ -1,4 +1,4 @@
-import type { Cluster, WorkloadsAnswer } from '../contract'
+import type { Cluster, HealthCounts, WorkloadsAnswer } from '../contract'
 import { hasFreeSpace, timeToQuota } from './clusterHealth'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
@@ -68,22 +68,24 @@ export interface WorkloadWords {
   readonly detail: string
 }
 
-/** What is not Current, the worst first; all is well in as few words. */
+export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
+
+/** Sums up the health of workloads, the worst first. */
 export function workloadWords({
-  counts,
+  healthCounts: counts,
   withInsight = 0,
-}: Pick<WorkloadsAnswer, 'counts'> & Partial<Pick<WorkloadsAnswer, 'withInsight'>>): WorkloadWords {
+}: Pick<WorkloadsAnswer, 'healthCounts'> & Partial<Pick<WorkloadsAnswer, 'withInsight'>>): WorkloadWords {
   if (counts.total === 0) return { tone: null, words: 'none', detail: '' }
-  const bad = counts.total - counts.Current
+  const bad = notConverged(counts)
   const insights = withInsight === 0 ? '' : `${withInsight} with findings`
-  if (bad === 0) return { tone: 'ok', words: `All ${counts.total} converged`, detail: insights }
-  const parts = (['Failed', 'InProgress', 'Unknown', 'Terminating'] as const)
-    .filter((status) => counts[status] > 0)
-    .map((status) => `${counts[status]} ${status}`)
-  const tone = counts.Failed > 0 ? 'critical' : counts.InProgress > 0 ? 'progress' : 'info'
+  if (counts.Healthy === counts.total) return { tone: 'ok', words: `All ${counts.total} converged`, detail: insights }
+  const parts = (['Degraded', 'Progressing', 'Unknown', 'Suspended'] as const)
+    .filter((health) => counts[health] > 0)
+    .map((health) => `${counts[health]} ${health}`)
+  const tone = counts.Degraded > 0 ? 'critical' : bad > 0 ? 'progress' : counts.Unknown > 0 ? 'unknown' : 'ok'
   return {
     tone,
-    words: `${bad} of ${counts.total} not converged`,
+    words: bad > 0 ? `${bad} of ${counts.total} not converged` : `${counts.Healthy} of ${counts.total} converged`,
     detail: [...parts, insights].filter((part) => part !== '').join(', '),
   }
 }

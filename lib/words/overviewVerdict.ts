@@ -15,7 +15,7 @@ export interface OverviewVerdict {
 /** What is known of a cluster beside its own state. Undefined: not yet; null: not by whoever looks. */
 export interface ClusterFacts {
   readonly leaderChanges: readonly Omit<LeaderChange, 'causes'>[] | null | undefined
-  readonly workloads: Pick<WorkloadsAnswer, 'counts'> | null | undefined
+  readonly workloads: Pick<WorkloadsAnswer, 'healthCounts'> | null | undefined
   /** Those that fire and that nothing holds back. */
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
 }
@@ -37,7 +37,7 @@ export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number):
   const [last] = [...lost].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
     reasons.push({ tone: 'warn', text: `had an unplanned leader change at ${formatClockShort(Date.parse(last.at))}` })
-  const failed = facts.workloads?.counts.Failed ?? 0
+  const failed = facts.workloads?.healthCounts.Degraded ?? 0
   if (failed > 0) reasons.push({ tone: 'critical', text: `has ${plural(failed, 'failed workload')}` })
   const alert = alertReason(facts.alerts ?? [])
   return alert === null ? reasons : [...reasons, alert]

@@ -1,3 +1,4 @@
+import type { HealthRule } from '../core/healthRule'
 import { maxBigInt } from '../core/int64'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import { hasRollouts } from '../kubernetes/kinds/kinds'
@@ -32,7 +33,7 @@ import { departuresIn, emptyStep, leaves, podStepOf, sameInsights, samePodStep, 
 /** Recent runs that the next one is measured against. */
 const runsKept = 20
 
-export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq'>
+export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
 
 type Who = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
 
@@ -59,11 +60,13 @@ export class Derivation {
   #nextDueMs = Number.POSITIVE_INFINITY
   #out = emptyOutput()
 
+  constructor(private readonly healthRules: readonly HealthRule[] = []) {}
+
   /** Objects as they are at the revision where it starts; then {@link restore} or {@link begin}. */
   load(objects: readonly ObjectRow[]): void {
     const ignored = new Set<Entry>()
     for (const row of objects) {
-      const facts = readFacts(row, null)
+      const facts = readFacts(row, null, this.healthRules)
       if (facts === null) continue
       const entry = this.#model.put(placeOf(row), facts, ignored)
       if (facts.pod !== null) entry.podStep = podStepOf(entry, row)
@@ -116,12 +119,12 @@ export class Derivation {
     const role = this.#roleOf(entry)
     if (role === null || this.#isLost(entry)) return
     const { rollouts } = this.#trackFor(entry, role, at)
-    const { desired, status } = entry.facts
+    const { desired } = entry.facts
+    const outcome = outcomeOf(entry.facts)
     const { open } = rollouts ?? {}
     const isSame = (open?.template ?? null) !== null && open?.template === desired?.template
     if (open && open.generation !== desired?.generation && !isSame) this.#write(rollouts?.end('superseded', at))
-    else if (status.status === 'Current') this.#write(rollouts?.end('converged', at))
-    else if (status.status === 'Failed') this.#write(rollouts?.end('failed', at))
+    else if (outcome !== null) this.#write(rollouts?.end(outcome, at))
     if (desired !== null) this.#write(rollouts?.baseline(desired, at))
   }
 
@@ -203,7 +206,7 @@ export class Derivation {
   #change(row: ObjectRow, at: Moment, touched: Set<Entry>): void {
     const before = this.#model.entries.get(row.keyId) ?? null
     const factsBefore = before?.facts ?? null
-    const facts = row.op === 'delete' ? null : readFacts(row, factsBefore)
+    const facts = row.op === 'delete' ? null : readFacts(row, factsBefore, this.healthRules)
     // Deleted and made again within what is not recorded, or under one name in one transaction.
     const replaced = before !== null && facts !== null && factsBefore?.uid !== facts.uid
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)
@@ -231,7 +234,7 @@ export class Derivation {
   }
 
   #rollout(entry: Entry, track: Track, before: ObjectFacts | null, created: boolean, at: Moment): void {
-    const { desired, status, generation, observedGeneration } = entry.facts
+    const { desired, health, generation, observedGeneration } = entry.facts
     const { rollouts } = track
     if (rollouts === null || desired === null) return
     // Without an observed generation nothing tells when a custom resource has got what it wants.
@@ -241,11 +244,13 @@ export class Derivation {
       this.#write(rollouts.begin(before?.desired ?? null, desired, at))
     }
     if (desired.refused !== null) this.#write(rollouts.failed({ ...at, keyId: entry.keyId, ...desired.refused }))
-    if (status.status === 'Failed') {
-      const { reason, message } = status
-      this.#write(rollouts.failed({ ...at, keyId: entry.keyId, reason: reason ?? 'Failed', message }))
-      this.#write(rollouts.end('failed', at))
-    } else if (status.status === 'Current') this.#write(rollouts.end('converged', at))
+    const outcome = outcomeOf(entry.facts)
+    if (outcome === 'failed') {
+      this.#write(
+        rollouts.failed({ ...at, keyId: entry.keyId, reason: health.reason ?? 'Failed', message: health.message }),
+      )
+    }
+    if (outcome !== null) this.#write(rollouts.end(outcome, at))
   }
 
   /** A Job that ends is one run of the workload that it works for. */
@@ -411,6 +416,13 @@ export class Derivation {
   #write(rows: readonly RolloutRow[] | undefined): void {
     if (rows !== undefined) this.#out.rollouts.push(...rows)
   }
+}
+
+/** Null while a rollout continues. kstatus alone calls many unfinished rollouts Current. */
+function outcomeOf({ status, health: { health }, integers }: ObjectFacts): 'converged' | 'failed' | null {
+  if (status.status === 'Failed' || health === 'Degraded') return 'failed'
+  const isWaiting = health === 'Progressing' || (health === 'Suspended' && integers !== null)
+  return status.status === 'Current' && !isWaiting ? 'converged' : null
 }
 
 /** What held before a gap did not hold without a break. */

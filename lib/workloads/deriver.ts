@@ -1,4 +1,6 @@
+import { createHash } from 'node:crypto'
 import type { Clock } from '../core/clock'
+import type { HealthRule } from '../core/healthRule'
 import { maxBigInt, minBigInt } from '../core/int64'
 import { Troubles } from '../core/troubles'
 import { noisyResources, workloadResources } from '../kubernetes/kinds/kinds'
@@ -30,6 +32,7 @@ export interface DeriverContext {
   readonly log: (message: string) => void
   /** The cluster's; by default its own. */
   readonly troubles?: Troubles
+  readonly healthRules?: readonly HealthRule[] | undefined
 }
 
 export interface Deriver {
@@ -55,7 +58,8 @@ const idleWriteMs = 1_000
 const restMs = 10_000
 const retryMs = 5_000
 
-const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources }
+/** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
+const healthVersion = 1
 
 interface Position {
   readonly epoch: number
@@ -67,7 +71,12 @@ interface Position {
 }
 
 export function createDeriver(context: DeriverContext): Deriver {
-  const { cluster, writer, clock, signal, log } = context
+  const { cluster, writer, clock, signal, log, healthRules = [] } = context
+  const rules = createHash('sha256')
+    .update(JSON.stringify([healthVersion, healthRules]))
+    .digest('base64url')
+    .slice(0, 12)
+  const filter: ObjectFilter = { resources: workloadResources, custom: true, withHeartbeats: noisyResources, rules }
   const troubles = context.troubles ?? new Troubles(log)
   const part = `failed to derive the workloads of ${cluster.name}`
   let at: Position | null = null
@@ -92,9 +101,9 @@ export function createDeriver(context: DeriverContext): Deriver {
   async function followAll(): Promise<void> {
     for (const epoch of await writer.derivation(cluster, filter, at)) {
       const through = at?.epoch === epoch.epoch ? at.through : (epoch.derivedThrough ?? -1n)
-      if (epoch.lateFrom !== null && epoch.lateFrom <= through) {
+      if (epoch.lateFrom !== null && (epoch.isOutdated || epoch.lateFrom <= through)) {
         // Until then nothing more is derived of a record that is known to hold more.
-        isStepBackDue = clock.nowMs() < steppedBackMs + stepBackEveryMs
+        isStepBackDue = !epoch.isOutdated && clock.nowMs() < steppedBackMs + stepBackEveryMs
         if (isStepBackDue) return
         await stepBack(epoch, epoch.lateFrom - 1n)
         return followAll()
@@ -111,7 +120,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     const around = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
     const through = around === undefined ? below : around.fromRevision - 1n
     at = null
-    await writer.stepBackDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq })
+    await writer.stepBackDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules })
     steppedBackMs = clock.nowMs()
   }
 
@@ -132,7 +141,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function resume(epoch: DerivationEpoch): Promise<Position> {
-    const derivation = new Derivation()
+    const derivation = new Derivation(healthRules)
     const through = epoch.derivedThrough ?? 0n
     if (through > 0n) {
       const rest = await writer.derivationRest(cluster, epoch.epoch, flapWindowMs)
@@ -144,7 +153,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function beginBehind(epoch: DerivationEpoch, gap: DerivationGap, partial: PartialGaps): Promise<Position> {
-    const derivation = new Derivation()
+    const derivation = new Derivation(healthRules)
     const rest = await writer.derivationRest(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
@@ -190,7 +199,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     if (through <= position.written && isEmpty) return
     if (isEmpty && clock.nowMs() - writtenAtMs < idleWriteMs) return
     const { epoch, chainSeq } = position
-    await writer.writeDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, ...derived })
+    await writer.writeDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules, ...derived })
     position.written = through
     writtenAtMs = clock.nowMs()
   }

@@ -175,6 +175,11 @@ export class WorkloadModel {
     return [...found]
   }
 
+  /** A definition's name is the resource that it defines. */
+  scaleOf(resource: string): ObjectFacts['scale'] {
+    return this.#named.get(nameKey('customresourcedefinitions', '', resource))?.facts.scale ?? null
+  }
+
   nodeOf(pod: Entry): Entry | null {
     return this.#named.get(nameKey('nodes', '', pod.facts.pod?.node ?? '')) ?? null
   }
@@ -197,7 +202,8 @@ export class WorkloadModel {
     if (facts.autoscaler !== null) {
       this.#autoscalers.add(`${namespace}/${facts.autoscaler.targetKind}/${facts.autoscaler.targetName}`, entry)
     }
-    if (facts.claim !== null || facts.nodeReady !== null) this.#named.set(nameKey(resource, namespace, name), entry)
+    if (facts.claim !== null || facts.nodeReady !== null || facts.scale !== null)
+      this.#named.set(nameKey(resource, namespace, name), entry)
     if (facts.pod !== null) {
       if (facts.pod.node !== null) this.#podsOnNode.add(facts.pod.node, entry)
       for (const claim of facts.pod.claims) this.#podsOfClaim.add(`${namespace}/${claim}`, entry)
@@ -220,7 +226,7 @@ export class WorkloadModel {
     if (facts.autoscaler !== null) {
       this.#autoscalers.delete(`${namespace}/${facts.autoscaler.targetKind}/${facts.autoscaler.targetName}`, entry)
     }
-    if (facts.service !== null || facts.claim !== null || facts.nodeReady !== null) {
+    if (facts.service !== null || facts.claim !== null || facts.nodeReady !== null || facts.scale !== null) {
       this.#named.delete(nameKey(resource, namespace, name))
     }
     if (facts.pod !== null) {

@@ -1,4 +1,6 @@
+import type { HealthRule } from '../core/healthRule'
 import { decodeValue } from '../kubernetes/decode/decodedObjects'
+import { verdict } from '../kubernetes/health/verdict'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
 import { unknown } from '../kubernetes/kinds/result'
 import type { ObjectRow } from '../store'
@@ -7,11 +9,21 @@ import type { ObjectRow } from '../store'
  * What a stored version says. Null when it says nothing of workloads. A version that cannot be read leaves what was
  * known before, with the status Unknown.
  */
-export function readFacts(row: ObjectRow, before: ObjectFacts | null): ObjectFacts | null {
+export function readFacts(
+  row: ObjectRow,
+  before: ObjectFacts | null,
+  rules: readonly HealthRule[],
+): ObjectFacts | null {
   const decoded = row.value === null ? null : decodeValue(row.value)
   if (decoded?.object == null) {
     const why = decoded?.failure ?? 'its value is not stored in a form that can be read'
-    return before && { ...before, status: unknown('Unreadable', `The object cannot be evaluated: ${why}.`) }
+    return (
+      before && {
+        ...before,
+        health: verdict('Unknown', ['Unreadable']),
+        status: unknown('Unreadable', `The object cannot be evaluated: ${why}.`),
+      }
+    )
   }
-  return factsOf(row.resource ?? '', decoded.object, row.atMs, before)
+  return factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules)
 }

@@ -1,5 +1,7 @@
 import type { WorkloadStatus } from '../contract'
+import { needsAttention } from '../core/healthRule'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
+import { figuresOf, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
 import type { Moment } from './rollouts'
 
@@ -15,7 +17,10 @@ export function stepOf(
   last: WorkloadStepRow | null,
   { revision, atMs }: Moment,
 ): WorkloadStepRow {
-  const { status, generation, observedGeneration, figures } = entry.facts
+  const { status, generation, observedGeneration } = entry.facts
+  const figures = figuresOf(entry, model)
+  const { health, reason } = healthOf(entry, figures, insights)
+  const continues = last !== null && (last.health === health || (needsAttention(last.health) && needsAttention(health)))
   return {
     keyId: entry.keyId,
     revision,
@@ -23,6 +28,9 @@ export function stepOf(
     sinceMs: last?.status === status.status ? last.sinceMs : atMs,
     status: status.status,
     reason: status.reason,
+    health,
+    healthReason: reason,
+    healthSinceMs: continues ? last.healthSinceMs : atMs,
     generation,
     observedGeneration,
     ...(role === 'service' ? endpointFigures(entry, model) : (figures ?? noFigures)),
@@ -38,7 +46,17 @@ function endpointFigures(service: Entry, model: WorkloadModel) {
 
 export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', { revision, atMs }: Moment): WorkloadStepRow {
   const nothing = { reason: null, generation: null, observedGeneration: null, ...noFigures, insights: [] }
-  return { keyId, revision, atMs, sinceMs: atMs, status, ...nothing }
+  return {
+    keyId,
+    revision,
+    atMs,
+    sinceMs: atMs,
+    status,
+    health: 'Unknown',
+    healthReason: null,
+    healthSinceMs: atMs,
+    ...nothing,
+  }
 }
 
 /** Insights apart: they are kept by themselves. */
@@ -46,6 +64,8 @@ export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
   return (
     a.status === b.status &&
     a.reason === b.reason &&
+    a.health === b.health &&
+    a.healthReason === b.healthReason &&
     a.generation === b.generation &&
     a.observedGeneration === b.observedGeneration &&
     a.desired === b.desired &&

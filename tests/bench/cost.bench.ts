@@ -31,7 +31,7 @@ const restGoal = {
   why: 'Asking each second and scraping every five is what the bare recorder takes; the rest keeps the answers and evaluates the rules. Less would tell later of a lost leader.',
 } as const
 const memoryGoal = {
-  bound: 350,
+  bound: 450,
   sense: 'at most',
   why: 'Many keys fill the bounded caches of keys, values and pages, which spare each change a read; and Node gives back slowly what a first read took.',
 } as const

@@ -103,11 +103,17 @@ it('a frozen database is reported, and what happened meanwhile is recorded after
   await until('a notification', () => notified().length > 0, 90_000)
   expect(notified()[0]).toContain('The database is not responding.')
 
+  // The long run outlasts the timeouts of the database connections.
+  if (process.env.ETCDSCOPE_TEST_LONG === '1') await sleep(frozenMs + 120_000 - Date.now())
+  expect((await get('/livez')).status).toBe(200)
+  const thawedMs = Date.now()
   proxy.stall(false)
   await until('the change', async () => (await changes()).some(({ key }) => key === '/during'), 90_000)
   await until('the leader change', async () => {
     const { items = [] } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
     return items.length > 0
   })
+  const { items } = await (await get(`/api/v1/clusters/prod/leader-changes?from=${frozenMs - 5_000}`)).json()
+  expect(Date.parse(items[0].at), 'the members were polled during the freeze').toBeLessThan(thawedMs)
   await until('the resolution', () => notified().some((body) => JSON.parse(body).status === 'resolved'))
 })

@@ -225,6 +225,7 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
     trackedStep: () => read(() => null),
     findTracked: () => read(() => null),
     workloadSteps: () => read(() => []),
+    isRebuilding: () => read(() => false),
     statusSteps: () => read(() => []),
     rolloutsWithin: () => read(() => []),
     rollouts: () => read(() => []),

@@ -17,6 +17,7 @@ import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, managerUnknown, OpMark } from './ChangeParts'
 import { type ChangeId, changeIdText, isNamed, parseChangeId } from './changeId'
 import { FieldList } from './FieldList'
+import { GitopsRows } from './GitopsRows'
 import { objectTitle, objectWords } from './objectWords'
 
 interface ChangePanelProps {
@@ -139,6 +140,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
           )}
         </dd>
         <AuthorRows cluster={cluster} change={change} />
+        {change.name !== null && <GitopsRows cluster={cluster} change={change} />}
         <dt>Significance</dt>
         <dd>{change.significance}</dd>
         {change.op !== 'delete' && (

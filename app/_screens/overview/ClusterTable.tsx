@@ -135,17 +135,22 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
 function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFacts['workloads'] }) {
   const search = useSharedSearch()
   if (workloads === undefined) return <Reading />
-  if (workloads === null || workloads.counts.total === 0) return null
+  if (workloads === null || workloads.healthCounts.total === 0) return null
   const { tone, words, detail } = workloadWords(workloads)
   const isWell = tone === 'ok' || tone === null
   return (
     <a
       className="clusters-way"
-      href={screenHref(cluster, 'workloads', isWell ? {} : { status: 'notCurrent' }, search)}
+      href={screenHref(
+        cluster,
+        'workloads',
+        isWell || tone === 'unknown' ? {} : { health: 'Degraded,Progressing' },
+        search,
+      )}
       title={isWell ? words : undefined}
     >
       {isWell ? (
-        <span className="dim">{formatCount(workloads.counts.total)} converged</span>
+        <span className="dim">{formatCount(workloads.healthCounts.Healthy)} converged</span>
       ) : (
         <>
           <Status tone={tone}>{words}</Status>

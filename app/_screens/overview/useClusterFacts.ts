@@ -17,10 +17,10 @@ export function useClusterFacts(): (cluster: string) => KnownFacts {
   const alerts = useFiringAlerts(null).data
   return (name) => {
     const item = known.get(name)
-    const counts = item?.workloads
+    const counts = item?.workloadHealth
     return {
       leaderChanges: item?.leaderChanges,
-      workloads: counts == null ? counts : { counts },
+      workloads: counts == null ? counts : { healthCounts: counts },
       written: item?.written,
       alerts: alerts === undefined ? undefined : heard(alerts.items.filter((alert) => alert.cluster === name)),
     }

@@ -9,9 +9,9 @@ import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { objectHref } from '@/lib/contract/plain'
 
-const examined = 'the newest 2,000 updates of this range'
+const examined = 'the newest changes of this range'
 
-/** Field managers that overwrite each other's values. */
+/** Fields that keep returning to an earlier value. */
 export function FightsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
@@ -24,19 +24,15 @@ export function FightsPanel({ cluster }: { cluster: string }) {
   )
   if (data === undefined) return null
   if (data.items.length === 0) {
-    return data.truncated ? <p className="dim">No field manager conflict was found in {examined}.</p> : null
+    return data.truncated ? <p className="dim">No conflict was found in {examined}.</p> : null
   }
   return (
-    <Panel
-      title="Field manager conflicts"
-      note={data.truncated ? `in ${examined}` : 'each reverts what the other set'}
-      flush
-    >
+    <Panel title="Controller conflicts" note={data.truncated ? `in ${examined}` : 'values that keep returning'} flush>
       <table className="plain-table">
         <thead>
           <tr>
             <th scope="col">Field</th>
-            <th scope="col">Between</th>
+            <th scope="col">Written by</th>
             <th scope="col" className="num">
               Times
             </th>
@@ -50,7 +46,7 @@ export function FightsPanel({ cluster }: { cluster: string }) {
                   <b>{name}</b> <span className="mono">{field}</span>
                 </a>
               </td>
-              <td>{managers.join(' and ')}</td>
+              <td>{[...new Set(managers)].join(' and ')}</td>
               <td className="num">
                 <Count value={turns} />
               </td>

@@ -13,7 +13,8 @@ import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { WorkloadGroup } from '@/lib/contract'
-import { convergeWords, notCurrent, notCurrentSeries, outcomeParts } from './prepareSummary'
+import { notConverged } from '@/lib/words/clusterWords'
+import { convergeWords, notCurrentSeries, outcomeParts } from './prepareSummary'
 import { useEnd } from './useEnd'
 import type { FilterActions } from './useWorkloadFilters'
 import { outcomeWords } from './workloadWords'
@@ -23,7 +24,7 @@ const byOptions = [
   { value: 'kind', label: 'By kind' },
 ] as const
 
-/** How many were not Current over the range, how long rollouts took, and what became of them: whole and in parts. */
+/** How many had not converged over the range, how long rollouts took, and what became of them: whole and in parts. */
 export function SummaryPanel({ cluster, actions }: { cluster: string; actions: FilterActions }) {
   const { params, span, zoomTo } = useRange()
   const { endMs } = useEnd()
@@ -31,7 +32,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: F
   const by = param === 'kind' ? 'kind' : 'namespace'
   const query = useWorkloadSummary(cluster, { by, ...params })
   const whole = query.data?.cluster
-  const series = useMemo(() => notCurrentSeries(whole?.notCurrent ?? []), [whole?.notCurrent])
+  const series = useMemo(() => notCurrentSeries(whole?.unhealthy ?? []), [whole?.unhealthy])
   const columns = useMemo(() => groupColumns(by), [by])
   return (
     <Panel
@@ -99,20 +100,20 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
       id: 'notCurrent',
       narrow: 'side',
       head: 'Not converged',
-      cell: ({ counts }) => (
+      cell: ({ healthCounts: counts }) => (
         <span
           title={Object.entries(counts)
             .map(([word, count]) => `${word}: ${count}`)
             .join('\n')}
         >
-          <b className={counts.Failed > 0 ? 'tone-critical' : notCurrent(counts) > 0 ? 'tone-warn' : undefined}>
-            {formatCount(notCurrent(counts))}
+          <b className={counts.Degraded > 0 ? 'tone-critical' : notConverged(counts) > 0 ? 'tone-warn' : undefined}>
+            {formatCount(notConverged(counts))}
           </b>
           <span className="mid"> of {formatCount(counts.total)}</span>
         </span>
       ),
-      text: ({ counts }) => `${notCurrent(counts)} of ${counts.total}`,
-      sort: ({ counts }) => notCurrent(counts),
+      text: ({ healthCounts: counts }) => `${notConverged(counts)} of ${counts.total}`,
+      sort: ({ healthCounts: counts }) => notConverged(counts),
       align: 'end',
       width: '104px',
     },
@@ -160,8 +161,8 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   const { endMs } = useEnd()
   return (
     <StepSpark
-      label={`Not converged in ${labelOf(group)}: ${notCurrent(group.counts)} at the end`}
-      actual={group.notCurrent}
+      label={`Not converged in ${labelOf(group)}: ${notConverged(group.healthCounts)} at the end`}
+      actual={group.unhealthy}
       endMs={endMs}
       heightPx={20}
     />

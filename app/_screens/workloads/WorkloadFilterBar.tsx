@@ -9,6 +9,8 @@ import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { Segmented } from '@/app/_ui/Segmented'
 import { screenHref } from '@/lib/contract/plain'
+import { healthWords } from '@/lib/core/healthRule'
+import { notConverged } from '@/lib/words/clusterWords'
 import type { FilterActions } from './useWorkloadFilters'
 import { activeFilters, type ListFilter, statuses, type View, viewOf } from './workloadFilters'
 
@@ -23,10 +25,10 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const { filters, setList, setQuery, setView, clear } = actions
   const active = activeFilters(filters)
   const count = (value: number | undefined) => (value === undefined ? '' : ` ${formatCount(value)}`)
-  const bad = list === undefined ? undefined : list.counts.total - list.counts.Current
+  const bad = list === undefined ? undefined : notConverged(list.healthCounts)
   const views: readonly { readonly value: View; readonly label: string }[] = [
     { value: 'all', label: `All${count(list?.counts.total)}` },
-    { value: 'notCurrent', label: `Not converged${count(bad)}` },
+    { value: 'notConverged', label: `Not converged${count(bad)}` },
     { value: 'insight', label: `With findings${count(list?.withInsight)}` },
   ]
   return (
@@ -50,9 +52,11 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
         dimensions={[
           { id: 'namespace', words: 'namespace', body: () => <Counted {...{ cluster, actions }} name="namespace" /> },
           { id: 'kind', words: 'kind', body: () => <Counted {...{ cluster, actions }} name="kind" /> },
-          { id: 'status', words: 'status', body: () => <Statuses actions={actions} /> },
+          { id: 'health', words: 'health', body: () => <Fixed actions={actions} name="health" values={healthWords} /> },
+          { id: 'status', words: 'kstatus', body: () => <Fixed actions={actions} name="status" values={statuses} /> },
         ]}
       />
+      <LinkButton href={screenHref(cluster, 'workloads/releases')}>Helm releases</LinkButton>
       <LinkButton href={screenHref(cluster, 'workloads/configuration')}>Old configuration</LinkButton>
       {active.length + (filters.q === '' ? 0 : 1) > 1 && (
         <button type="button" className="link text-xs" onClick={clear}>
@@ -66,7 +70,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
 interface CountedProps {
   readonly cluster: string
   readonly actions: FilterActions
-  readonly name: Exclude<ListFilter, 'status'>
+  readonly name: 'kind' | 'namespace'
 }
 
 function Counted({ cluster, actions, name }: CountedProps) {
@@ -86,13 +90,13 @@ function Counted({ cluster, actions, name }: CountedProps) {
   )
 }
 
-function Statuses({ actions }: { actions: FilterActions }) {
+function Fixed({ actions, name, values }: { actions: FilterActions; name: ListFilter; values: readonly string[] }) {
   return (
     <FilterValues
-      words="status"
-      chosen={actions.filters.lists.status}
-      onChange={(chosen) => actions.setList('status', chosen)}
-      values={statuses.map((value) => ({ value }))}
+      words={name}
+      chosen={actions.filters.lists[name]}
+      onChange={(chosen) => actions.setList(name, chosen)}
+      values={values.map((value) => ({ value }))}
     />
   )
 }

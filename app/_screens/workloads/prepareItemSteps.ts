@@ -1,5 +1,5 @@
 import type { StepPoint } from '@/app/_charts/prepareSeries'
-import type { WorkloadItem, WorkloadStatus } from '@/lib/contract'
+import type { WorkloadHealth, WorkloadItem } from '@/lib/contract'
 
 /** From a workload's steps to the lines and washes of a chart. Pure. */
 
@@ -7,23 +7,23 @@ export interface Wash {
   readonly fromMs: number
   readonly toMs: number
   readonly tone: 'info' | 'critical' | 'unknown'
-  readonly statuses: readonly WorkloadStatus[]
+  readonly statuses: readonly WorkloadHealth[]
 }
 
-const tones = { InProgress: 'info', Failed: 'critical', Terminating: 'info', Unknown: 'unknown' } as const
+const tones = { Progressing: 'info', Degraded: 'critical', Suspended: 'unknown', Unknown: 'unknown' } as const
 
 interface StatusStep {
   readonly ms: number
   /** Null: it was not there, or that is not recorded. */
-  readonly status: WorkloadStatus | null
+  readonly status: WorkloadHealth | null
 }
 
-/** When it was not Current, and how: stretches of one tone, the last one up to the end. */
+/** When it was not healthy, and how: stretches of one tone, the last one up to the end. */
 export function statusWashes(steps: readonly StatusStep[], endMs: number): readonly Wash[] {
   const washes: Wash[] = []
   steps.forEach(({ ms, status }, index) => {
     const toMs = Math.min(endMs, steps[index + 1]?.ms ?? endMs)
-    if (status === null || status === 'Current' || toMs <= ms) return
+    if (status === null || status === 'Healthy' || toMs <= ms) return
     const tone = tones[status]
     const last = washes[washes.length - 1]
     if (last !== undefined && last.toMs === ms && last.tone === tone) {
@@ -46,7 +46,7 @@ export function itemLines(item: Pick<WorkloadItem, 'steps'>, endMs: number): Ite
     desired: item.steps.map(({ t, desired }) => [t, desired] as const),
     actual: item.steps.map(({ t, available }) => [t, available] as const),
     washes: statusWashes(
-      item.steps.map(({ t, status }) => ({ ms: t, status })),
+      item.steps.map(({ t, health }) => ({ ms: t, status: health })),
       endMs,
     ),
   }

@@ -2,15 +2,17 @@ import { formatSpan, plural } from '@/app/_client/format'
 import type { WorkloadList } from '@/app/_client/workloadQueries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { InsightKind, WorkloadItem } from '@/lib/contract'
-import { insightWords, isLong, placeName, statusTone, worstTone } from './workloadWords'
+import { notConverged, workloadWords } from '@/lib/words/clusterWords'
+import { healthForMs, healthTone, insightWords, isLong, isUnhealthy, placeName, worstTone } from './workloadWords'
 
 /** The list's rows in their groups, and the sentence over it. Pure. */
 
-export const groups = ['notCurrent', 'insight', 'current'] as const
+export const groups = ['notCurrent', 'other', 'insight', 'current'] as const
 export type Group = (typeof groups)[number]
 
 export const groupWords: Readonly<Record<Group, string>> = {
   notCurrent: 'Not converged',
+  other: 'Suspended or unknown',
   insight: 'Converged, with findings',
   current: 'Converged',
 }
@@ -20,7 +22,7 @@ export type ListRow =
   | { readonly id: string; readonly kind: 'workload'; readonly group: Group; readonly item: WorkloadItem }
 
 export function groupOf(item: WorkloadItem): Group {
-  if (item.status !== 'Current') return 'notCurrent'
+  if (item.health !== 'Healthy') return isUnhealthy(item) ? 'notCurrent' : 'other'
   return item.insights.length > 0 ? 'insight' : 'current'
 }
 
@@ -59,7 +61,7 @@ export interface VerdictInput {
 }
 
 export function listVerdict({ list, endMs, when, filtered }: VerdictInput): ListVerdict {
-  const { counts, withInsight } = list
+  const { healthCounts: counts, withInsight } = list
   const then = when === '' ? '' : ` ${when}`
   const are = when === '' ? 'are' : 'were'
   const match = filtered ? ' that match' : ''
@@ -67,8 +69,16 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
     const sentence = filtered ? `No workload matches${then}` : `No workloads${then}`
     return { tone: 'unknown', sentence, reasons: '' }
   }
-  const bad = counts.total - counts.Current
-  const calm = list.items.filter((item) => item.status === 'Current' && item.insights.length > 0).length
+  const bad = notConverged(counts)
+  const calm = list.items.filter((item) => item.health === 'Healthy' && item.insights.length > 0).length
+  if (bad === 0 && counts.Healthy < counts.total) {
+    const { tone, detail } = workloadWords(list)
+    return {
+      tone: tone ?? 'unknown',
+      sentence: `${counts.Healthy} of ${plural(counts.total, 'workload')}${match} converged${then}`,
+      reasons: `${detail}.`,
+    }
+  }
   if (bad === 0) {
     const all =
       counts.total === 1
@@ -77,17 +87,30 @@ export function listVerdict({ list, endMs, when, filtered }: VerdictInput): List
     const reasons = withInsight === 0 ? '' : `${plural(withInsight, 'has', 'have')} findings.`
     return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
-  const worst = [...list.items].filter((item) => item.status !== 'Current').sort((a, b) => byWorst(a, b, endMs))
+  const worst = list.items.filter(isUnhealthy).sort((a, b) => byWorst(a, b, endMs))
   const named = worst.slice(0, NAMED).map((item) => standing(item, endMs))
   const rest = bad - named.length
   const more = rest > 0 && named.length > 0 ? ` ${plural(rest, 'more', 'more')}.` : ''
   const insights = calm === 0 ? '' : ` ${calm} ${calm === 1 ? 'other has' : 'others have'} findings.`
-  const shared = sharedInsight(list.items)
+  const shared = nodeFailures(list.items) || sharedInsight(list.items)
   return {
-    tone: worstTone(worst.map((item) => statusTone(item, endMs))),
+    tone: worstTone(worst.map((item) => healthTone(item, endMs))),
     sentence: `${bad} of ${plural(counts.total, 'workload')}${match} ${bad === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
     reasons: `${shared}${named.length === 0 ? '' : `${named.join('; ')}.`}${more}${insights}`.trim(),
   }
+}
+
+/** Names each Node that is not ready once, with the workloads that have Pods on it. */
+function nodeFailures(items: readonly WorkloadItem[]): string {
+  const byNode = new Map<string, string[]>()
+  for (const item of items) {
+    const nodes = item.insights.find(({ kind }) => kind === 'NodeNotReady')?.message.split(': ')[1]
+    for (const node of nodes?.split(', ') ?? []) byNode.set(node, [...(byNode.get(node) ?? []), placeName(item)])
+  }
+  if (byNode.size > NAMED) return ''
+  const listed = (names: string[]) =>
+    `${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`
+  return [...byNode].map(([node, names]) => `Node ${node} is not ready, which affects ${listed(names)}. `).join('')
 }
 
 /** From so many on, one insight on several workloads hints at one cause: a node that is away, a registry. */
@@ -106,17 +129,17 @@ function sharedInsight(items: readonly WorkloadItem[]): string {
 
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']
 
-/** Failed first, then what takes longer than it should; the newest trouble first: a Job that failed stays failed. */
+/** Degraded first, then what takes longer than it should; the newest trouble first: a Job that failed stays failed. */
 function byWorst(a: WorkloadItem, b: WorkloadItem, endMs: number): number {
-  const rank = tones.indexOf(statusTone(a, endMs)) - tones.indexOf(statusTone(b, endMs))
-  return rank === 0 ? Date.parse(b.since) - Date.parse(a.since) : rank
+  const rank = tones.indexOf(healthTone(a, endMs)) - tones.indexOf(healthTone(b, endMs))
+  return rank === 0 ? healthForMs(a, endMs) - healthForMs(b, endMs) : rank
 }
 
 function standing(item: WorkloadItem, endMs: number): string {
-  const sinceMs = Math.max(0, endMs - Date.parse(item.since))
+  const sinceMs = healthForMs(item, endMs)
   const usual =
-    item.status === 'InProgress' && item.usualConvergeMs !== null && isLong(sinceMs, item.usualConvergeMs)
+    item.health === 'Progressing' && item.usualConvergeMs !== null && isLong(sinceMs, item.usualConvergeMs)
       ? `, usually ${formatSpan(item.usualConvergeMs)}`
       : ''
-  return `${placeName(item)} ${item.status} for ${formatSpan(sinceMs)}${usual}`
+  return `${placeName(item)} ${item.health} for ${formatSpan(sinceMs)}${usual}`
 }

@@ -1,11 +1,9 @@
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatDuration, plural } from '@/app/_client/format'
-import type { RolloutOutcome, StatusCounts, WorkloadGroup } from '@/lib/contract'
+import type { RolloutOutcome, WorkloadGroup } from '@/lib/contract'
 import { outcomeWords } from './workloadWords'
 
 /** What the summaries of a cluster, a namespace or a kind say. Pure. */
-
-export const notCurrent = (counts: StatusCounts): number => counts.total - counts.Current
 
 /** The worst first, as the list has them. */
 export const outcomeOrder: readonly RolloutOutcome[] = [

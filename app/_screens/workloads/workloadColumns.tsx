@@ -13,7 +13,7 @@ import { workloadHref } from '@/lib/contract/plain'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
 import { useEnd } from './useEnd'
-import { isShort, outcomeWords, reached, reachedWords, statusTone } from './workloadWords'
+import { healthTone, isShort, outcomeWords, reached, reachedWords } from './workloadWords'
 
 /** A column of the list from a column of workloads: group heads stand across all of them. */
 function of(column: {
@@ -41,17 +41,17 @@ function of(column: {
   }
 }
 
-const statusOrder = ['Failed', 'InProgress', 'Unknown', 'Terminating', 'Current']
+const healthOrder = ['Degraded', 'Progressing', 'Unknown', 'Suspended', 'Healthy']
 const digits = (value: number | null) => (value === null ? '' : String(value))
 
 export const workloadColumns: readonly Column<ListRow>[] = [
   of({
     id: 'status',
-    head: 'Status',
+    head: 'Health',
     cell: (item) => <StatusCell item={item} />,
-    text: (item) => item.status,
-    sort: (item) => statusOrder.indexOf(item.status),
-    rest: { narrow: 'side', width: '112px' },
+    text: (item) => item.health,
+    sort: (item) => healthOrder.indexOf(item.health),
+    rest: { narrow: 'side', width: '120px' },
   }),
   of({
     id: 'name',
@@ -94,10 +94,10 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     head: 'Reason and findings',
     cell: (item) => <ReasonCell item={item} />,
     text: (item) =>
-      [item.reason, item.message, ...item.insights.map(({ message }) => message)]
+      [...new Set([item.healthReason, item.healthMessage, ...item.insights.map(({ message }) => message)])]
         .filter((part) => part !== null)
         .join(': '),
-    sort: (item) => item.reason,
+    sort: (item) => item.healthReason,
     rest: { narrow: 'line', width: 'minmax(220px, 2.6fr)' },
   }),
   of({
@@ -112,8 +112,8 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     id: 'since',
     head: 'Since',
     cell: (item) => <SinceCell item={item} />,
-    text: (item) => item.since,
-    sort: (item) => -Date.parse(item.since),
+    text: (item) => item.healthSince,
+    sort: (item) => -Date.parse(item.healthSince),
     rest: { width: '100px' },
   }),
   of({
@@ -171,7 +171,7 @@ interface CellProps {
 
 function StatusCell({ item }: CellProps) {
   const { endMs } = useEnd()
-  return <Status tone={statusTone(item, endMs)}>{item.status}</Status>
+  return <Status tone={healthTone(item, endMs)}>{item.health}</Status>
 }
 
 function NameCell({ item }: CellProps) {
@@ -208,15 +208,14 @@ function StepsCell({ item }: CellProps) {
   )
 }
 
-/** Kubernetes' reason, then the most severe finding or else Kubernetes' message. */
 function ReasonCell({ item }: CellProps) {
-  const { status, reason, message, insights } = item
-  if (reason === null && (status === 'Current' || message === null)) return <InsightsCell item={item} />
-  const finding = insights.find(({ severity }) => severity === 'warning') ?? insights[0]
+  const { healthReason: reason, healthMessage: message, insights } = item
+  if (reason === null) return <InsightsCell item={item} />
+  const finding = insights.find(({ severity }) => severity === 'warning')
   const all = [message, ...insights.map((one) => one.message)].filter((text) => text !== null)
   return (
-    <div className="workload-reason" title={all.join('\n')}>
-      {reason !== null && <b>{reason}</b>} <span className="mid">{finding?.message ?? message}</span>
+    <div className="workload-reason" title={[...new Set(all)].join('\n')}>
+      <b>{reason}</b> <span className="mid">{finding?.message ?? message}</span>
     </div>
   )
 }
@@ -236,12 +235,12 @@ function InsightsCell({ item }: CellProps) {
 
 function SinceCell({ item }: CellProps) {
   const { endMs } = useEnd()
-  const sinceMs = Math.max(0, endMs - Date.parse(item.since))
+  const sinceMs = Math.max(0, endMs - Date.parse(item.healthSince))
   return (
     <>
       <b className="workload-since">{formatSpan(sinceMs)}</b>
       <small>
-        <Time value={item.since} as="moment" nowMs={endMs} />
+        <Time value={item.healthSince} as="moment" nowMs={endMs} />
       </small>
     </>
   )

@@ -1,13 +1,15 @@
 import type { Query } from '@/app/_client/api'
+import { healthWords } from '@/lib/core/healthRule'
 
 /** What the list of workloads is narrowed to, and its place in the address. Pure codec: what cannot be read is left out. */
 
-export const listFilters = ['kind', 'namespace', 'status'] as const
+export const listFilters = ['kind', 'namespace', 'health', 'status'] as const
 export type ListFilter = (typeof listFilters)[number]
 
 /** `notCurrent` stands for all but Current. */
 export const statuses = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'] as const
 const NOT_CURRENT = 'notCurrent'
+const NOT_CONVERGED = 'Degraded,Progressing'
 
 export interface WorkloadFilters {
   readonly q: string
@@ -25,6 +27,7 @@ export function parseFilters(params: URLSearchParams): WorkloadFilters {
     lists: {
       kind: list('kind'),
       namespace: list('namespace'),
+      health: list('health').filter((one) => healthWords.some((word) => word === one)),
       status: list('status').filter((one) => known.includes(one)),
     },
   }
@@ -38,6 +41,7 @@ export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'wo
   return {
     kind: some(lists.kind),
     namespace: some(lists.namespace),
+    health: some(lists.health),
     status: some(lists.status),
     insight: insight ? 'true' : undefined,
     q: q.trim() === '' ? undefined : q.trim(),
@@ -45,17 +49,18 @@ export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'wo
 }
 
 /** The three views over the table; null when the filters are another choice. */
-export type View = 'all' | 'notCurrent' | 'insight'
+export type View = 'all' | 'notConverged' | 'insight'
 
 export function viewOf({ lists, insight }: WorkloadFilters): View | null {
-  if (lists.status.length === 0) return insight ? 'insight' : 'all'
-  return lists.status.length === 1 && lists.status[0] === NOT_CURRENT && !insight ? 'notCurrent' : null
+  if (lists.status.length > 0) return null
+  if (lists.health.length === 0) return insight ? 'insight' : 'all'
+  return lists.health.toSorted().join() === NOT_CONVERGED && !insight ? 'notConverged' : null
 }
 
-export const viewParams: Readonly<Record<View, Readonly<Record<'status' | 'insight', string | null>>>> = {
-  all: { status: null, insight: null },
-  notCurrent: { status: NOT_CURRENT, insight: null },
-  insight: { status: null, insight: 'true' },
+export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'status' | 'insight', string | null>>>> = {
+  all: { health: null, status: null, insight: null },
+  notConverged: { health: NOT_CONVERGED, status: null, insight: null },
+  insight: { health: null, status: null, insight: 'true' },
 }
 
 /** Kind, namespace or text narrow what the verdict counts; status and insight only what is listed. */
@@ -71,13 +76,13 @@ export interface ActiveFilter {
 /** One chip each; the states of a view stand in the switch, not in a chip. */
 export function activeFilters(filters: WorkloadFilters): readonly ActiveFilter[] {
   return listFilters
-    .filter((filter) => filter !== 'status' || viewOf(filters) === null)
+    .filter((filter) => filter !== 'health' || viewOf(filters) === null)
     .map((filter) => ({ filter, value: filters.lists[filter].map(valueWords).join(', ') }))
     .filter(({ value }) => value !== '')
 }
 
 function valueWords(value: string): string {
-  if (value === NOT_CURRENT) return 'not converged'
+  if (value === NOT_CURRENT) return 'not Current'
   return value.startsWith('-') ? `not ${value.slice(1)}` : value
 }
 
@@ -87,5 +92,6 @@ export const allFilterParams: Readonly<Record<string, null>> = {
   insight: null,
   kind: null,
   namespace: null,
+  health: null,
   status: null,
 }

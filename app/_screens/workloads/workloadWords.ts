@@ -1,8 +1,9 @@
 import { formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { InsightKind, RolloutOutcome, WorkloadItem, WorkloadStatus } from '@/lib/contract'
+import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
+import { needsAttention } from '@/lib/core/healthRule'
 
-/** How a workload's state is said: kstatus words as they are, our own insights in our own. Pure. */
+/** Words and tones for the state of a workload. */
 
 /** A rollout that takes this many times its usual time is not merely under way any more. */
 const LONG_RATIO = 2
@@ -13,26 +14,25 @@ export function isLong(sinceMs: number, usualMs: number | null): boolean {
   return sinceMs > (usualMs === null ? LONG_MS : Math.max(usualMs * LONG_RATIO, 10_000))
 }
 
-export interface Standing {
-  readonly status: WorkloadStatus
-  readonly since: string
-  readonly usualConvergeMs: number | null
-}
+type Standing = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs'>
 
-/** `endMs` is the moment that is looked at: now, or the end of a range in the past. */
-export function statusTone(item: Standing, endMs: number): StatusTone {
-  switch (item.status) {
-    case 'Current':
-      return 'ok'
-    case 'Failed':
-      return 'critical'
-    case 'Terminating':
-      return 'info'
-    case 'Unknown':
-      return 'unknown'
-    case 'InProgress':
-      return isLong(endMs - Date.parse(item.since), item.usualConvergeMs) ? 'warn' : 'progress'
-  }
+export const isUnhealthy = ({ health }: Pick<WorkloadItem, 'health'>): boolean => needsAttention(health)
+export const healthForMs = ({ healthSince }: Standing, endMs: number): number =>
+  Math.max(0, endMs - Date.parse(healthSince))
+
+const tones = {
+  Healthy: 'ok',
+  Progressing: 'progress',
+  Degraded: 'critical',
+  Suspended: 'info',
+  Unknown: 'unknown',
+} as const
+
+/** `endMs` is now, or the end of a range in the past. */
+export function healthTone(item: Standing, endMs: number): StatusTone {
+  return item.health === 'Progressing' && isLong(healthForMs(item, endMs), item.usualConvergeMs)
+    ? 'warn'
+    : tones[item.health]
 }
 
 const ranks: Readonly<Record<StatusTone, number>> = { critical: 0, warn: 1, unknown: 2, progress: 3, info: 4, ok: 5 }
@@ -110,3 +110,11 @@ export function reachedWords(item: Figures): string | null {
 /** "shop/checkout"; a cluster-scoped object by its name alone. */
 export const placeName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): string =>
   item.namespace === null ? item.name : `${item.namespace}/${item.name}`
+
+/** The user if the audit log names one, otherwise the field manager. */
+export function authorOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
+  if (by === undefined) return manager ?? 'an unknown author'
+  return by.certainty === 'oneOf'
+    ? `one of ${[by, ...(by.alternatives ?? [])].map(({ user }) => user).join(', ')}`
+    : by.user
+}

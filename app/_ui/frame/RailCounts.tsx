@@ -4,7 +4,7 @@ import { formatCount, plural } from '@/app/_client/format'
 import { useClusters, useFiringAlerts } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
-import type { StatusCounts } from '@/lib/contract'
+import type { HealthCounts } from '@/lib/contract'
 import { gravest, heard, severityTone } from '@/lib/words/severity'
 import { StatusMark } from '../StatusMark'
 
@@ -27,7 +27,7 @@ export function AlertCount({ cluster }: CountProps) {
 }
 
 export function WorkloadCount({ cluster }: { readonly cluster: string }) {
-  const counts = useWorkloadCounts(cluster).data?.counts
+  const counts = useWorkloadCounts(cluster).data?.healthCounts
   return counts === undefined ? null : <NotCurrent counts={[counts]} />
 }
 
@@ -37,20 +37,22 @@ export function AllWorkloadsCount() {
   const living = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))
   const items = useOverview().data?.items ?? []
   return (
-    <NotCurrent counts={items.flatMap((one) => (living.has(one.cluster) && one.workloads ? [one.workloads] : []))} />
+    <NotCurrent
+      counts={items.flatMap((one) => (living.has(one.cluster) && one.workloadHealth ? [one.workloadHealth] : []))}
+    />
   )
 }
 
-function NotCurrent({ counts }: { readonly counts: readonly StatusCounts[] }) {
-  const sum = (status: 'total' | 'Current' | 'Failed') => counts.reduce((all, one) => all + one[status], 0)
-  const bad = sum('total') - sum('Current')
+function NotCurrent({ counts }: { readonly counts: readonly HealthCounts[] }) {
+  const sum = (health: keyof HealthCounts) => counts.reduce((all, one) => all + one[health], 0)
+  const bad = sum('Degraded') + sum('Progressing')
   if (bad === 0) return null
   return (
     <span
       className="rail-count"
       title={`${formatCount(bad)} of ${formatCount(sum('total'))} workloads have not converged`}
     >
-      <StatusMark tone={sum('Failed') > 0 ? 'critical' : 'progress'} />
+      <StatusMark tone={sum('Degraded') > 0 ? 'critical' : 'progress'} />
       {formatCount(bad)}
       <span className="visually-hidden"> not converged</span>
     </span>

@@ -18,7 +18,7 @@ export function TourStop({ cluster, at, onEnd }: TourStopProps) {
   const stop = tourStops.find(({ id }) => id === at)
   const known = useCluster(cluster).data
   const changes = useLeaderChanges(cluster, { from: '-24h', to: 'now' }).data
-  const workloads = useWorkloadCounts(cluster).data?.counts
+  const workloads = useWorkloadCounts(cluster).data?.healthCounts
   if (stop === undefined) return null
   const number = tourStops.indexOf(stop)
   const next = tourStops[number + 1]

@@ -97,7 +97,7 @@ export function foundGroups(
           id: `workload ${cluster} ${item.key}`,
           icon: 'workloads',
           label: item.namespace === null ? item.name : `${item.namespace}/${item.name}`,
-          note: note(cluster, [item.kind, item.status]),
+          note: note(cluster, [item.kind, item.health]),
           href: workloadHref(cluster, item),
         })),
       ),

@@ -36,6 +36,13 @@ const parts: readonly Part[] = [
     }),
   ),
   {
+    title: 'Helm releases',
+    icon: 'workloads',
+    screen: 'workloads/releases',
+    words: 'chart upgrade install rollback',
+    asks: 'releases',
+  },
+  {
     title: 'Pods on old configuration',
     icon: 'workloads',
     screen: 'workloads/configuration',

@@ -47,7 +47,7 @@ export const tourStops: readonly TourStop[] = [
 interface Known {
   readonly cluster: Pick<Cluster, 'storedRevision' | 'leader'>
   readonly changes: readonly LeaderChange[] | undefined
-  readonly workloads: WorkloadsAnswer['counts'] | undefined
+  readonly workloads: WorkloadsAnswer['healthCounts'] | undefined
 }
 
 /** What the cluster does just now, in a sentence; empty while that is not known. */
@@ -65,8 +65,7 @@ export function tourWords(stop: TourStop['id'], { cluster, changes, workloads }:
     return `${now} The previous leader failed at ${formatClockShort(Date.parse(lost.at))}, with no leader for up to ${gap}.`
   }
   if (stop === 'drift' && workloads !== undefined) {
-    const all = Object.values(workloads).reduce((sum, count) => sum + count, 0)
-    const off = all - (workloads.Current ?? 0)
+    const [all, off] = [workloads.total, workloads.total - workloads.Healthy]
     return off === 0 ? `All ${all} workloads have converged.` : `${off} of ${all} workloads have not converged.`
   }
   return ''

@@ -10,7 +10,7 @@ export const kubernetesRules: readonly BuiltInRule[] = [
       summary:
         '{{ cluster }}: {{ labels.kind }} {{ labels.namespace }}/{{ labels.name }} has not converged for {{ value }}',
       description: '{{ labels.message }}',
-      meaning: 'The actual state of a workload has differed from its desired state for a long time.',
+      meaning: 'A workload or custom resource has been Progressing or Degraded for a long time.',
       impact: 'The workload may be running an old version or too few replicas.',
       diagnosis: [
         'Open the workload on Workloads. Compare desired and actual state, and read the Pod statuses and events.',
@@ -52,10 +52,10 @@ export const kubernetesRules: readonly BuiltInRule[] = [
     { groupBy: ['namespace'] },
   ),
   rule('WritersFight', { kind: 'state', state: 'writers-fight', windowMs: hour }, '>=', [['warning', 10, 0]], {
-    summary:
-      '{{ cluster }}: {{ labels.managers }} keep overwriting {{ labels.field }} of {{ labels.resource }} {{ labels.name }}',
-    description: "One manager overwrote the other's value {{ value }} times in the last {{ window }}.",
-    meaning: 'Two field managers keep setting the same field to different values.',
+    summary: '{{ cluster }}: {{ labels.field }} of {{ labels.resource }} {{ labels.name }} keeps changing back',
+    description:
+      'It returned to an earlier value {{ value }} times in the last {{ window }}, written by {{ labels.managers }}.',
+    meaning: 'Controllers or tools keep setting the same field to different values.',
     impact: 'The object never settles, which can cause repeated scaling or rollouts.',
     diagnosis: ['Open Revisions to see the field and both managers.'],
     mitigation: [

@@ -86,7 +86,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'workload-unconverged-seconds': 'seconds for which a workload has not converged',
   'rollout-failed': '1 for a workload whose rollout has failed',
   'deletion-hangs-seconds': 'seconds for which an object has been stuck in deletion',
-  'writers-fight': "times a field manager overwrote another manager's value",
+  'writers-fight': 'times a field returned to an earlier value',
   'node-not-ready': '1 for a Node that is not ready',
   'secret-age-days': "days since a Secret's content changed",
   'outside-writes': 'writes to Kubernetes objects that bypassed the API server',

@@ -1,4 +1,4 @@
-import type { WorkloadItem, WorkloadStatus } from '../../contract'
+import type { WorkloadHealth, WorkloadItem } from '../../contract'
 import { workloadWords } from '../../words/clusterWords'
 import { formatSpan } from '../../words/format'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -17,9 +17,10 @@ export const workloads = question(
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       namespace: { short: 'n', value: 'NAMES', help: 'comma-separated namespaces' },
       kind: { short: 'k', value: 'KINDS', help: 'comma-separated kinds, such as Deployment or StatefulSet' },
+      health: { value: 'HEALTH', help: 'comma-separated: Degraded, Progressing, Suspended, Unknown, Healthy' },
       status: {
         value: 'STATUS',
-        help: 'Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
+        help: 'the kstatus verdict: Failed, InProgress, Terminating, Unknown, Current, or notCurrent for all except Current',
       },
       search: { short: 's', value: 'TEXT', help: 'search names, reasons and insights' },
       limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
@@ -27,7 +28,7 @@ export const workloads = question(
     },
     examples: [
       {
-        line: 'etcdscope workloads --status notCurrent',
+        line: 'etcdscope workloads --health Degraded,Progressing',
         does: 'list workloads that have not reached their desired state',
       },
       {
@@ -36,9 +37,9 @@ export const workloads = question(
       },
     ],
   },
-  async ({ at, namespace, kind, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
+  async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
-    const filter = { cluster: name, at: typedMoment(at, 'at'), namespace, kind, status, q: search }
+    const filter = { cluster: name, at: typedMoment(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.ask('workloads', { ...filter, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),
@@ -50,11 +51,11 @@ export const workloads = question(
   },
 )
 
-const tones: Readonly<Record<WorkloadStatus, Tone | null>> = {
-  Current: 'good',
-  InProgress: 'warn',
-  Failed: 'bad',
-  Terminating: 'dim',
+const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
+  Healthy: 'good',
+  Progressing: 'warn',
+  Degraded: 'bad',
+  Suspended: 'dim',
   Unknown: 'dim',
 }
 
@@ -62,19 +63,18 @@ const tones: Readonly<Record<WorkloadStatus, Tone | null>> = {
 function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
   return [
     { head: 'WORKLOAD', text: objectWords, least: 24, cut: 'start' },
-    { head: 'STATUS', text: ({ status }) => status, tone: ({ status }) => tones[status] },
+    { head: 'HEALTH', text: ({ health }) => health, tone: ({ health }) => tones[health] },
     { head: 'READY', text: readyWords },
-    { head: 'SINCE', text: ({ since }) => formatSpan(Math.max(0, atMs - Date.parse(since))) },
+    { head: 'SINCE', text: ({ healthSince }) => formatSpan(Math.max(0, atMs - Date.parse(healthSince))) },
     { head: 'WHY', text: whyWords, least: 20 },
   ]
 }
 
-function readyWords({ ready, desired }: WorkloadItem): string {
-  return desired === null ? '' : `${ready ?? '?'}/${desired}`
+function readyWords({ ready, available, desired }: WorkloadItem): string {
+  return desired === null ? '' : `${ready ?? available ?? '?'}/${desired}`
 }
 
-/** Our own insights say more than the status does; a Current workload needs no reason. */
-function whyWords({ status, message, reason, insights }: WorkloadItem): string {
-  if (insights.length > 0) return insights.map((insight) => insight.message).join('; ')
-  return status === 'Current' ? '' : (message ?? reason ?? '')
+function whyWords({ healthMessage, healthReason, insights }: WorkloadItem): string {
+  const parts = [healthMessage ?? healthReason, ...insights.map(({ message }) => message)]
+  return [...new Set(parts)].filter((part) => part !== null).join('; ')
 }

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { integerAt, objectAt } from './fields'
-import type { Kind } from './kind'
+import type { Figures, Kind } from './kind'
 import { current, inProgress, type ObjectStatus } from './result'
 
 export const daemonSet: Kind = {
@@ -10,14 +10,16 @@ export const daemonSet: Kind = {
   listing: 'always',
   rollsOut: true,
   status: daemonSetStatus,
-  figures: ({ status }) => ({
-    desired: integerAt(status, 'desiredNumberScheduled'),
-    current: integerAt(status, 'currentNumberScheduled'),
-    updated: integerAt(status, 'updatedNumberScheduled') ?? 0,
-    ready: integerAt(status, 'numberReady'),
-    available: integerAt(status, 'numberAvailable') ?? 0,
-  }),
+  figures: ({ status }) => daemonFigures(status),
 }
+
+export const daemonFigures = (status: JsonObject): Figures => ({
+  desired: integerAt(status, 'desiredNumberScheduled'),
+  current: integerAt(status, 'currentNumberScheduled'),
+  updated: integerAt(status, 'updatedNumberScheduled') ?? 0,
+  ready: integerAt(status, 'numberReady'),
+  available: integerAt(status, 'numberAvailable') ?? 0,
+})
 
 /** Its numbers are all in the status: without the controller's first report nothing is known. */
 function daemonSetStatus(object: JsonObject): ObjectStatus {

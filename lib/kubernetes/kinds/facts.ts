@@ -1,4 +1,9 @@
-import type { JsonObject } from '../decode/decodeObject'
+import type { HealthRule } from '../../core/healthRule'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { builtInHealth } from '../health/builtInHealth'
+import { generationOf, hasPhase } from '../health/conventions'
+import { customFigures, customHealth, rulesFor } from '../health/customHealth'
+import type { Verdict } from '../health/verdict'
 import { type Condition, conditionsOf, integerAt, objectAt, textAt } from './fields'
 import { controllerOf, groupOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
 import { type Figures, noFacts, type OwnFacts, type Parts } from './kind'
@@ -17,6 +22,10 @@ export interface ObjectFacts extends OwnFacts {
   readonly owner: OwnerReference | null
   readonly createdMs: number | null
   readonly status: ObjectStatus
+  /** From the object alone. Its Pods can change the health of the workload. */
+  readonly health: Verdict
+  /** The integers of a custom resource by path, for its scale subresource. Null for built-in kinds. */
+  readonly integers: Readonly<Record<string, number>> | null
   readonly generation: number | null
   readonly observedGeneration: number | null
   /** Null for what is never listed. */
@@ -46,29 +55,37 @@ export function factsOf(
   object: JsonObject,
   atMs: number,
   before: ObjectFacts | null,
+  healthRules: readonly HealthRule[] = [],
 ): ObjectFacts | null {
   const metadata = metadataOf(object)
   const statusPart = objectAt(object, 'status')
   const spec = objectAt(object, 'spec')
   const generation = integerAt(metadata, 'generation')
-  const observedGeneration = integerAt(statusPart, 'observedGeneration')
+  const observedGeneration = generationOf(statusPart.observedGeneration)
   const listing = listingOf(resource)
-  if (listing === 'custom' && !reports(spec, statusPart, observedGeneration)) return null
+  const rules = listing === 'custom' ? rulesFor(object, healthRules) : []
+  const custom = listing === 'custom' ? customHealth(object, rules) : null
+  if (custom !== null && !reports(spec, statusPart, observedGeneration) && !isRecognized(custom, statusPart, rules))
+    return null
   const conditions = conditionsOf(object) ?? []
-  const figures = listing === 'never' ? null : figuresOf(resource, { object, spec, status: statusPart, conditions })
+  const parts: Parts = { object, spec, status: statusPart, conditions }
+  const figures = custom !== null ? customFigures(object, rules) : (kindOfResource(resource)?.figures?.(parts) ?? null)
+  const status = statusOf(object, atMs)
   return {
     kind: textAt(object, 'kind') ?? '',
     group: groupOf(object.apiVersion),
     uid: textAt(metadata, 'uid') ?? '',
     owner: controllerOf(object),
     createdMs: timeAt(metadata, 'creationTimestamp'),
-    status: statusOf(object, atMs),
+    status,
+    health: custom ?? builtInHealth(resource, object, status, figures),
+    integers: custom && Object.fromEntries([...integersIn(spec, '.spec'), ...integersIn(statusPart, '.status')]),
     generation,
     observedGeneration,
     figures,
     desired: figures === null ? null : desiredOf(resource, object, generation, conditions, before?.desired ?? null),
     ...noFacts,
-    ...kindOfResource(resource)?.facts?.({ object, spec, status: statusPart, conditions }),
+    ...kindOfResource(resource)?.facts?.(parts),
   }
 }
 
@@ -103,17 +120,16 @@ function desiredOf(
   }
 }
 
-function figuresOf(resource: string, parts: Parts): Figures {
-  return (kindOfResource(resource)?.figures ?? customFigures)(parts)
+/** Many custom resources hold only configuration or bookkeeping. They are not listed, also while they are deleted. */
+function isRecognized({ health, reason }: Verdict, status: JsonObject, rules: readonly HealthRule[]): boolean {
+  return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }
 
-/** As custom resources report that can be scaled. */
-function customFigures({ spec, status }: Parts): Figures {
-  return {
-    desired: integerAt(spec, 'replicas'),
-    current: integerAt(status, 'replicas'),
-    updated: integerAt(status, 'updatedReplicas'),
-    ready: integerAt(status, 'readyReplicas'),
-    available: integerAt(status, 'availableReplicas'),
-  }
+function integersIn(parent: JsonObject, path: string, depth = 2): [string, number][] {
+  return Object.entries(parent).flatMap(([name, value]): [string, number][] => {
+    if (Number.isSafeInteger(value)) return [[`${path}.${name}`, Number(value)]]
+    return depth > 0 && name !== 'template' && isJsonObject(value)
+      ? integersIn(value, `${path}.${name}`, depth - 1)
+      : []
+  })
 }

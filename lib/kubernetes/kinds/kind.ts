@@ -57,6 +57,8 @@ export interface OwnFacts {
   readonly autoscaler: AutoscalerFacts | null
   readonly claim: { readonly bound: boolean; readonly phase: string } | null
   readonly nodeReady: boolean | null
+  /** The scale subresource of a CustomResourceDefinition. */
+  readonly scale: { readonly desiredPath: string; readonly currentPath: string } | null
 }
 
 export const noFacts: OwnFacts = {
@@ -68,6 +70,7 @@ export const noFacts: OwnFacts = {
   autoscaler: null,
   claim: null,
   nodeReady: null,
+  scale: null,
 }
 
 export interface PodFacts {

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
-import type { Condition } from './fields'
-import type { Kind } from './kind'
+import { type Condition, objectAt, objectsAt, textAt } from './fields'
+import type { Kind, OwnFacts } from './kind'
 import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './result'
 
 /** Kinds of which only kstatus' rule is known. */
@@ -19,8 +19,22 @@ export const plainKinds: readonly Kind[] = [
   plain('PodDisruptionBudget', 'poddisruptionbudgets', 'policy', () =>
     current('AllowedDisruptions has been computed.'),
   ),
-  plain('CustomResourceDefinition', 'customresourcedefinitions', 'apiextensions.k8s.io', definitionStatus),
+  {
+    ...plain('CustomResourceDefinition', 'customresourcedefinitions', 'apiextensions.k8s.io', definitionStatus),
+    facts: ({ spec }) => ({ scale: scaleOf(spec) }),
+  },
 ]
+
+/** etcd stores definitions as v1beta1, which has the subresources in the spec if all versions share them. */
+function scaleOf(spec: JsonObject): OwnFacts['scale'] {
+  const stored = objectsAt(spec, 'versions').filter((version) => version.storage === true)
+  for (const holder of [...stored, spec]) {
+    const scale = objectAt(objectAt(holder, 'subresources'), 'scale')
+    const [desiredPath, currentPath] = [textAt(scale, 'specReplicasPath'), textAt(scale, 'statusReplicasPath')]
+    if (desiredPath !== null && currentPath !== null) return { desiredPath, currentPath }
+  }
+  return null
+}
 
 function definitionStatus(_object: JsonObject, conditions: readonly Condition[]): ObjectStatus {
   for (const { type, status, reason, message } of conditions) {

@@ -18,7 +18,7 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
     items.push({
       cluster: cluster.name,
       leaderChanges: await ifAllowed(leaderChangesOf(scope, cluster)),
-      workloads: await ifKnown(ifAllowed(workloadCounts(scope, cluster))),
+      ...workloadFields(await ifKnown(ifAllowed(workloadCounts(scope, cluster)))),
       written: await ifKnown(ifAllowed(writtenIn(scope, cluster, input))),
     })
     // Each of these is read without a pause: others get their turn between two clusters.
@@ -68,3 +68,8 @@ export function noiseIn({ series }: SeriesAnswer): number {
     .filter(({ labels }) => Object.values(labels).some((label) => noise.has(label)))
     .reduce((sum, { points }) => sum + points.reduce((all, [, value]) => all + (value ?? 0), 0), 0)
 }
+
+const workloadFields = (counts: Awaited<ReturnType<typeof workloadCounts>> | undefined) => ({
+  workloads: counts === null ? null : counts?.byStatus,
+  workloadHealth: counts === null ? null : counts?.byHealth,
+})

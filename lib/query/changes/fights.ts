@@ -1,127 +1,142 @@
 import type { AnswerOf, Fight, InputOf } from '../../contract'
-import type { ChangeRow, ClusterRef, RecordReader } from '../../store/store'
+import { stringifyExactJson } from '../../core/exactJson'
+import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import type { ChangePosition, ChangeRow, ClusterRef, RecordReader } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 
-/** Of the newest changes; who fights writes often. */
-const rowsRead = 2_000
+/** Finds fields that keep returning to an earlier value, whoever writes them. */
+
+const [pageSize, maxPages] = [2_000, 10]
+const maxWritesPerKey = 100
+/** Most busy objects never repeat a value. This many writes are read to rule them out. */
+const sampleSize = 12
 /** Twice back and forth may be a person who undoes a deployment. */
 const fewestTurns = 4
-/** Either may have written something else lately. */
-const turnsRead = 4
+const existence = '(existence)'
 
 type Reader = Pick<RecordReader, 'changes' | 'valueAt'>
-
-/** Objects in which two managers set the same field in turn, such as an autoscaler and a deploy tool. */
-export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<AnswerOf<'fights'>> {
-  const cluster = await clusterOf(scope, input.cluster)
-  const range = parseRange(input, scope.nowMs)
-  const items: Fight[] = []
-  const rows = await newestUpdates(scope.reader, cluster, range)
-  for (const { writes, ...place } of await contestsIn(scope.reader, cluster, rows, range)) {
-    const turns = turnsOf(writes, range)
-    if (turns === null) continue
-    const { lastMs, ...fight } = turns
-    items.push({ ...place, ...fight, lastAt: timeOf(lastMs) })
-  }
-  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated: rows.length === rowsRead }
-}
-
-/** An object and who wrote it, newest first; two of them set the same field. */
-interface Contest extends Pick<Fight, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
-  readonly writes: readonly { readonly atMs: number; readonly manager: string }[]
-}
-
-export async function contestsWithin(reader: Reader, cluster: ClusterRef, range: Span): Promise<Contest[]> {
-  return contestsIn(reader, cluster, await newestUpdates(reader, cluster, range), range)
-}
-
-function newestUpdates(reader: Reader, cluster: ClusterRef, range: Span): Promise<ChangeRow[]> {
-  const filter = { ops: ['update'] as const, significances: ['spec', 'metadata'] as const, ...range }
-  return reader.changes(cluster, filter, { order: 'desc', limit: rowsRead, after: null })
-}
-
-async function contestsIn(reader: Reader, cluster: ClusterRef, rows: ChangeRow[], range: Span): Promise<Contest[]> {
-  const byKey = new Map<string, ChangeRow[]>()
-  for (const row of rows) {
-    const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
-    const known = byKey.get(id)
-    if (known === undefined) byKey.set(id, [row])
-    else known.push(row)
-  }
-  const found: Contest[] = []
-  for (const changes of byKey.values()) {
-    const managers = turnsOf(changes.flatMap(writeOf), range)?.managers ?? []
-    const theirs = changes.filter(({ manager }) => manager !== null && managers.includes(manager))
-    const field = await fieldOf(reader, cluster, theirs)
-    const [last] = theirs
-    if (field === null || last === undefined) continue
-    const { resource, namespace, name } = last
-    found.push({
-      key: textOfBytes(last.key) ?? '',
-      resource: resource ?? '',
-      namespace,
-      name: name ?? '',
-      field,
-      writes: theirs.flatMap(writeOf),
-    })
-  }
-  return found
-}
-
-function writeOf({ atMs, manager }: ChangeRow): Contest['writes'] {
-  return manager === null ? [] : [{ atMs, manager }]
-}
 
 interface Span {
   readonly fromMs: number
   readonly toMs: number
 }
 
-/** The two that take turns most within a stretch of time, whoever else writes; null when none returns often. */
-export function turnsOf(
-  writes: Contest['writes'],
-  { fromMs, toMs }: Span,
-): (Pick<Fight, 'managers' | 'turns'> & { readonly lastMs: number }) | null {
-  const within = writes.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
-  const counts = new Map<string, number>()
-  for (const { manager } of within) counts.set(manager, (counts.get(manager) ?? 0) + 1)
-  const often = [...counts].filter(([, count]) => count > fewestTurns / 2).map(([manager]) => manager)
-  let most: ReturnType<typeof turnsOf> = null
-  for (const [at, a] of often.entries()) {
-    for (const b of often.slice(at + 1)) {
-      const pair = within.filter(({ manager }) => manager === a || manager === b)
-      const turns = pair.filter(({ manager }, i) => i > 0 && manager !== pair[i - 1]?.manager).length - 1
-      if (turns < Math.max(fewestTurns, (most?.turns ?? 0) + 1)) continue
-      most = { managers: [a, b].sort(), turns, lastMs: pair[0]?.atMs ?? toMs }
-    }
-  }
-  return most
+interface Write {
+  readonly atMs: number
+  readonly manager: string | null
+  /** What the write set the field to. */
+  readonly value: string
 }
 
-/** What one of the two touched right after the other had; null: each has fields of its own. */
-async function fieldOf(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]): Promise<string | null> {
-  const turns = changes.flatMap((after, at) => {
-    const before = changes[at + 1]
-    return before === undefined || before.manager === after.manager ? [] : [{ after, before }]
+interface Contest extends Pick<Fight, 'field' | 'key' | 'name' | 'namespace' | 'resource'> {
+  /** Oldest first. */
+  readonly writes: readonly Write[]
+}
+
+export async function fights(scope: Scope, input: InputOf<'fights'>): Promise<AnswerOf<'fights'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const range = parseRange(input, scope.nowMs)
+  const { contests, truncated } = await contestsWithin(scope.reader, cluster, range)
+  const items = contests.flatMap(({ writes, ...place }): Fight | [] => {
+    const found = turnsOf(writes, range)
+    return found === null
+      ? []
+      : { ...place, managers: found.managers, turns: found.turns, lastAt: timeOf(found.lastMs) }
   })
-  for (const { after, before } of turns.slice(0, turnsRead)) {
-    const [mine, theirs] = [await changedBy(reader, cluster, after), await changedBy(reader, cluster, before)]
-    const both = mine.find((path) => theirs.includes(path))
-    if (both !== undefined) return both
+  return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated }
+}
+
+export async function contestsWithin(reader: Reader, cluster: ClusterRef, range: Span) {
+  const byKey = new Map<string, ChangeRow[]>()
+  const filter = { significances: ['spec', 'metadata'] as const, ...range }
+  let after: ChangePosition | null = null
+  for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
+    const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
+    for (const row of rows) {
+      // A lease that changes hands is an election.
+      if (row.name === null || row.resource === 'leases') continue
+      const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
+      const known = byKey.get(id) ?? []
+      byKey.set(id, known)
+      if (known.length < maxWritesPerKey) known.push(row)
+    }
+    after = rows.length === pageSize ? (rows.at(-1) ?? null) : null
   }
-  return null
+
+  const contests: Contest[] = []
+  let truncated = after !== null
+  for (const changes of byKey.values()) {
+    const [last] = changes
+    if (last === undefined || changes.length < fewestTurns + 2) continue
+    const sample = await mostRepeated(reader, cluster, changes.slice(0, sampleSize))
+    const found = sample && changes.length > sampleSize ? await mostRepeated(reader, cluster, changes) : sample
+    if (found === null) continue
+    truncated ||= changes.length === maxWritesPerKey
+    const { resource, namespace, name } = last
+    contests.push({ key: textOfBytes(last.key) ?? '', resource: resource ?? '', namespace, name: name ?? '', ...found })
+  }
+  return { contests, truncated }
 }
 
-async function changedBy(reader: Reader, cluster: ClusterRef, { epoch, key, revision }: ChangeRow): Promise<string[]> {
+/** Null if the field returned too rarely within the span. */
+export function turnsOf(writes: readonly Write[], { fromMs, toMs }: Span) {
+  const within = writes.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
+  const returns = returnsOf(within)
+  if (returns.length < fewestTurns) return null
+  const counts = new Map<string, number>()
+  for (const { manager } of returns) counts.set(manager ?? 'unknown', (counts.get(manager ?? 'unknown') ?? 0) + 1)
+  const [first = '', second = first] = [...counts].sort(([, a], [, b]) => b - a).map(([name]) => name)
+  return { managers: [first, second].sort(), turns: returns.length, lastMs: returns.at(-1)?.atMs ?? toMs }
+}
+
+/** The writes that restore a value which the field had before. */
+const returnsOf = (writes: readonly Write[]) =>
+  writes.filter(
+    ({ value }, at) => value !== writes[at - 1]?.value && writes.findIndex((one) => one.value === value) < at,
+  )
+
+/** `changes` are newest first. Null if no field returns. */
+async function mostRepeated(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]) {
+  const byField = new Map<string, Write[]>()
+  const steps = await Promise.all(changes.map((change) => fieldsSetBy(reader, cluster, change)))
+  for (const [at, { atMs, manager }] of changes.entries()) {
+    for (const [field, value] of steps[at] ?? [])
+      byField.set(field, [{ atMs, manager, value }, ...(byField.get(field) ?? [])])
+  }
+  // A shorter path is the field itself, and a longer one is often its copy in an annotation.
+  const [most] = [...byField]
+    .filter(([field, writes]) => !isAutoscaling(field, writes))
+    .map(([field, writes]) => ({ field, writes, turns: returnsOf(writes).length }))
+    .sort((a, b) => b.turns - a.turns || a.field.length - b.field.length)
+  return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
+}
+
+/** An autoscaler alone moves the replica count up and down by design. */
+const isAutoscaling = (field: string, writes: readonly Write[]) =>
+  field === 'spec.replicas' && writes.every(({ manager }) => /^(kube-controller-manager|keda|k3s)$/.test(manager ?? ''))
+
+async function fieldsSetBy(
+  reader: Reader,
+  cluster: ClusterRef,
+  { op, epoch, key, revision }: ChangeRow,
+): Promise<[field: string, value: string][]> {
+  if (op !== 'update') return [[existence, op]]
   const sides = await Promise.all([revision - 1n, revision].map((at) => reader.valueAt(cluster, epoch, key, at)))
-  const [before, after] = sides.map((row) => (row === null ? null : recordedObject(row)))
+  const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretOf(row.fingerprint)))
   if (before == null || after == null) return []
-  return structuralDiff(before, after).flatMap(({ path }) => (isKept(path) ? [] : [path]))
+  return structuralDiff(before, after)
+    .filter(({ path }) => !/^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path))
+    .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)])
 }
 
-/** What follows every write, whoever writes. */
-const isKept = (path: string) => /^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path)
+/** A Secret's entries are compared by their fingerprints. */
+function secretOf(fingerprint: Uint8Array | null): object | null {
+  if (fingerprint === null) return null
+  const { entries, secret } = readFingerprint(fingerprint)
+  const data = (entries ?? []).map((entry) => [entry.name, Buffer.from(entry.fingerprint).toString('hex')])
+  return { metadata: secret?.metadata, data: Object.fromEntries(data) }
+}

@@ -5,6 +5,7 @@ import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/workloadS
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { belongingsOf } from './belongings'
+import { causeOf } from './cause'
 import { staleConfig, workloadConfig } from './config'
 import { eventsAbout } from './events'
 import { figuresOf, identityOf, shownStatus, textOrNull, workloadItems } from './items'
@@ -43,6 +44,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     revision: String(to),
     derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
+    cause: isThere ? await causeOf(scope, cluster, span, { ...found, step: last }) : null,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,
     timeline: steps.map(timelineStep),
     truncated: read.length > stepsShown,
@@ -51,7 +53,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     converge: percentilesOf(convergedBy(rollouts, to)),
     pods,
     podsTotal: belongings.podsTotal,
-    events: await eventsAbout(scope, cluster, span, found, belongings),
+    ...(await eventsAbout(scope, cluster, span, found, belongings)),
     config,
     services,
     ...(await relativesOf(scope, cluster, span, found, belongings, services)),
@@ -95,6 +97,7 @@ function timelineStep(step: WorkloadStepRow): AnswerOf<'workload'>['timeline'][n
     at: timeOf(step.atMs),
     ...figuresOf(step),
     status: step.status === 'gone' ? 'Terminating' : shownStatus(step.status),
+    health: step.health,
     reason,
     generation: textOrNull(step.generation),
     observedGeneration: textOrNull(step.observedGeneration),

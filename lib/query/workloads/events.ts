@@ -22,26 +22,62 @@ const otherNames = 40
 export async function eventsAbout(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch, from, to }: Span,
+  span: Span,
   workload: KeyName & { kind: string },
   { between, pods, names }: Belongings,
-): Promise<EventItem[]> {
+): Promise<Pick<WorkloadAnswer, 'events' | 'eventsCluster'>> {
   const own = workload.name ?? ''
   const prefix = prefixOf(workload)
-  if (prefix === null || own === '') return []
-  const owned = [...between, ...pods].flatMap(({ keyId }) => names.get(keyId)?.name ?? [])
-  const wanted = new Set([own, ...owned])
+  if (prefix === null || own === '') return { events: [], eventsCluster: null }
+  const owned = [...between, ...pods].flatMap(({ keyId }) => names.get(keyId) ?? [])
+  const wanted = new Set([own, ...owned.flatMap(({ name }) => name ?? [])])
   const others = [...wanted].filter((name) => !name.startsWith(own)).slice(-otherNames)
-  const found: ObjectRow[] = []
-  for (const start of [own, ...others]) {
-    const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)
-    found.push(...(await reader.lastVersions(cluster, epoch, keys, { from, to, limit: 4 * eventsShown })))
+
+  async function versionsIn(source: ClusterRow, { epoch, from, to }: Pick<Span, 'epoch' | 'from' | 'to'>) {
+    const found: ObjectRow[] = []
+    for (const start of [own, ...others]) {
+      const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)
+      found.push(...(await reader.lastVersions(source, epoch, keys, { from, to, limit: 4 * eventsShown })))
+    }
+    return found
   }
-  return found
-    .flatMap((row) => eventOf(row, wanted))
-    .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
-    .slice(0, eventsShown)
+  const listed = (rows: readonly ObjectRow[]) =>
+    rows
+      .flatMap((row) => eventOf(row, wanted))
+      .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
+      .slice(0, eventsShown)
+
+  const events = listed(await versionsIn(cluster, span))
+  const anyEvent = { resources: ['events'], epoch: span.epoch, fromRevision: span.from, toRevision: span.to }
+  if (
+    events.length > 0 ||
+    (await reader.changes(cluster, anyEvent, { order: 'desc', limit: 1, after: null })).length > 0
+  ) {
+    return { events, eventsCluster: cluster.name }
+  }
+
+  // The API server can keep Events in an etcd of their own. A UID proves that another cluster is that etcd.
+  const versions = [workload, ...owned.slice(-otherNames)].map(({ key }) =>
+    reader.valueAt(cluster, span.epoch, key, span.to),
+  )
+  const uids = new Set(
+    (await Promise.all(versions)).map((row) => textAt(objectAt(decoded(row?.value), 'metadata'), 'uid')),
+  )
+  uids.delete(null)
+  for (const other of await reader.clusters()) {
+    const epoch = other.epochs.at(-1)?.epoch
+    if (other.id === cluster.id || epoch === undefined) continue
+    const [from, to] = await Promise.all([span.fromMs, span.toMs].map((ms) => reader.revisionAt(other, epoch, ms)))
+    const rows = to == null ? [] : await versionsIn(other, { epoch, from: from ?? 0n, to })
+    if (rows.some(({ value }) => uids.has(textAt(regardingOf(decoded(value)), 'uid'))))
+      return { events: listed(rows), eventsCluster: other.name }
+  }
+  return { events: [], eventsCluster: null }
 }
+
+const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && decodeValue(value).object) ?? {}
+const regardingOf = (event: JsonObject) =>
+  objectAt(event, objectAt(event, 'involvedObject').name === undefined ? 'regarding' : 'involvedObject')
 
 /** What stands before the resource in this cluster's keys. */
 export function prefixOf({ key, namespace, name }: Pick<KeyName, 'key' | 'namespace' | 'name'>): string | null {
@@ -58,10 +94,7 @@ export function prefixOf({ key, namespace, name }: Pick<KeyName, 'key' | 'namesp
 export function eventOf(row: ObjectRow, wanted: ReadonlySet<string>): EventItem[] {
   const object = row.value === null ? null : decodeValue(row.value).object
   if (object === null) return []
-  const regarding =
-    objectAt(object, 'involvedObject').name === undefined
-      ? objectAt(object, 'regarding')
-      : objectAt(object, 'involvedObject')
+  const regarding = regardingOf(object)
   const name = textAt(regarding, 'name') ?? ''
   if (!wanted.has(name)) return []
   const series = objectAt(object, 'series')

@@ -1,9 +1,11 @@
 import type { WorkloadItem } from '../../contract'
 import { decodeValue } from '../../kubernetes/decode/decodedObjects'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
+import { statusConditions } from '../../kubernetes/health/conventions'
+import { degradingInsights } from '../../kubernetes/health/verdict'
 import { zoneRemark } from '../../kubernetes/kinds/cronJob'
 import { factsOf } from '../../kubernetes/kinds/facts'
-import { conditionsOf } from '../../kubernetes/kinds/fields'
+import { conditionsOf, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/kinds/identity'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { ClusterRow } from '../../store/store'
@@ -11,7 +13,7 @@ import type { StoredInsight, TrackedRow, WorkloadStepRow } from '../../store/wor
 import { timeOf, timeOrNull } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { sideBySide } from '../common/sideBySide'
-import { insightItem, insightsAt } from './insightItems'
+import { insightItem, insightsAt, sentenceOf } from './insightItems'
 import { convergedBy, rolloutsBy, spanOfRollout, usualOf } from './rolloutSpans'
 import type { TimedMoment } from './span'
 
@@ -47,6 +49,9 @@ export async function workloadItems(
       observedGeneration: textOrNull(row.step.observedGeneration),
       status: shownStatus(row.step.status),
       reason: row.step.reason,
+      health: row.step.health,
+      healthReason: row.step.healthReason,
+      healthSince: timeOf(row.step.healthSinceMs),
       ...(await objectParts(scope, cluster, moment, row)),
       insights: insightsAt(row.step.insights, atMs).map((one) => insightItem(one, names)),
       since: timeOf(row.step.sinceMs),
@@ -90,21 +95,45 @@ export function textOrNull(value: number | null): string | null {
 async function objectParts(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch, revision }: TimedMoment,
+  { epoch, revision, atMs }: TimedMoment,
   row: TrackedRow,
-): Promise<Pick<WorkloadItem, 'message' | 'createdAt' | 'owner'>> {
+): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner'>> {
   const version = await reader.valueAt(cluster, epoch, row.key, revision)
   const object = version?.value ? decodeValue(version.value).object : null
-  if (version === null || !isJsonObject(object)) return { message: null, createdAt: null, owner: null }
+  if (version === null || !isJsonObject(object))
+    return { message: null, healthMessage: null, createdAt: null, owner: null }
   const owner = controllerOf(object)
   return {
     message:
       refusalOf(object, row.step.insights) ??
       scheduleRemark(row, object, version.atMs) ??
       statusOf(object, version.atMs).message,
+    healthMessage: healthMessageOf(row, object, version.atMs, insightsAt(row.step.insights, atMs)),
     createdAt: timeOrNull(timeAt(metadataOf(object), 'creationTimestamp')),
     owner: owner && { kind: owner.kind, name: owner.name },
   }
+}
+
+/** The deepest known cause. A failing Pod explains more than the deadline that it makes the workload miss. */
+function healthMessageOf(
+  { resource, step }: TrackedRow,
+  object: JsonObject,
+  atMs: number,
+  insights: readonly StoredInsight[],
+): string | null {
+  const { health, healthReason } = step
+  if (health === 'Healthy') return null
+  const causes = health === 'Suspended' ? [] : [...degradingInsights, 'CronJobFailing', healthReason]
+  const [cause] = causes.flatMap((kind) => insights.filter((one) => one.kind === kind))
+  if (cause !== undefined) return sentenceOf(cause)
+  const own = factsOf(resource ?? '', object, atMs, null)?.health
+  if (own?.health === health && own.reason === healthReason) return own.message
+  // A rule in the configuration file has decided.
+  const status = objectAt(object, 'status')
+  const condition = statusConditions(status).find(
+    ({ type, reason }) => reason === healthReason || type === healthReason,
+  )
+  return condition?.message || textAt(status, 'message')
 }
 
 /** What refuses the Pods, a webhook or a quota: how many are missing follows from it. */
@@ -132,6 +161,7 @@ async function shownSteps(
     desired: step.desired,
     available: step.available,
     status: shownStatus(step.status),
+    health: step.health,
   }))
 }
 

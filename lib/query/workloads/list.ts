@@ -1,6 +1,7 @@
 import { z } from 'zod'
-import type { AnswerOf, InputOf, StatusCounts, WorkloadStatus } from '../../contract'
+import type { AnswerOf, HealthCounts, InputOf, StatusCounts, WorkloadHealth, WorkloadStatus } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { healthWords } from '../../core/healthRule'
 import type { ClusterRow } from '../../store/store'
 import type { TrackedRow } from '../../store/workloadStore'
 import { parseInstant, timeOf } from '../common/instant'
@@ -32,14 +33,11 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     ({ row }) => isOfKind(row, input.kind) && isIn(row, input.namespace) && holds(row, atMs, input.q),
   )
   const wanted = statusesOf(input.status)
+  const healths = healthsOf(input.health)
   const found = scoped
-    .filter(
-      ({ status, hasInsight }) =>
-        (wanted === null || wanted.has(status)) && (input.insight === undefined || hasInsight),
-    )
-    .sort(
-      (a, b) => rank(a.status) - rank(b.status) || Number(b.hasInsight) - Number(a.hasInsight) || byName(a.row, b.row),
-    )
+    .filter(({ status }) => wanted === null || wanted.has(status))
+    .filter(({ row, hasInsight }) => healths.includes(row.step.health) && (input.insight === undefined || hasInsight))
+    .sort((a, b) => rank(a.row) - rank(b.row) || Number(b.hasInsight) - Number(a.hasInsight) || byName(a.row, b.row))
   const first = position?.[2] ?? 0
   const page = found.slice(first, first + input.limit).map(({ row }) => row)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
@@ -49,6 +47,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     revision: String(revision),
     at: timeOf(atMs),
     counts: countsOf(scoped.map(({ status }) => status)),
+    healthCounts: healthCountsOf(scoped.map(({ row }) => row.step.health)),
     withInsight: scoped.filter(({ hasInsight }) => hasInsight).length,
     derivedThrough: String((await scope.reader.derivedThrough(cluster, epoch)) ?? 0n),
     items: await workloadItems(scope, cluster, moment, page, stepsFrom),
@@ -56,12 +55,15 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   }
 }
 
-/** How many have which status now; null before the record begins. */
-export async function workloadCounts(scope: Scope, cluster: ClusterRow): Promise<StatusCounts | null> {
+/** The current counts by status and by health. Null before anything is recorded. */
+export async function workloadCounts(scope: Scope, cluster: ClusterRow) {
   const newest = cluster.epochs.at(-1)
   if (newest === undefined || newest.storedRevision < 1n) return null
   const rows = await scope.reader.trackedAt(cluster, newest.epoch, newest.storedRevision, 'workload')
-  return countsOf(rows.map(({ step }) => shownStatus(step.status)))
+  return {
+    byStatus: countsOf(rows.map(({ step }) => shownStatus(step.status))),
+    byHealth: healthCountsOf(rows.map(({ step }) => step.health)),
+  }
 }
 
 function isOfKind({ kind, group }: TrackedRow, kinds: readonly string[] | undefined): boolean {
@@ -81,7 +83,7 @@ function isIn({ namespace }: TrackedRow, namespaces: readonly string[] | undefin
 function holds({ kind, namespace, name, step }: TrackedRow, atMs: number, q: string | undefined): boolean {
   if (q === undefined || q === '') return true
   const insightWords = insightsAt(step.insights, atMs).flatMap((one) => [one.kind, one.detail])
-  const words = [kind, namespace, name, step.reason, ...insightWords]
+  const words = [kind, namespace, name, step.reason, step.healthReason, ...insightWords]
   const wanted = q.toLowerCase()
   return words.some((word) => word?.toLowerCase().includes(wanted))
 }
@@ -104,14 +106,24 @@ function statusesOf(words: readonly string[] | undefined): ReadonlySet<WorkloadS
   )
 }
 
-const ranks: Readonly<Record<WorkloadStatus, number>> = {
-  Failed: 0,
-  InProgress: 1,
-  Unknown: 1,
-  Terminating: 1,
-  Current: 2,
+function healthsOf(words: readonly string[] = []): readonly WorkloadHealth[] {
+  if (words.length === 0) return healthWords
+  return words.map((word) => {
+    const known = healthWords.find((health) => health.toLowerCase() === word.trim().toLowerCase())
+    if (known !== undefined) return known
+    const message = `health: ${JSON.stringify(word)} is not valid. Use one of ${healthWords.join(', ')}.`
+    throw new ScopeError('BAD_REQUEST', message, { subject: 'health' })
+  })
 }
-const rank = (status: WorkloadStatus) => ranks[status]
+
+const ranks: Readonly<Record<WorkloadHealth, number>> = {
+  Degraded: 0,
+  Progressing: 1,
+  Unknown: 2,
+  Suspended: 3,
+  Healthy: 4,
+}
+const rank = ({ step }: TrackedRow) => ranks[step.health]
 
 function byName(a: TrackedRow, b: TrackedRow): number {
   return order(a.namespace ?? '', b.namespace ?? '') || order(a.name ?? '', b.name ?? '') || order(a.kind, b.kind)
@@ -122,5 +134,11 @@ const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
 export function countsOf(found: readonly WorkloadStatus[]): StatusCounts {
   const counts = { total: found.length, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 }
   for (const status of found) counts[status]++
+  return counts
+}
+
+export function healthCountsOf(found: readonly WorkloadHealth[]): HealthCounts {
+  const counts = { total: found.length, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 }
+  for (const health of found) counts[health]++
   return counts
 }

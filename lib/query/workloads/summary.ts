@@ -1,9 +1,10 @@
 import type { AnswerOf, InputOf, WorkloadGroup } from '../../contract'
+import { needsAttention } from '../../core/healthRule'
 import type { RolloutRow, StatusStepRow } from '../../store/workloadStore'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { shownStatus } from './items'
-import { countsOf } from './list'
+import { countsOf, healthCountsOf } from './list'
 import { replicaTotals } from './replicaTotals'
 import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
 import { type Span, spanOf } from './span'
@@ -13,12 +14,9 @@ import { steppedPoints } from './steppedPoints'
 
 interface Tally {
   readonly label: string | null
-  readonly statuses: WorkloadStatusAtEnd[]
-  /** [time, +1 or -1] each time that a workload leaves Current or comes back. */
-  readonly moves: [number, 1 | -1][]
+  readonly lanes: (readonly StatusStepRow[])[]
   readonly rollouts: RolloutRow[]
 }
-type WorkloadStatusAtEnd = ReturnType<typeof shownStatus>
 
 export async function workloadSummary(
   scope: Scope,
@@ -37,7 +35,7 @@ export async function workloadSummary(
     labelOf.set(lane.keyId, label)
     const tally = groups.get(label) ?? emptyTally(label)
     groups.set(label, tally)
-    for (const into of [all, tally]) count(into, lane.steps, span)
+    for (const into of [all, tally]) into.lanes.push(lane.steps)
   }
   for (const row of rolloutsBy(rollouts, span.to)) {
     const label = labelOf.get(row.keyId)
@@ -54,38 +52,39 @@ export async function workloadSummary(
     replicas: replicaTotals(lanes, span),
     groups: [...groups.values()]
       .map((tally) => groupOf(tally, span))
-      .sort((a, b) => notCurrent(b) - notCurrent(a) || order(a.label ?? '', b.label ?? '')),
+      .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
   }
 }
 
 const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
-const notCurrent = ({ counts }: Pick<WorkloadGroup, 'counts'>) => counts.total - counts.Current
+const unhealthy = ({ healthCounts }: WorkloadGroup) => healthCounts.Degraded + healthCounts.Progressing
+const exists = ({ status }: StatusStepRow) => status !== 'gone' && status !== 'unrecorded'
 
 function emptyTally(label: string | null): Tally {
-  return { label, statuses: [], moves: [], rollouts: [] }
+  return { label, lanes: [], rollouts: [] }
 }
 
-/** A workload that is not there, or of which nothing is recorded, is not counted as not Current. */
-function count(into: Tally, steps: readonly StatusStepRow[], span: Span): void {
-  let bad = false
-  for (const step of steps) {
-    const isBad = step.status !== 'Current' && step.status !== 'gone' && step.status !== 'unrecorded'
-    if (isBad !== bad) into.moves.push([Math.max(span.fromMs, step.atMs), isBad ? 1 : -1])
-    bad = isBad
-  }
-  const last = steps.at(-1)
-  if (last !== undefined && last.status !== 'gone' && last.status !== 'unrecorded') {
-    into.statuses.push(shownStatus(last.status))
-  }
+/** How many workloads match over time. Deleted and unrecorded ones do not count. */
+function countOverTime(lanes: Tally['lanes'], span: Span, matches: (step: StatusStepRow) => boolean) {
+  const moves = lanes.flatMap((steps) => {
+    const states = steps.map((step) => exists(step) && matches(step))
+    return steps.flatMap(({ atMs }, at): [number, 1 | -1][] =>
+      states[at] === (states[at - 1] ?? false) ? [] : [[Math.max(span.fromMs, atMs), states[at] ? 1 : -1]],
+    )
+  })
+  return steppedPoints(moves, span, Math.max)
 }
 
-function groupOf({ label, statuses, moves, rollouts }: Tally, span: Span): WorkloadGroup {
+function groupOf({ label, lanes, rollouts }: Tally, span: Span): WorkloadGroup {
+  const latest = lanes.flatMap((steps) => steps.slice(-1)).filter(exists)
   const outcomes = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
   for (const { outcome } of rollouts) outcomes[outcome]++
   return {
     label,
-    counts: countsOf(statuses),
-    notCurrent: steppedPoints(moves, span, Math.max),
+    counts: countsOf(latest.map(({ status }) => shownStatus(status))),
+    healthCounts: healthCountsOf(latest.map(({ health }) => health)),
+    unhealthy: countOverTime(lanes, span, ({ health }) => needsAttention(health)),
+    notCurrent: countOverTime(lanes, span, ({ status }) => status !== 'Current'),
     converge: percentilesOf(convergedBy(rollouts, span.to)),
     outcomes,
   }

@@ -22,7 +22,7 @@ beforeAll(async () => {
         askDemo('changes?resource=configmaps&op=update&significance=spec&limit=1&order=desc'),
       ])
       changed.demo = edited.items?.[0]?.name ?? ''
-      const isBad = workloads.counts?.Current < workloads.counts?.total
+      const isBad = workloads.healthCounts?.Degraded + workloads.healthCounts?.Progressing > 0
       return isBad && changed.demo !== ''
     },
     150_000,
@@ -98,7 +98,7 @@ describe('somebody who asks', () => {
   it.each(clusters)('what of %s is not as it should be, and since when', async (cluster) => {
     const { page, click, done } = await visit()
     await click(notCurrent(page, cluster))
-    await shows(page, /(Failed|In progress|InProgress) for/)
+    await shows(page, /(Degraded|Progressing) for/)
     await done()
   })
 

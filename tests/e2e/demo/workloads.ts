@@ -35,9 +35,9 @@ const rowOf = (page: Page, table: string, text: RegExp) =>
 describe('the list of the recorded cluster', () => {
   it('says what is not as it should be, since when and why, worst first', async () => {
     const { page, errors } = await openPage(list)
-    await page.getByRole('heading', { name: /6 of 30 workloads were not converged at/ }).waitFor()
+    await page.getByRole('heading', { name: /8 of 30 workloads were not converged at/ }).waitFor()
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
-    await rows.filter({ hasText: 'Not converged 6' }).waitFor()
+    await rows.filter({ hasText: 'Not converged 8' }).waitFor()
     await rowOf(page, 'Workloads', /shop-staging.*ProgressDeadlineExceeded/).waitFor()
     expect(errors).toEqual([])
     await page.close()
@@ -45,13 +45,14 @@ describe('the list of the recorded cluster', () => {
 
   it('tells of the node that failed, and what ran on it', async () => {
     const { page, errors } = await openPage(`${list}?${whileNodeAway}`)
-    await page.getByText(/Node not ready: 12 workloads/).waitFor()
+    await page.getByText(/Node ip-10-20-2-21\S* is not ready, which affects .* and 9 more/).waitFor()
     const row = rowOf(page, 'Workloads', /postgres/)
-    await row.getByText('InProgress').waitFor()
+    await row.getByText('Degraded').waitFor()
     expect(await row.innerText()).toMatch(/2 of 3[\s\S]*1 pod on a node that is not ready: ip-10-20-2-21/)
     await row.click()
     await page.waitForURL(/workloads\/StatefulSet\/data\/postgres/)
-    await page.getByRole('heading', { name: /InProgress: 2 of 3 available, not converged for 5\d s/ }).waitFor()
+    await page.getByRole('heading', { name: /^Degraded for .*: 1 pod on a node that is not ready/ }).waitFor()
+    await page.getByRole('region', { name: 'Cause' }).getByText('Also affected').waitFor()
     await page.getByText('1 pod on a node that is not ready: ip-10-20-2-21').first().waitFor()
     expect(errors).toEqual([])
     await page.close()
@@ -59,12 +60,12 @@ describe('the list of the recorded cluster', () => {
 
   it('is narrowed from the keyboard, and a copied link shows the same', async () => {
     const { page, errors } = await openPage(list)
-    await page.getByRole('heading', { name: /6 of 30/ }).waitFor()
+    await page.getByRole('heading', { name: /8 of 30/ }).waitFor()
     await page.getByRole('radio', { name: 'All 30' }).focus()
     await page.keyboard.press('ArrowRight')
-    await page.locator(':focus', { hasText: 'Not converged 6' }).waitFor()
+    await page.locator(':focus', { hasText: 'Not converged 8' }).waitFor()
     await page.keyboard.press('Enter')
-    await page.waitForURL(/status=notCurrent/)
+    await page.waitForURL(/health=Degraded/)
     await page.getByRole('button', { name: 'Filter' }).focus()
     await page.keyboard.press('Enter')
     await page.getByPlaceholder('Filter by').waitFor()
@@ -91,7 +92,7 @@ describe('the list of the recorded cluster', () => {
     const { page } = await openPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
-    await page.getByRole('heading', { name: /6 of 30 workloads/ }).waitFor()
+    await page.getByRole('heading', { name: /8 of 30 workloads/ }).waitFor()
     await page.close()
   })
 
@@ -154,8 +155,8 @@ describe('a workload of the recorded cluster', () => {
 })
 
 describe.each([
-  { name: 'the list', where: list, words: /6 of 30 workloads/ },
-  { name: 'a workload', where: `${failedRollout}&rollout=4`, words: /Current: 5 of 5 available/ },
+  { name: 'the list', where: list, words: /8 of 30 workloads/ },
+  { name: 'a workload', where: `${failedRollout}&rollout=4`, words: /^Healthy for .*: 5 of 5 available/ },
 ])('$name', ({ where, words }) => {
   it('has nothing serious for axe to find, and fits a telephone', async () => {
     const { page } = await openPage(where)
@@ -182,18 +183,18 @@ describe('the demo', () => {
         )
     const seen = new Set<string>()
     const converged = await until(
-      'a workload to leave InProgress for Current',
+      'a workload to leave Progressing for Healthy',
       async () => {
         const now = await states()
-        for (const { status, name } of now) if (status === 'InProgress') seen.add(name)
-        return now.find(({ status, name }) => status === 'Current' && seen.has(name))?.name ?? null
+        for (const { status, name } of now) if (status === 'Progressing') seen.add(name)
+        return now.find(({ status, name }) => status === 'Healthy' && seen.has(name))?.name ?? null
       },
       90_000,
     )
     await rowOf(page, 'Workloads', new RegExp(converged.replace('Deployment', '')))
       .getByRole('link')
       .click()
-    await page.getByRole('heading', { name: /^Current: \d of \d available/ }).waitFor()
+    await page.getByRole('heading', { name: /^Healthy for .*: \d of \d available/ }).waitFor()
     await rowOf(page, 'Rollouts, newest first', /converged/)
       .first()
       .waitFor()

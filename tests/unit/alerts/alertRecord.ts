@@ -1,3 +1,4 @@
+import { healthOfStatus } from '@/lib/kubernetes/health/builtInHealth'
 import type { StoredSample, StoredSeries } from '@/lib/store'
 import type { LeaderChangeInput, RecordReader } from '@/lib/store/store'
 import type { RolloutRow, StatusLane, StepStatus } from '@/lib/store/workloadStore'
@@ -58,7 +59,16 @@ export class AlertRecord {
     const keyId = this.#lanes.length + 1
     const rows = steps.map(([minutes, status], at) => {
       const atMs = atMinute(minutes)
-      return { atMs, sinceMs: atMs, revision: BigInt(at + 1), status, reason: null }
+      return {
+        atMs,
+        sinceMs: atMs,
+        revision: BigInt(at + 1),
+        status,
+        reason: null,
+        health: healthOfStatus[status] ?? 'Unknown',
+        healthReason: null,
+        healthSinceMs: atMs,
+      }
     })
     this.#lanes.push({ keyId, kind, namespace: kind === 'Node' ? null : 'shop', name, steps: rows })
     return this

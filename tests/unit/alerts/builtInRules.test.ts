@@ -366,10 +366,10 @@ const cases: Readonly<Record<string, Case>> = {
   },
   WritersFight: {
     fires: (r) => replicas(r, ['keda-operator', 'argocd-controller']),
-    at: ['warning 41'],
-    // One alone, and two that each have a field of their own.
+    at: ['warning 42'],
+    // An autoscaler alone, and two that each have a field of their own.
     silent: (r) => {
-      replicas(r, ['argocd-controller'])
+      replicas(r, ['kube-controller-manager'])
       replicas(r, ['keda-operator', 'argocd-controller'], 'apart')
     },
   },

@@ -29,9 +29,9 @@ it.each<[number, number | null, boolean, boolean]>([
   [5, null, false, false],
   [15, 5, false, false],
   [25, 15, false, true],
-  // Failed is another status: it is counted from when it came.
-  [35, 5, true, true],
-  [45, 15, true, false],
+  // The failure does not restart the count.
+  [35, 25, true, true],
+  [45, 35, true, false],
   [55, null, false, false],
 ])('at second %i: unconverged for %s s, rollout failed %s, node lost %s', async (second, seconds, failed, lost) => {
   const view = { nowMs: timeOf(second), series: () => [] }

@@ -133,6 +133,8 @@ describe('every JSON route answers in the form of its schema', () => {
     ['blame', { key: '/registry/secrets/shop/db' }],
     ['deletions', {}],
     ['fights', {}],
+    ['releases', {}],
+    ['gitops', { revision: '2' }],
     ['encryption', {}],
     ['podConfig', {}],
     ['compare', { from: '2' }],

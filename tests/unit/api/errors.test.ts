@@ -125,6 +125,8 @@ describe('what there is not is a 404', () => {
     diff: { key: 'a', from: '5' },
     compare: { from: '5' },
     author: { revision: '5' },
+    gitops: { revision: '5' },
+    release: { namespace: 'shop', name: 'till' },
     requests: { kind: 'refused' },
   }
   it.each(ofCluster)('%s of an unknown cluster', async (name) => {

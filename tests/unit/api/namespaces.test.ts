@@ -163,6 +163,10 @@ describe('who may see one namespace', () => {
       'podConfig',
       'deletions',
       'fights',
+      // Tested in workloads/health.test.ts.
+      'releases',
+      'release',
+      'gitops',
       'author',
     ]
     expect(filtered.filter((name) => !here.includes(name))).toEqual([])

@@ -28,6 +28,7 @@ import * as encryption from '@/app/api/v1/clusters/[cluster]/encryption/route'
 import * as etcdUsers from '@/app/api/v1/clusters/[cluster]/etcd-users/route'
 import * as exported from '@/app/api/v1/clusters/[cluster]/export/route'
 import * as fights from '@/app/api/v1/clusters/[cluster]/fights/route'
+import * as gitops from '@/app/api/v1/clusters/[cluster]/gitops/route'
 import * as growth from '@/app/api/v1/clusters/[cluster]/growth/route'
 import * as history from '@/app/api/v1/clusters/[cluster]/history/route'
 import * as keys from '@/app/api/v1/clusters/[cluster]/keys/route'
@@ -42,6 +43,8 @@ import * as metrics from '@/app/api/v1/clusters/[cluster]/metrics/route'
 import * as podConfig from '@/app/api/v1/clusters/[cluster]/pod-config/route'
 import * as probableCredentials from '@/app/api/v1/clusters/[cluster]/probable-credentials/route'
 import * as redaction from '@/app/api/v1/clusters/[cluster]/redaction/route'
+import * as release from '@/app/api/v1/clusters/[cluster]/release/route'
+import * as releases from '@/app/api/v1/clusters/[cluster]/releases/route'
 import * as requests from '@/app/api/v1/clusters/[cluster]/requests/route'
 import * as previewRetention from '@/app/api/v1/clusters/[cluster]/retention/preview/route'
 import * as retention from '@/app/api/v1/clusters/[cluster]/retention/route'
@@ -116,6 +119,9 @@ const routes = {
   deletions,
   encryption,
   fights,
+  gitops,
+  release,
+  releases,
   podConfig,
   workloads,
   workload,

@@ -163,7 +163,7 @@ it('a prefix is compared at two moments, with exit codes as of diff', async () =
 
 it('workloads come with what is wrong first, also of the past', async () => {
   const { out, err } = await ask('workloads --status Failed -n media')
-  expect(out).toMatch(/^deploy\/media\/captions +Failed +0\/2 .*not ready: asr$/m)
+  expect(out).toMatch(/^deploy\/media\/captions +Degraded +0\/2 .*not ready: asr$/m)
   expect(out.trimEnd().split('\n')).toHaveLength(3)
   expect(err).toMatch(/ not converged: /)
   expect((await ask('workloads --kind Deployment -n media --at 800 --json')).out).toContain('"revision": "800"')

@@ -53,8 +53,21 @@ it('who each write their own field fight over none', async () => {
   expect(await fightsOver(apart)).toEqual([])
 })
 
-it('says so if it examined only the newest updates', async () => {
+it.each([
+  ['one manager name', true, (n: number) => ['syncer', { image: `till:${n % 2}` }]],
+  ['a field that is added and removed', true, (n: number) => (n % 2 ? ['stamper', { fresh: true }] : [null, {}])],
+  [
+    'upgrades by two managers in turn',
+    false,
+    (n: number) => [n % 2 ? 'pipeline' : 'kubectl-set', { image: `till:${n}` }],
+  ],
+  ['an autoscaler alone', false, (n: number) => ['kube-controller-manager', { replicas: 1 + (n % 2) }]],
+])('%s is a conflict: %s', async (_name, isConflict, write) => {
+  expect(await fightsOver(Array.from({ length: 16 }, (_, n) => write(n)))).toHaveLength(Number(isConflict))
+})
+
+it('says so if it examined only the newest changes of an object', async () => {
   expect((await responseFor(inTurn)).truncated).toBe(false)
-  const busy = Array.from({ length: 2_000 }, (_, n) => ['robot', { n }] as const)
-  expect(await responseFor([...inTurn, ...busy])).toMatchObject({ items: [], truncated: true })
+  const busy = Array.from({ length: 2_100 }, (_, n) => ['robot', { n: n % 2 }] as const)
+  expect(await responseFor(busy)).toMatchObject({ items: [{ field: 'spec.n' }], truncated: true })
 })

@@ -37,7 +37,11 @@ describe('a tried connection', () => {
 })
 
 describe('the tour', () => {
-  const known = { cluster: { storedRevision: '4200', leader: null }, changes: [], workloads: { Current: 5, Failed: 1 } }
+  const known = {
+    cluster: { storedRevision: '4200', leader: null },
+    changes: [],
+    workloads: { total: 6, Healthy: 5, Degraded: 1 },
+  }
 
   it('stops only at screens that there are', () => {
     for (const { screen } of tourStops) expect(findScreen(`/c/demo/${screen}`), screen).not.toBeNull()

@@ -202,15 +202,15 @@ describe('the verdict over all clusters', () => {
     expect(verdict(clusters, losses)).toEqual({ tone, sentence, reasons })
   })
 
-  const counts = { total: 12, Current: 5, Failed: 7, InProgress: 0, Unknown: 0, Terminating: 0 }
+  const healthCounts = { total: 12, Healthy: 5, Degraded: 7, Progressing: 0, Unknown: 0, Suspended: 0 }
   const fires = (...severities: Severity[]) => severities.map((severity) => ({ severity }))
   it.each<[string, Partial<ClusterFacts>, string, string]>([
-    ['failed workloads', { workloads: { counts } }, 'critical', 'prod has 7 failed workloads.'],
+    ['failed workloads', { workloads: { healthCounts } }, 'critical', 'prod has 7 failed workloads.'],
     ['a critical alert', { alerts: fires('warning', 'critical') }, 'critical', 'prod has 1 critical alert.'],
     ['warnings', { alerts: fires('warning', 'info', 'warning') }, 'warn', 'prod has 2 warnings.'],
     [
       'both',
-      { workloads: { counts }, alerts: fires('critical') },
+      { workloads: { healthCounts }, alerts: fires('critical') },
       'critical',
       'prod has 7 failed workloads and 1 critical alert.',
     ],

@@ -32,6 +32,7 @@ const step = (minutes: number, change: Partial<WorkloadAnswer['timeline'][number
   ready: 4,
   available: 4,
   status: 'Current' as const,
+  health: 'Healthy' as const,
   reason: null,
   generation: '1',
   observedGeneration: '1',
@@ -45,17 +46,17 @@ describe('the sentence over a workload', () => {
   it.each([
     [
       'what it is, since when, why, and what is usual',
-      unwell('checkout', 'InProgress', { message: 'Available: 4/6' }),
+      unwell('checkout', 'Progressing', { healthMessage: 'Available: 4/6' }),
       'warn',
-      'InProgress: 4 of 6 available, not converged for 12 min',
-      'LessAvailable: Available: 4/6. Usually converges in 48 s.',
+      'Progressing for 12 min: LessAvailable, Available: 4/6',
+      '4 of 6 available. Usually converges in 48 s.',
     ],
-    ['all well', item('checkout'), 'ok', 'Current: 6 of 6 available, for 1 h', 'Usually converges in 48 s.'],
+    ['all well', item('checkout'), 'ok', 'Healthy for 1 h: 6 of 6 available', 'Usually converges in 48 s.'],
     [
       'a kind without replicas',
       item('orders', { desired: null, current: null, ready: null, available: null, usualConvergeMs: null }),
       'ok',
-      'Current: for 1 h',
+      'Healthy for 1 h',
       '',
     ],
   ] as const)('%s', (_, current, tone, sentence, reasons) => {
@@ -95,16 +96,16 @@ describe('the lines of a workload', () => {
   })
 
   it('are washed while it had not converged, in its own word when it failed', () => {
-    const timeline = [step(10), step(8, { status: 'InProgress' }), step(4, { status: 'Failed' }), step(2)]
+    const timeline = [step(10), step(8, { health: 'Progressing' }), step(4, { health: 'Degraded' }), step(2)]
     expect(statusBands(timeline, END_MS).map(({ tone, label }) => [tone, label])).toEqual([
       ['info', 'not converged'],
-      ['critical', 'Failed'],
+      ['critical', 'Degraded'],
     ])
   })
 
   it('are not washed where it was not there, or that is not recorded', () => {
-    const gone = { status: 'Terminating' as const, reason: 'Deleted' }
-    const timeline = [step(8, gone), step(4, { status: 'Unknown', reason: 'NotRecorded' }), step(2)]
+    const gone = { status: 'Terminating' as const, health: 'Unknown', reason: 'Deleted' }
+    const timeline = [step(8, gone), step(4, { status: 'Unknown', health: 'Unknown', reason: 'NotRecorded' }), step(2)]
     expect(statusBands(timeline, END_MS)).toEqual([])
   })
 

@@ -1,4 +1,4 @@
-import type { Rollout, WorkloadAnswer, WorkloadItem, WorkloadPod, WorkloadStatus } from '@/lib/contract'
+import type { Rollout, WorkloadAnswer, WorkloadHealth, WorkloadItem, WorkloadPod } from '@/lib/contract'
 
 /** A Deployment with one rollout that does not end, and the parts that a test bends. */
 
@@ -44,6 +44,10 @@ export function item(name: string, change: Partial<WorkloadItem> = {}): Workload
     status: 'Current',
     reason: null,
     message: null,
+    health: 'Healthy',
+    healthReason: null,
+    healthMessage: null,
+    healthSince: ago(60 * MINUTE_MS),
     insights: [],
     since: ago(60 * MINUTE_MS),
     usualConvergeMs: 48_000,
@@ -56,8 +60,15 @@ export function item(name: string, change: Partial<WorkloadItem> = {}): Workload
   }
 }
 
-export const unwell = (name: string, status: WorkloadStatus, change: Partial<WorkloadItem> = {}): WorkloadItem =>
-  item(name, { status, reason: 'LessAvailable', available: 4, ready: 4, since: ago(12 * MINUTE_MS), ...change })
+export const unwell = (name: string, health: WorkloadHealth, change: Partial<WorkloadItem> = {}): WorkloadItem =>
+  item(name, {
+    health,
+    healthReason: 'LessAvailable',
+    available: 4,
+    ready: 4,
+    healthSince: ago(12 * MINUTE_MS),
+    ...change,
+  })
 
 export function pod(name: string, change: Partial<WorkloadPod> = {}): WorkloadPod {
   return {

@@ -4,28 +4,21 @@ import { itemLines, statusWashes } from '@/app/_screens/workloads/prepareItemSte
 import { listVerdict, prepareListRows, rowRank } from '@/app/_screens/workloads/prepareList'
 import { convergeWords, outcomeParts } from '@/app/_screens/workloads/prepareSummary'
 import { activeFilters, narrows, parseFilters, requestParams, viewOf } from '@/app/_screens/workloads/workloadFilters'
-import { isShort, reached, reachedWords, statusTone } from '@/app/_screens/workloads/workloadWords'
+import { healthTone, isShort, reached, reachedWords } from '@/app/_screens/workloads/workloadWords'
 import type { Insight, WorkloadItem } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
+import { healthCountsOf } from '@/lib/query/workloads/list'
 import { workloadWords } from '@/lib/words/clusterWords'
 import { ago, END_MS, item, MINUTE_MS, unwell } from './workloadFixtures'
 
 const insight: Insight = { kind: 'HpaAtLimit', severity: 'info', message: '12 of 12 replicas', objects: [] }
 
 function listOf(items: readonly WorkloadItem[]): WorkloadList {
-  const count = (status: string) => items.filter((one) => one.status === status).length
   return {
     revision: '5000',
     at: ago(0),
     derivedThrough: '5000',
-    counts: {
-      total: items.length,
-      Current: count('Current'),
-      InProgress: count('InProgress'),
-      Failed: count('Failed'),
-      Terminating: count('Terminating'),
-      Unknown: count('Unknown'),
-    },
+    healthCounts: healthCountsOf(items.map(({ health }) => health)),
     withInsight: items.filter(({ insights }) => insights.length > 0).length,
     items: [...items],
     more: false,
@@ -35,9 +28,9 @@ function listOf(items: readonly WorkloadItem[]): WorkloadList {
 describe('the sentence over the list', () => {
   const verdict = (items: readonly WorkloadItem[], more: Partial<Parameters<typeof listVerdict>[0]> = {}) =>
     listVerdict({ list: listOf(items), endMs: END_MS, when: '', filtered: false, ...more })
-  const failed = unwell('indexer', 'Failed', { since: ago(139 * MINUTE_MS) })
-  const slow = unwell('checkout', 'InProgress')
-  const young = unwell('cart', 'InProgress', { since: ago(20_000) })
+  const failed = unwell('indexer', 'Degraded', { healthSince: ago(139 * MINUTE_MS) })
+  const slow = unwell('checkout', 'Progressing')
+  const young = unwell('cart', 'Progressing', { healthSince: ago(20_000) })
   const calm = item('catalog', { insights: [insight] })
 
   it.each([
@@ -55,28 +48,35 @@ describe('the sentence over the list', () => {
       [young, item('a')],
       'progress',
       '1 of 2 workloads is not converged',
-      'shop/cart InProgress for 20 s.',
+      'shop/cart Progressing for 20 s.',
     ],
     [
       'longer than usual it warns, and says what is usual',
       [slow, item('a')],
       'warn',
       '1 of 2 workloads is not converged',
-      'shop/checkout InProgress for 12 min, usually 48 s.',
+      'shop/checkout Progressing for 12 min, usually 48 s.',
     ],
     [
       'the worst stands first',
       [young, slow, failed, calm],
       'critical',
       '3 of 4 workloads are not converged',
-      'shop/indexer Failed for 2 h; shop/checkout InProgress for 12 min, usually 48 s; shop/cart InProgress for 20 s. 1 other has findings.',
+      'shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s; shop/cart Progressing for 20 s. 1 other has findings.',
     ],
     [
       'of many the worst are named',
-      [failed, slow, young, unwell('z', 'Unknown')],
+      [failed, slow, young, unwell('z', 'Degraded')],
       'critical',
       '4 of 4 workloads are not converged',
-      'shop/indexer Failed for 2 h; shop/checkout InProgress for 12 min, usually 48 s; shop/z Unknown for 12 min. 1 more.',
+      'shop/z Degraded for 12 min; shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s. 1 more.',
+    ],
+    [
+      'an unknown health is not green',
+      [item('a'), unwell('z', 'Unknown')],
+      'unknown',
+      '1 of 2 workloads converged',
+      '1 Unknown.',
     ],
     ['none at all is neither good nor bad', [], 'unknown', 'No workloads', ''],
   ] as const)('%s', (_, items, tone, sentence, reasons) => {
@@ -84,12 +84,20 @@ describe('the sentence over the list', () => {
   })
 
   it('says first what several of them share', () => {
-    const away: Insight = { kind: 'NodeNotReady', severity: 'warning', message: 'node-1', objects: [] }
-    const on = (name: string) => unwell(name, 'InProgress', { insights: [away], since: ago(20_000) })
+    const away: Insight = { kind: 'PodsImage', severity: 'warning', message: 'app:1', objects: [] }
+    const on = (name: string) => unwell(name, 'Progressing', { insights: [away], healthSince: ago(20_000) })
     expect(verdict([on('a'), on('b'), item('c', { insights: [away] })]).reasons).toBe(
-      'Node not ready: 3 workloads. shop/a InProgress for 20 s; shop/b InProgress for 20 s. 1 other has findings.',
+      'Image pull failed: 3 workloads. shop/a Progressing for 20 s; shop/b Progressing for 20 s. 1 other has findings.',
     )
-    expect(verdict([on('a'), item('c', { insights: [away] })]).reasons).not.toContain('Node not ready')
+    expect(verdict([on('a'), item('c', { insights: [away] })]).reasons).not.toContain('Image pull failed')
+  })
+
+  it('names a failed Node once, with the workloads that it affects', () => {
+    const insights = [
+      { kind: 'NodeNotReady', severity: 'warning', message: '1 pod on a node that is not ready: n1', objects: [] },
+    ]
+    const { reasons } = verdict([unwell('a', 'Degraded', { insights }), unwell('b', 'Degraded', { insights })])
+    expect(reasons).toMatch(/^Node n1 is not ready, which affects shop\/a, shop\/b\. /)
   })
 
   it('speaks of the past in the past, with its moment', () => {
@@ -107,7 +115,7 @@ describe('the sentence over the list', () => {
 })
 
 describe('the rows', () => {
-  const rows = prepareListRows([item('a'), unwell('b', 'Failed'), item('c', { insights: [insight] }), item('d')])
+  const rows = prepareListRows([item('a'), unwell('b', 'Degraded'), item('c', { insights: [insight] }), item('d')])
 
   it('stand in groups: not converged, then with an insight, then the rest', () => {
     expect(rows.map((row) => (row.kind === 'group' ? `${row.group} ${row.count}` : row.item.name))).toEqual([
@@ -155,7 +163,8 @@ describe('the filters in the address', () => {
 
   it.each([
     ['', 'all'],
-    ['status=notCurrent', 'notCurrent'],
+    ['health=Progressing,Degraded', 'notConverged'],
+    ['status=notCurrent', null],
     ['insight=true', 'insight'],
     ['status=Failed', null],
     ['status=notCurrent&insight=true', null],
@@ -164,7 +173,7 @@ describe('the filters in the address', () => {
   })
 
   it('stand as chips, but not what the views already say', () => {
-    expect(activeFilters(parse('kind=Job&namespace=-kube-system&status=notCurrent'))).toEqual([
+    expect(activeFilters(parse('kind=Job&namespace=-kube-system&health=Degraded,Progressing'))).toEqual([
       { filter: 'kind', value: 'Job' },
       { filter: 'namespace', value: 'not kube-system' },
     ])
@@ -211,19 +220,19 @@ describe('figures', () => {
 
 describe('the tone of a status', () => {
   it.each([
-    ['Current', 60, 'ok'],
-    ['Failed', 60, 'critical'],
-    ['Terminating', 60, 'info'],
+    ['Healthy', 60, 'ok'],
+    ['Degraded', 60, 'critical'],
+    ['Suspended', 60, 'info'],
     ['Unknown', 60, 'unknown'],
-    ['InProgress', 60, 'progress'],
-    ['InProgress', 97, 'warn'],
-  ] as const)('%s for %d s is %s', (status, seconds, tone) => {
-    expect(statusTone({ status, since: ago(seconds * 1000), usualConvergeMs: 48_000 }, END_MS)).toBe(tone)
+    ['Progressing', 60, 'progress'],
+    ['Progressing', 97, 'warn'],
+  ] as const)('%s for %d s is %s', (health, seconds, tone) => {
+    expect(healthTone({ health, healthSince: ago(seconds * 1000), usualConvergeMs: 48_000 }, END_MS)).toBe(tone)
   })
 
   it('without an earlier rollout is measured by the usual deadline of ten minutes', () => {
     const of = (minutes: number) =>
-      statusTone({ status: 'InProgress', since: ago(minutes * MINUTE_MS), usualConvergeMs: null }, END_MS)
+      healthTone({ health: 'Progressing', healthSince: ago(minutes * MINUTE_MS), usualConvergeMs: null }, END_MS)
     expect([of(9), of(11)]).toEqual(['progress', 'warn'])
   })
 })
@@ -232,18 +241,18 @@ describe('washes where it was not converged', () => {
   it('run from step to step, joined while they are of one tone, up to the end', () => {
     const washes = statusWashes(
       [
-        { ms: 0, status: 'Current' },
-        { ms: 10, status: 'InProgress' },
-        { ms: 20, status: 'Terminating' },
-        { ms: 30, status: 'Failed' },
-        { ms: 40, status: 'Current' },
+        { ms: 0, status: 'Healthy' },
+        { ms: 10, status: 'Progressing' },
+        { ms: 20, status: 'Progressing' },
+        { ms: 30, status: 'Degraded' },
+        { ms: 40, status: 'Healthy' },
         { ms: 90, status: 'Unknown' },
       ],
       100,
     )
     expect(washes).toEqual([
-      { fromMs: 10, toMs: 30, tone: 'info', statuses: ['InProgress', 'Terminating'] },
-      { fromMs: 30, toMs: 40, tone: 'critical', statuses: ['Failed'] },
+      { fromMs: 10, toMs: 30, tone: 'info', statuses: ['Progressing'] },
+      { fromMs: 30, toMs: 40, tone: 'critical', statuses: ['Degraded'] },
       { fromMs: 90, toMs: 100, tone: 'unknown', statuses: ['Unknown'] },
     ])
   })
@@ -278,12 +287,12 @@ describe('summaries', () => {
   it.each([
     [listOf([]), null, 'none', ''],
     [listOf([item('a'), item('b', { insights: [insight] })]), 'ok', 'All 2 converged', '1 with findings'],
-    [listOf([item('a'), unwell('b', 'InProgress')]), 'progress', '1 of 2 not converged', '1 InProgress'],
+    [listOf([item('a'), unwell('b', 'Progressing')]), 'progress', '1 of 2 not converged', '1 Progressing'],
     [
-      listOf([unwell('a', 'Failed'), unwell('b', 'InProgress')]),
+      listOf([unwell('a', 'Degraded'), unwell('b', 'Progressing')]),
       'critical',
       '2 of 2 not converged',
-      '1 Failed, 1 InProgress',
+      '1 Degraded, 1 Progressing',
     ],
   ] as const)('of a cluster in the overview', (list, tone, words, detail) => {
     expect(workloadWords(list)).toEqual({ tone, words, detail })

@@ -111,8 +111,9 @@ describe('series', () => {
         name,
       })
       const stored = await stepsOf(of, found?.keyId ?? -1)
-      const told = stored.map(({ keyId: _k, atMs: _a, sinceMs: _s, insights: _i, ...step }) =>
-        step.status === 'gone' ? { revision: step.revision, status: step.status } : step,
+      const told = stored.map(
+        ({ keyId: _k, atMs: _a, sinceMs: _s, insights: _i, health, healthReason, healthSinceMs, ...step }) =>
+          step.status === 'gone' ? { revision: step.revision, status: step.status } : step,
       )
       expect(told).toEqual(model.get(name))
       expect(stored.length).toBeGreaterThan(100)

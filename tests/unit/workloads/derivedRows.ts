@@ -22,7 +22,9 @@ export function derivedRows(databaseUrl: string): string[] {
 /** Ids of labels follow the order in which words were met; the words do not. */
 function named(row: Record<string, unknown>, labels: ReadonlyMap<number, string>): Record<string, unknown> {
   const entries = Object.entries(row).map(([name, value]) =>
-    /^(kind|group|reason|node)_id$/.test(name) && typeof value === 'number' ? [name, labels.get(value)] : [name, value],
+    /^(kind|group|reason|health_reason|node)_id$/.test(name) && typeof value === 'number'
+      ? [name, labels.get(value)]
+      : [name, value],
   )
   return Object.fromEntries(entries)
 }

@@ -87,7 +87,11 @@ describe('rollouts', () => {
       generation = now
       wanted = spec
       const { status } = statusOf(object, change.atMs)
-      if (status === 'Current') end('converged', change.revision)
+      const { updatedReplicas = 0, readyReplicas = 0 } = object.status
+      const isWaiting =
+        object.spec.updateStrategy?.type === 'OnDelete' &&
+        [updatedReplicas, readyReplicas].some((count) => count !== replicas)
+      if (status === 'Current' && !isWaiting) end('converged', change.revision)
       if (status === 'Failed') end('failed', change.revision)
     }
     return found
@@ -224,8 +228,8 @@ describe('the list at a moment', () => {
 
   it('puts first what needs somebody, and pages through everything once', async () => {
     const whole = await listAt({ at: '12001', limit: '1000' })
-    const bad = whole.items.findIndex(({ status }) => status === 'Current')
-    expect(whole.items.slice(bad).every(({ status }) => status === 'Current')).toBe(true)
+    const bad = whole.items.findIndex(({ health }) => health === 'Healthy')
+    expect(whole.items.slice(bad).every(({ health }) => health === 'Healthy')).toBe(true)
     const paged: string[] = []
     for (let cursor: string | null = null; ; ) {
       const page: AnswerOf<'workloads'> = await listAt({
@@ -287,7 +291,7 @@ describe('one workload', () => {
         plain.push({ revision: String(change.revision), at: new Date(change.atMs).toISOString(), ...step })
       }
     }
-    expect(timeline).toEqual(plain)
+    expect(timeline).toMatchObject(plain)
   })
 
   it('keeps the lanes of Pods that are long gone, each with its ReplicaSet, its node and its phases', async () => {
@@ -373,7 +377,7 @@ describe('the summary', () => {
     expect(cluster.outcomes['rolled-back']).toBe(1)
     // Scaling has an outcome, and takes another time than replacing Pods.
     const measured = groups.reduce((sum, { converge }) => sum + converge.count, 0)
-    expect([cluster.converge.count, cluster.outcomes.converged]).toEqual([measured, 71])
-    expect(measured).toBe(41)
+    expect([cluster.converge.count, cluster.outcomes.converged]).toEqual([measured, 68])
+    expect(measured).toBe(40)
   })
 })

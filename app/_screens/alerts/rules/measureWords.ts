@@ -25,7 +25,7 @@ export const stateWords: Readonly<Record<AlertStateName, string>> = {
   'workload-unconverged-seconds': 'Time a workload has not converged',
   'rollout-failed': 'Failed rollout',
   'deletion-hangs-seconds': 'Time stuck in deletion',
-  'writers-fight': 'Field manager conflicts',
+  'writers-fight': 'Controller conflicts',
   'node-not-ready': 'Node not ready',
   'secret-age-days': 'Days since a Secret changed',
   'outside-writes': 'Writes that bypassed the API server',

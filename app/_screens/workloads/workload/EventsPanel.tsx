@@ -13,8 +13,12 @@ const SHOWN = 8
 /** As many as the interface hands out. */
 const MOST = 200
 
+const NONE_RECORDED =
+  'No Events were recorded for this cluster in this range. If the API server keeps them in a separate etcd (--etcd-servers-overrides), add that etcd as another cluster. Its Events then appear here.'
+
 interface EventsPanelProps {
-  readonly cluster: string
+  /** The cluster in which the events were found. Null if none were recorded. */
+  readonly cluster: string | null
   readonly events: WorkloadAnswer['events']
   readonly endMs: number
 }
@@ -51,13 +55,15 @@ export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
       flush
     >
       <ul className="note-list">
-        {shown.length === 0 && <li className="note-none">No events in this range.</li>}
+        {shown.length === 0 && (
+          <li className="note-none">{cluster === null ? NONE_RECORDED : 'No events in this range.'}</li>
+        )}
         {shown.map((event) => (
           <li key={event.key}>
             <StatusMark tone={event.type === 'Warning' ? 'warn' : 'info'} />
             <div>
               <b>
-                <a href={objectHref(cluster, { key: event.key }, {}, shared)}>{event.reason}</a>
+                <a href={objectHref(cluster ?? '', { key: event.key }, {}, shared)}>{event.reason}</a>
               </b>
               <small>
                 {event.regarding.kind} {event.regarding.name}: {event.message}

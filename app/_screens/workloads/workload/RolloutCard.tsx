@@ -9,6 +9,7 @@ import { Status, StatusMark } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadAnswer } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { AuthorRows } from '../../history/AuthorRows'
+import { GitopsRows } from '../../history/GitopsRows'
 import { outcomeWords } from '../workloadWords'
 import { compareWords, failureGroups, rolloutTone, tookMs } from './prepareRollouts'
 
@@ -47,6 +48,10 @@ export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: Rollou
         <dt>By</dt>
         <dd>{rollout.manager ?? <span className="dim">author unknown</span>}</dd>
         <AuthorRows cluster={cluster} change={{ revision: rollout.fromRevision, epoch: answer.epoch }} />
+        <GitopsRows
+          cluster={cluster}
+          change={{ revision: rollout.fromRevision, epoch: answer.epoch, key: answer.key }}
+        />
         <dt>Started</dt>
         <dd>
           <Time value={rollout.startedAt} nowMs={endMs} />, revision <Revision value={rollout.fromRevision} />

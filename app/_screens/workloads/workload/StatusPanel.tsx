@@ -15,7 +15,9 @@ export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: W
   return (
     <Panel title="Status">
       <dl className="kv">
-        <dt>Status</dt>
+        <dt>Health</dt>
+        <dd>{[item.health, item.healthReason].filter(Boolean).join(', ')}</dd>
+        <dt>kstatus</dt>
         <dd>
           {item.status}
           {item.reason === null ? '' : `, ${item.reason}`}

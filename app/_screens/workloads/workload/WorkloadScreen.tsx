@@ -19,6 +19,7 @@ import { objectHref, screenHref } from '@/lib/contract/plain'
 import { DerivedNote } from '../DerivedNote'
 import { isNotCovered, NotCovered } from '../NotCovered'
 import { useEnd } from '../useEnd'
+import { CausePanel } from './CausePanel'
 import { ConfigPanel } from './ConfigPanel'
 import { EventsPanel } from './EventsPanel'
 import { InsightsPanel } from './InsightsPanel'
@@ -63,11 +64,12 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
   return <OfAnswer cluster={cluster} which={which} answer={query.data} stale={query.isError} />
 }
 
-/** The page begins before the newest rollout, which is what people come for. An archive is shown whole. */
+/** The page begins before the newest rollout and the current problem. An archive is shown whole. */
 function useSinceRollout(cluster: string, answer: WorkloadAnswer | undefined): Range | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
-  const at = answer?.lastRolloutAt ?? null
+  const problemAt = answer?.cause ? answer.current?.healthSince : null
+  const [at = null] = [answer?.lastRolloutAt, problemAt].filter((time) => time != null).sort()
   if (at === null || isArchive) return null
   return { kind: 'relative', duration: fittedDuration((nowMs - Date.parse(at)) * ROOM_BEFORE) }
 }
@@ -115,6 +117,7 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
         sentence={verdict.sentence}
         reasons={verdict.reasons === '' ? undefined : verdict.reasons}
       />
+      <CausePanel cluster={cluster} answer={answer} endMs={endMs} />
       <div className="workload-parts">
         <div className="stack">
           <ReplicasPanel {...shares} />
@@ -122,7 +125,7 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
           <div className="workload-tabs">
             <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
           </div>
-          {tab === 'events' && <EventsPanel cluster={cluster} events={answer.events} endMs={endMs} />}
+          {tab === 'events' && <EventsPanel cluster={answer.eventsCluster} events={answer.events} endMs={endMs} />}
           {tab === 'ownership' && <OwnershipPanel cluster={cluster} answer={answer} />}
           {tab === 'status' && current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>

@@ -40,12 +40,12 @@ export function replicaSeries({
 }
 
 const bandWords = (statuses: readonly string[]): string =>
-  statuses.length === 1 && statuses[0] !== 'InProgress' ? (statuses[0] ?? '') : 'not converged'
+  statuses.length === 1 && statuses[0] !== 'Progressing' ? (statuses[0] ?? '') : 'not converged'
 
 export function statusBands(timeline: WorkloadAnswer['timeline'], endMs: number): readonly Band[] {
-  const steps = timeline.map(({ at, status, reason }) => ({
+  const steps = timeline.map(({ at, health, reason }) => ({
     ms: Date.parse(at),
-    status: reason === 'Deleted' || reason === 'NotRecorded' ? null : status,
+    status: reason === 'Deleted' || reason === 'NotRecorded' ? null : health,
   }))
   return statusWashes(steps, endMs).map(({ fromMs, toMs, tone, statuses }) => ({
     fromMs,

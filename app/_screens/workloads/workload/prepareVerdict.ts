@@ -1,7 +1,7 @@
 import { formatMoment, formatSpan, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { WorkloadAnswer } from '@/lib/contract'
-import { reachedWords, statusTone } from '../workloadWords'
+import { healthForMs, healthTone, reachedWords } from '../workloadWords'
 
 /** The sentence over one workload: what it is, since when, and what it usually is. Pure. */
 
@@ -19,6 +19,8 @@ export interface VerdictInput {
   readonly nowMs: number
 }
 
+const HEADLINE_LENGTH = 140
+
 const sentences = (parts: readonly (string | null)[]): string =>
   parts
     .filter((part) => part !== null && part !== '')
@@ -35,18 +37,22 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
       reasons: 'Its history in this range is shown below.',
     }
   }
-  const sinceMs = Math.max(0, endMs - Date.parse(current.since))
-  const length =
-    current.status === 'InProgress' ? `not converged for ${formatSpan(sinceMs)}` : `for ${formatSpan(sinceMs)}`
   const figures = reachedWords(current)
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
+  const { healthReason, healthMessage } = current
+  const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
+  // A finding's sentence needs no code in front of it.
+  const isFinding = current.insights.some(({ message }) => message === healthMessage)
+  const cause = [isBrief && isFinding ? null : healthReason, isBrief ? healthMessage.replace(/\.$/, '') : null]
+  const headline = cause.filter((part) => part !== null && part !== current.health).join(', ') || figures
   const insights = current.insights.length
   return {
-    tone: statusTone(current, endMs),
-    sentence: `${current.status}: ${figures === null ? '' : `${figures}, `}${length}`,
+    tone: healthTone(current, endMs),
+    sentence: `${current.health} for ${formatSpan(healthForMs(current, endMs))}${headline === null ? '' : `: ${headline}`}`,
     reasons: sentences([
       live ? null : `As it was at ${formatMoment(endMs, nowMs)}`,
-      [current.reason, current.message].filter((part) => part !== null).join(': '),
+      isBrief ? null : healthMessage,
+      headline === figures ? null : figures,
       usual,
       insights === 0 ? null : plural(insights, 'finding'),
     ]),

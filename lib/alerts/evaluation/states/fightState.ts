@@ -1,10 +1,10 @@
 import { contestsWithin, turnsOf } from '@/lib/query/changes/fights'
 import type { RecordedState } from './state'
 
-/** How often one manager took a field back from another within the window. */
+/** How often a field returned to an earlier value within the window. */
 
 const keptForMs = 60_000
-type Contests = Awaited<ReturnType<typeof contestsWithin>>
+type Contests = Awaited<ReturnType<typeof contestsWithin>>['contests']
 const kept = new WeakMap<object, Map<string, { readonly atMs: number; readonly contests: Contests }>>()
 
 export const writersFight: RecordedState = {
@@ -19,14 +19,16 @@ export const writersFight: RecordedState = {
     const isFresh = isNow && known !== undefined && toMs >= known.atMs && toMs - known.atMs < keptForMs
     const contests = isFresh
       ? known.contests
-      : await contestsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })
+      : (await contestsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })).contests
     if (!isFresh) own.set(id, { atMs: toMs, contests })
     return ({ nowMs }) =>
       contests.flatMap(({ resource, namespace, name, field, writes }) => {
         const found = turnsOf(writes, { fromMs: nowMs - windowMs, toMs: nowMs })
         if (found === null) return []
         const labels = { resource, ...(namespace === null ? {} : { namespace }), name }
-        return [{ labels, value: found.turns, details: { field, managers: found.managers.join(' and ') } }]
+        return [
+          { labels, value: found.turns, details: { field, managers: [...new Set(found.managers)].join(' and ') } },
+        ]
       })
   },
 }

@@ -1,3 +1,5 @@
+import { ScopeError } from '@/lib/core/errors'
+import { needsAttention } from '@/lib/core/healthRule'
 import { insightsAt, sentenceOf } from '@/lib/query/workloads/insightItems'
 import { withRefusals } from '@/lib/query/workloads/refusals'
 import type {
@@ -19,6 +21,7 @@ import type { RecordedState, StateRange } from './state'
 
 interface Lanes {
   readonly fromMs: number
+  readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
   readonly rollouts: ReadonlyMap<number, readonly RolloutRow[]>
   /** What is known to be wrong with each workload, at the end of the range. */
@@ -33,8 +36,8 @@ export const workloadUnconvergedSeconds: RecordedState = {
     return ({ nowMs }) =>
       troubledAt(epochs, nowMs).map(({ lane, step, insights }) => ({
         labels: labelsOf(lane),
-        value: Math.max(0, (nowMs - step.sinceMs) / 1000),
-        details: { message: deepestOf(insights, nowMs) ?? wordsOf(step) },
+        value: Math.max(0, (nowMs - step.healthSinceMs) / 1000),
+        details: { message: deepestOf(insights, nowMs) ?? wordsOf(step.health, step.healthReason) },
       }))
   },
 }
@@ -67,7 +70,7 @@ export const nodeNotReady: RecordedState = {
       troubledAt(epochs, nowMs).map(({ lane, step }) => ({
         labels: { name: lane.name },
         value: 1,
-        details: { message: wordsOf(step) },
+        details: { message: wordsOf(step.status, step.reason) },
       }))
   },
 }
@@ -102,17 +105,27 @@ async function lanesOf(
     const explained =
       row === null ? [] : await withRefusals(reader, row, { epoch, revision: to, atMs: toMs }, inTrouble)
     const insights = new Map(explained.map(({ keyId, step }) => [keyId, step.insights]))
-    found.push({ fromMs: firstMs, lanes, rollouts, insights })
+    found.push({ fromMs: firstMs, lanes, rollouts, insights, isRebuilding: await reader.isRebuilding(cluster, epoch) })
   }
   return found
 }
 
 function notAfter(step: StatusStepRow, nowMs: number): StatusStepRow {
-  return step.atMs > nowMs ? { ...step, atMs: nowMs, sinceMs: Math.min(step.sinceMs, nowMs) } : step
+  return step.atMs > nowMs
+    ? {
+        ...step,
+        atMs: nowMs,
+        sinceMs: Math.min(step.sinceMs, nowMs),
+        healthSinceMs: Math.min(step.healthSinceMs, nowMs),
+      }
+    : step
 }
 
 function troubledAt(epochs: readonly Lanes[], nowMs: number) {
   const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
+  // The newest derived state is then one of the past. A rule that fails keeps its open alerts and opens no new ones.
+  if (epoch?.isRebuilding)
+    throw new ScopeError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
     const step = lane.steps.findLast(({ atMs }) => atMs <= nowMs)
     return step !== undefined && isTrouble(step)
@@ -128,8 +141,9 @@ function troubledAt(epochs: readonly Lanes[], nowMs: number) {
   })
 }
 
-function isTrouble({ status }: StatusStepRow): boolean {
-  return status !== 'Current' && status !== 'gone' && status !== 'unrecorded'
+/** An unrecognized status is no evidence of a problem, but an unreadable object is. */
+function isTrouble({ status, health }: StatusStepRow): boolean {
+  return needsAttention(health) || status === 'Unknown'
 }
 
 function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string> {
@@ -143,6 +157,5 @@ function deepestOf(insights: readonly StoredInsight[], nowMs: number): string | 
   return first === undefined ? null : sentenceOf(first)
 }
 
-function wordsOf({ status, reason }: StatusStepRow): string {
-  return reason === null ? status : `${status}: ${reason}`
-}
+const wordsOf = (state: string, reason: string | null) =>
+  reason === null || reason === state ? state : `${state}: ${reason}`

@@ -167,6 +167,10 @@ export function createDerivationReader(parts: {
     AND (c.significance < ${FIRST_MEANINGLESS} OR c.op = ${OP_DELETE}
          OR k.resource_id ${dialect.inIntegers})`
 
+  /** What was derived before a retention cutoff cannot be derived again. */
+  const horizonOf = (epochId: number) =>
+    statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?').get(epochId) ?? 0n
+
   function wantedIds(filter: ObjectFilter): [all: string, noisy: string] {
     const wanted = resources.of(filter)
     const noisy = wanted.filter(({ text }) => filter.withHeartbeats.has(text))
@@ -204,9 +208,7 @@ export function createDerivationReader(parts: {
       .get(cluster.id, seq, epochId, codeOf(linkCodes, 'gap'), starts)
     const found = [row, gap].flatMap((one) => one ?? [])
     if (found.length === 0) return null
-    // What was derived below a horizon cannot be derived anew.
-    const horizon = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?').get(epochId)
-    return maxBigInt(found.reduce(minBigInt), horizon ?? 0n)
+    return maxBigInt(found.reduce(minBigInt), horizonOf(epochId))
   }
 
   return {
@@ -218,17 +220,22 @@ export function createDerivationReader(parts: {
           epoch: int('e.epoch'),
           storedRevision: int64('e.cursor_revision'),
           derivedThrough: int64.orNull('d.through'),
+          rules: text.orNull('d.rules'),
           lateSeq: int('coalesce(d.late_seq, 0)'),
         })
         .from('epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch')
         .all(cluster.id)
-        .map(({ epochId, lateSeq, ...row }): DerivationEpoch => {
+        .map(({ epochId, lateSeq, rules, ...row }): DerivationEpoch => {
           const takenSeq = Math.max(lateSeq, taken?.epoch === row.epoch ? taken.chainSeq : 0)
           const gaps = declaredGaps(cluster.id, epochId, filter)
+          const isOutdated = row.derivedThrough !== null && rules !== filter.rules
           return {
             ...row,
+            isOutdated,
             gaps: gapsOf(epochId, row.derivedThrough ?? 0n, gaps),
-            lateFrom: lateFrom(cluster, epochId, takenSeq, filter, gaps),
+            lateFrom: isOutdated
+              ? maxBigInt(1n, horizonOf(epochId))
+              : lateFrom(cluster, epochId, takenSeq, filter, gaps),
             chainSeq,
           }
         })
@@ -239,7 +246,7 @@ export function createDerivationReader(parts: {
         .select(ofTable('c', { id: int, name: text }), 'SELECT DISTINCT')
         .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id
            LEFT JOIN derivation AS d ON d.epoch_id = e.id
-           WHERE e.cursor_revision > coalesce(d.through, 0) ORDER BY c.id`)
+           WHERE e.cursor_revision > coalesce(d.through, 0) OR (d.through > 0 AND d.rules IS NULL) ORDER BY c.id`)
         .all()
     },
 

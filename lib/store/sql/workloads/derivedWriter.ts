@@ -1,5 +1,5 @@
 import { ScopeError } from '@/lib/core/errors'
-import { causeCodes, codeOf, outcomeCodes, podPhaseCodes, roleCodes, stepStatusCodes } from '../../codes'
+import { causeCodes, codeOf, healthCodes, outcomeCodes, podPhaseCodes, roleCodes, stepStatusCodes } from '../../codes'
 import type { DerivedBatch } from '../../workloadStore'
 import { findEpochId } from '../clusters/epochReader'
 import type { LabelWriter } from '../clusters/labels'
@@ -33,7 +33,7 @@ export function writeDerivedInTransaction(
   const step = statements.upsert(
     'workload_step',
     'key_id, epoch_id, revision',
-    'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id',
+    'at_ms, status, since, generation, observed, desired, current, updated, ready, available, reason_id, health, health_since, health_reason_id',
   )
   for (const one of batch.steps) {
     step.run(
@@ -51,6 +51,9 @@ export function writeDerivedInTransaction(
       one.ready,
       one.available,
       labels.idOf(one.reason),
+      codeOf(healthCodes, one.health),
+      one.atMs - one.healthSinceMs,
+      labels.idOf(one.healthReason),
     )
   }
   const insight = statements.upsert('workload_insight', 'key_id, epoch_id, revision', 'insights')
@@ -105,7 +108,9 @@ export function writeDerivedInTransaction(
     const { ownerId, keyId, fromRevision, fromMs, toRevision, toMs } = one
     owned.run(ownerId, epochId, keyId, fromRevision, fromMs, toRevision, toMs, labels.idOf(one.node))
   }
-  statements.upsert('derivation', 'epoch_id', 'through, late_seq').run(epochId, batch.through, batch.chainSeq)
+  statements
+    .upsert('derivation', 'epoch_id', 'through, late_seq, rules')
+    .run(epochId, batch.through, batch.chainSeq, batch.rules)
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
   if (rows.some((list) => list.length > 0))
     pulses.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)

@@ -13,7 +13,7 @@ import { rolloutColumns, textOfFailures, textOfReplaced } from './workloadColumn
  */
 export function stepBackInTransaction(
   parts: { statements: Statements; owners: OwnershipTable; pulses: PulseWriter },
-  { cluster, epoch, ownership, through, chainSeq }: DerivedStepBack,
+  { cluster, epoch, ownership, through, chainSeq, rules }: DerivedStepBack,
 ): void {
   const { statements, owners, pulses } = parts
   owners.check(cluster.id, ownership)
@@ -37,8 +37,11 @@ export function stepBackInTransaction(
     .run(epochId, through)
   reviveWorkloads(statements, epochId, through)
   statements
-    .run('UPDATE derivation SET through = min(through, ?), late_seq = ? WHERE epoch_id = ?')
-    .run(through, chainSeq, epochId)
+    .run(
+      `UPDATE derivation SET rebuild_through = CASE WHEN rules = ? THEN rebuild_through ELSE max(through, coalesce(rebuild_through, 0)) END,
+         rules = ?, through = min(through, ?), late_seq = ? WHERE epoch_id = ?`,
+    )
+    .run(rules, rules, through, chainSeq, epochId)
   pulses.bump(cluster.id, 'workloads', `${epoch}:${through}`)
 }
 

@@ -1,4 +1,13 @@
-import { causeCodes, codeOf, insightCodes, outcomeCodes, podPhaseCodes, stepStatusCodes, wordOf } from '../../codes'
+import {
+  causeCodes,
+  codeOf,
+  healthCodes,
+  insightCodes,
+  outcomeCodes,
+  podPhaseCodes,
+  stepStatusCodes,
+  wordOf,
+} from '../../codes'
 import type { KeyName, RolloutFailure, StoredInsight } from '../../workloadStore'
 import { describeKey, keyColumns } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
@@ -26,6 +35,15 @@ export const insightsAt = (keyId: string, epochId: string) =>
     insightsOfText,
   )
 
+/** Steps before a retention cutoff cannot be derived again. Their health follows their status, in the order of its codes. */
+export const healthColumns = (labels: LabelReader) => ({
+  health: code(healthCodes)(
+    'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)',
+  ),
+  healthReason: labels.column('CASE WHEN s.health IS NULL THEN s.reason_id ELSE s.health_reason_id END'),
+  healthSinceMs: int('s.at_ms - coalesce(s.health_since, s.since)'),
+})
+
 /** A step `s`. Thousands are read at once, so the revision is read as text: bigint cells cost more than the query. */
 export const stepColumns = (labels: LabelReader, insights = noInsights) =>
   ofTable('s', {
@@ -35,6 +53,7 @@ export const stepColumns = (labels: LabelReader, insights = noInsights) =>
     sinceMs: int('s.at_ms - s.since'),
     status: code(stepStatusCodes),
     reason: labels.column('s.reason_id'),
+    ...healthColumns(labels),
     generation: int.orNull,
     observedGeneration: int.orNull('s.observed'),
     desired: int.orNull,

@@ -18,6 +18,7 @@ import { gathered } from '../engine/gathered'
 import type { Query, Statements } from '../engine/statements'
 import type { ValueReader } from '../values/valueReader'
 import {
+  healthColumns,
   insightsAt,
   keyNameColumns,
   ownedColumns,
@@ -43,6 +44,7 @@ export function createWorkloadReader(parts: {
   const keyName = keyNameColumns(labels)
   const keyById = statements.select(keyName).from('key AS k WHERE k.id = ?')
   const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
+  const laneStep = { ...laneColumns, ...healthColumns(labels) }
   const epochIds = new Map<string, number>()
 
   /** An epoch keeps its id. */
@@ -58,18 +60,26 @@ export function createWorkloadReader(parts: {
   function laneOf(
     kind: string,
     { keyId, namespace, name }: KeyName,
-    rows: readonly RowOf<typeof laneColumns>[],
+    rows: readonly RowOf<typeof laneStep>[],
   ): StatusLane {
     const steps: StatusStepRow[] = []
     const replicas: StatusLane['replicas'][number][] = []
     for (const row of rows) {
-      const { atMs, status } = row
+      const { atMs, status, health, healthReason, healthSinceMs } = row
       const exists = status !== 'gone' && status !== 'unrecorded'
       const [desired, available] = exists ? [row.desired, row.available] : [null, null]
       const last = replicas.at(-1)
       if (last?.desired !== desired || last.available !== available) replicas.push({ atMs, desired, available })
-      if (steps.at(-1)?.status === status) continue
-      steps.push({ atMs, sinceMs: atMs - row.since, status, reason: labels.textOf(row.reasonId) })
+      if (steps.at(-1)?.status === status && steps.at(-1)?.health === health) continue
+      steps.push({
+        atMs,
+        sinceMs: atMs - row.since,
+        status,
+        reason: labels.textOf(row.reasonId),
+        health,
+        healthReason,
+        healthSinceMs,
+      })
     }
     return { keyId, kind, namespace, name: name ?? '', steps, replicas }
   }
@@ -87,6 +97,13 @@ export function createWorkloadReader(parts: {
     async derivedThrough(cluster, epoch) {
       const select = statements.select(int64('through')).from('derivation WHERE epoch_id = ?')
       return select.get(epochIdOf(cluster, epoch)) ?? null
+    },
+
+    async isRebuilding(cluster, epoch) {
+      const select = statements
+        .select(int('1'))
+        .from('derivation WHERE epoch_id = ? AND (rules IS NULL OR through < rebuild_through)')
+      return select.get(epochIdOf(cluster, epoch)) !== undefined
     },
 
     async trackedAt(cluster, epoch, revision, role) {
@@ -171,7 +188,7 @@ export function createWorkloadReader(parts: {
         .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
            WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`)
         .all(epochId, codeOf(roleCodes, role), from)
-      const select = statements.select(laneColumns).from(`workload_step AS s WHERE ${stepsInForce} ORDER BY revision`)
+      const select = statements.select(laneStep).from(`workload_step AS s WHERE ${stepsInForce} ORDER BY revision`)
       const lanes: StatusLane[] = []
       for (let at = 0; at < workloads.length; at += lanesPerTurn) {
         if (at > 0) await new Promise(setImmediate)

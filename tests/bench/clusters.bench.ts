@@ -1,14 +1,13 @@
 /**
- * Forty clusters of three members over one PostgreSQL, watched by two etcdscopes: whether all stay recorded
- * while samples are rolled up, and how long the questions about all of them take.
- *
- *   npm run bench forty     some four minutes
+ * 200 clusters on one PostgreSQL, shared by two instances. It measures whether all stay recorded and evaluated, and how
+ * long queries over all of them take. Members are polled every 10 s and scraped every minute, so that two cores suffice.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as passed } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
+import postgres from 'postgres'
 import { openReader } from '../../lib/store'
 import { startEtcd } from '../support/etcdServer'
 import { createDatabase, startPostgres } from '../support/postgresServer'
@@ -17,18 +16,18 @@ import { readRecordedHistory } from '../support/recordedHistory'
 import { until } from '../support/until'
 import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
 
-const clusters = 40
-const seconds = 150
+const clusters = Number(process.env.BENCH_CLUSTERS ?? 200)
+const seconds = 90
 const questions = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
 const ends: (() => unknown)[] = []
 try {
-  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-forty-'))
+  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-clusters-'))
   ends.push(() => rm(folder, { recursive: true, force: true }))
   const server = await startPostgres()
   ends.push(server.dispose)
-  // One etcd under forty names: to etcdscope each is a cluster of its own.
-  const etcd = await startEtcd({ version: '3.5', members: 3 })
+  // One etcd under many names. etcdscope treats each as a separate cluster.
+  const etcd = await startEtcd({ version: '3.5', members: 1 })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
   ends.push(
     () => etcd.stop(),
@@ -39,7 +38,10 @@ try {
     ETCDSCOPE_CONFIG: path.join(folder, 'clusters.yaml'),
     ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64'),
   }
-  const listed = Array.from({ length: clusters }, (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ] }`)
+  const listed = Array.from(
+    { length: clusters },
+    (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ], intervals: { status: 10s, metrics: 60s } }`,
+  )
   await writeFile(env.ETCDSCOPE_CONFIG, `clusters:\n${listed.join('\n')}\n`)
   const first = await startProduct(env)
   ends.push(first.dispose)
@@ -84,6 +86,14 @@ try {
     longest('a change in all records', lags),
     ...questions.map((one, at) => longest(one, answers[at] ?? [])),
   ]
+  const sql = postgres(env.DATABASE_URL)
+  const shares =
+    await sql`SELECT count(*), min(evaluated_ms) AS oldest FROM alert_lease WHERE token IS NOT NULL GROUP BY owner`
+  await sql.end()
+  const ages = shares.map(
+    ({ count, oldest }) => `${count} clusters, last evaluated ${Math.round((Date.now() - oldest) / 1_000)} s ago`,
+  )
+  console.log(`      Alert processes: ${ages.join('; ')}`)
   console.log(`      etcdscope took ${share} % of a core and ${memory} MiB`)
   for (const line of [...first.output, ...second.output])
     if (/stalled|Warning| not /.test(line)) console.log(`      ${line}`)

@@ -1,0 +1,113 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { ask } from '@/app/_client/api'
+import { formatDuration, plural } from '@/app/_client/format'
+import { useRange } from '@/app/_client/range'
+import { Time } from '@/app/_ui/Figures'
+import { Panel } from '@/app/_ui/Panel'
+import { queryState } from '@/app/_ui/States'
+import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
+import { Verdict } from '@/app/_ui/Verdict'
+import type { ReleaseAnswer, ReleaseRevision } from '@/lib/contract'
+import { objectHref, workloadHref } from '@/lib/contract/plain'
+import { objectTitle } from '../../history/objectWords'
+import { authorOf, healthTone, isUnhealthy, outcomeWords, placeName } from '../workloadWords'
+import '../workloads.css'
+
+export function releaseTone(status: string | null): StatusTone {
+  if (status === null) return 'unknown'
+  return status === 'failed'
+    ? 'critical'
+    : status === 'deployed'
+      ? 'ok'
+      : status.startsWith('pending')
+        ? 'progress'
+        : 'info'
+}
+
+function explanation({ complete, outcome, workloads, changes, convergedMs }: ReleaseAnswer): string {
+  if (!complete) return 'This operation happened before it could be recorded, so its changes are unknown.'
+  const broken = workloads.find(({ item }) => isUnhealthy(item))?.item
+  if (broken) return `${broken.kind} ${broken.name} is ${broken.health}: ${broken.healthMessage ?? broken.healthReason}`
+  const made = `It made ${plural(changes.length, 'change')}.`
+  if (outcome === 'failed') return `${made} No workload explains the failure. Run "helm history" for Helm's own error.`
+  return convergedMs === null ? made : `${made} Its workloads converged after ${formatDuration(convergedMs)}.`
+}
+
+/** What one install, upgrade or rollback changed, and how its workloads did. */
+export function ReleaseDetail({ cluster, revision }: { cluster: string; revision: ReleaseRevision }) {
+  const { nowMs } = useRange()
+  const { namespace, name, version, fromRevision } = revision
+  const params = { namespace, name, version, revision: fromRevision }
+  const query = useQuery({
+    queryKey: ['changes', cluster, 'release', params],
+    queryFn: ({ signal }) => ask('release', { cluster, ...params }, signal),
+    meta: { everyMs: 2_000 },
+  })
+  const { data } = query
+  if (data === undefined)
+    return <div className="panel">{queryState(query, { failed: 'The release could not be loaded' })}</div>
+  const status = data.outcome ?? data.status
+  const isBroken = data.workloads.some(({ item }) => isUnhealthy(item))
+  return (
+    <>
+      <Verdict
+        tone={status === 'deployed' && isBroken ? 'warn' : releaseTone(status)}
+        sentence={`${placeName(data)}, revision ${version}: ${status ?? 'status unknown'}`}
+        reasons={explanation(data)}
+      />
+      {data.workloads.length > 0 && (
+        <Panel title="Workloads" note="before the next operation, or now" flush>
+          <ul className="note-list">
+            {data.workloads.map(({ item, rollout }) => (
+              <li key={item.key}>
+                <StatusMark tone={healthTone(item, nowMs)} />
+                <div>
+                  <b>
+                    <a className="link" href={workloadHref(cluster, item)}>
+                      {item.kind} {item.name}
+                    </a>
+                  </b>
+                  <small>{[item.health, item.healthMessage].filter(Boolean).join(': ')}</small>
+                  {rollout?.failures.slice(0, 3).map(({ object, reason, message }) => (
+                    <small key={`${object} ${reason}`}>{[object, reason, message].filter(Boolean).join(': ')}</small>
+                  ))}
+                </div>
+                {rollout !== null && (
+                  <span className="note-time">
+                    {outcomeWords[rollout.outcome].words}
+                    {rollout.convergedMs !== null && <small>in {formatDuration(rollout.convergedMs)}</small>}
+                  </span>
+                )}
+              </li>
+            ))}
+          </ul>
+        </Panel>
+      )}
+      {data.complete && (
+        <Panel title="Changes" note={`by ${authorOf(data)}${data.truncated ? ', only the first ones' : ''}`} flush>
+          <ul className="note-list">
+            {data.changes.length === 0 && <li className="note-none">Nothing changed in the cluster.</li>}
+            {data.changes.map((change) => (
+              <li key={`${change.revision} ${change.ordinal}`}>
+                <StatusMark tone="info" />
+                <div>
+                  <b>
+                    <a className="link" href={objectHref(cluster, change, { to: change.revision })}>
+                      {objectTitle(change)}
+                    </a>
+                  </b>
+                  <small>{change.summary}</small>
+                </div>
+                <span className="note-time">
+                  <Time value={change.at} nowMs={nowMs} />
+                </span>
+              </li>
+            ))}
+          </ul>
+        </Panel>
+      )}
+    </>
+  )
+}

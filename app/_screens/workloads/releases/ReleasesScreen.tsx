@@ -1,0 +1,116 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { ask } from '@/app/_client/api'
+import { keepAnswer } from '@/app/_client/keepAnswer'
+import { useUrlParam } from '@/app/_client/useUrlState'
+import { type Column, DataTable } from '@/app/_ui/DataTable'
+import { Time } from '@/app/_ui/Figures'
+import { Panel } from '@/app/_ui/Panel'
+import { SearchField } from '@/app/_ui/SearchField'
+import { queryState } from '@/app/_ui/States'
+import { Status } from '@/app/_ui/StatusMark'
+import type { ReleaseRevision } from '@/lib/contract'
+import { authorOf, placeName } from '../workloadWords'
+import { ReleaseDetail, releaseTone } from './ReleaseDetail'
+
+const idOf = (one: ReleaseRevision) => `${placeName(one)}/${one.version}/${one.fromRevision}`
+const statusOf = ({ status, outcome, deleted }: ReleaseRevision) =>
+  [...new Set([outcome === 'failed' ? outcome : null, status ?? 'unknown', deleted ? 'deleted' : null])]
+    .filter(Boolean)
+    .join(', ')
+
+const columns: readonly Column<ReleaseRevision>[] = [
+  {
+    id: 'release',
+    head: 'Release',
+    narrow: 'title',
+    width: 'minmax(160px, 2fr)',
+    cell: (one) => <b>{placeName(one)}</b>,
+    text: placeName,
+    sort: placeName,
+  },
+  {
+    id: 'version',
+    head: 'Revision',
+    width: '90px',
+    cell: (one) => one.version,
+    text: (one) => String(one.version),
+    sort: (one) => one.version,
+  },
+  {
+    id: 'status',
+    head: 'Status',
+    narrow: 'side',
+    width: 'minmax(140px, 1fr)',
+    cell: (one) => <Status tone={releaseTone(one.status)}>{statusOf(one)}</Status>,
+    text: statusOf,
+    sort: statusOf,
+  },
+  { id: 'author', head: 'Author', width: 'minmax(120px, 1.4fr)', cell: authorOf, text: authorOf, sort: authorOf },
+  {
+    id: 'started',
+    head: 'Started',
+    width: '170px',
+    cell: (one) => (one.complete ? <Time value={one.startedAt} /> : <span className="dim">not recorded</span>),
+    text: (one) => one.startedAt,
+    sort: (one) => one.startedAt,
+  },
+]
+
+/** The revisions of Helm releases, and what the selected one changed. */
+export function ReleasesScreen({ cluster }: { cluster: string }) {
+  const [selected, select] = useUrlParam('release')
+  const [search, setSearch] = useUrlParam('q')
+  const query = useQuery(
+    keepAnswer({
+      queryKey: ['changes', cluster, 'releases'],
+      queryFn: ({ signal }) => ask('releases', { cluster }, signal),
+      meta: { everyMs: 5_000 },
+    }),
+  )
+  const all = query.data?.items
+  const rows = useMemo(
+    () => (all ?? []).filter((one) => placeName(one).includes(search?.trim().toLowerCase() ?? '')),
+    [all, search],
+  )
+  const shown = rows.find((one) => idOf(one) === selected) ?? rows[0]
+  return (
+    <div className="stack">
+      {shown !== undefined && <ReleaseDetail key={idOf(shown)} cluster={cluster} revision={shown} />}
+      <Panel
+        title="Helm releases"
+        note={query.data?.truncated ? 'only the newest revisions' : undefined}
+        actions={
+          <SearchField
+            label="Search the releases"
+            placeholder="Namespace or name"
+            value={search ?? ''}
+            onChange={(text) => setSearch(text || null, 'replace')}
+          />
+        }
+        flush
+      >
+        {queryState(query, {
+          failed: 'The releases could not be loaded',
+          isEmpty: rows.length === 0,
+          empty: {
+            title: 'No Helm releases',
+            children: 'A release appears when Helm stores it in a Secret, which is the default.',
+          },
+        }) ?? (
+          <DataTable
+            id="releases"
+            label="Helm release revisions"
+            rows={rows}
+            columns={columns}
+            rowKey={idOf}
+            maxHeightPx={480}
+            onOpen={(one) => select(idOf(one))}
+          />
+        )}
+      </Panel>
+    </div>
+  )
+}

@@ -1,0 +1,66 @@
+'use client'
+
+import { useSharedSearch } from '@/app/_client/useUrlState'
+import { Time } from '@/app/_ui/Figures'
+import { Panel } from '@/app/_ui/Panel'
+import type { Change, WorkloadAnswer } from '@/lib/contract'
+import { objectHref, workloadHref } from '@/lib/contract/plain'
+import { GitopsRows } from '../../history/GitopsRows'
+import { authorOf, placeName } from '../workloadWords'
+
+/** When the current problem began, and the change or Node behind it. */
+export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer: WorkloadAnswer; endMs: number }) {
+  const shared = useSharedSearch()
+  const { cause, current } = answer
+  if (cause === null || current === null) return null
+  const { change, node } = cause
+  const link = (one: Change) => (
+    <>
+      <a className="link" href={objectHref(cluster, one, { to: one.revision }, shared)}>
+        {one.summary}
+      </a>
+      , by <b>{authorOf(one)}</b>, <Time value={one.at} nowMs={endMs} />
+    </>
+  )
+  return (
+    <Panel title="Cause">
+      <dl className="kv">
+        <dt>Since</dt>
+        <dd>
+          <Time value={current.healthSince} nowMs={endMs} />
+        </dd>
+        {node !== null && (
+          <>
+            <dt>Node</dt>
+            <dd>
+              <b>{node.name}</b> {node.problem === 'drained' ? 'was drained' : 'is not ready'}
+              {node.change !== null && <>: {link(node.change)}</>}
+            </dd>
+          </>
+        )}
+        {node !== null && node.workloads.length > 0 && (
+          <>
+            <dt>Also affected</dt>
+            <dd className="note-links">
+              {node.workloads.map((one) => (
+                <a key={one.key} className="link" href={workloadHref(cluster, one, shared)}>
+                  {placeName(one)}
+                </a>
+              ))}
+              {node.truncated && <span className="dim">and possibly more</span>}
+            </dd>
+          </>
+        )}
+        <dt>Last change</dt>
+        <dd>
+          {change === null ? (
+            <span className="mid">No change to its spec was recorded in the ten minutes before.</span>
+          ) : (
+            link(change)
+          )}
+        </dd>
+        {change !== null && <GitopsRows cluster={cluster} change={change} />}
+      </dl>
+    </Panel>
+  )
+}

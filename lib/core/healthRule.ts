@@ -1,0 +1,30 @@
+/** Health rules as the configuration file and the built-in table write them. */
+
+export const healthWords = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
+export type HealthWord = (typeof healthWords)[number]
+
+/** Exactly one of `field` and `condition` is set. */
+export interface HealthCheck {
+  /** A path such as `status.state`. */
+  readonly field?: string | undefined
+  /** The type of a condition. Its status is compared. */
+  readonly condition?: string | undefined
+  /** Compared as text, ignoring case. Without it, a field must exist and a condition must be True. */
+  readonly in?: readonly (string | number | boolean)[] | undefined
+  readonly health: HealthWord
+  readonly reason?: string | undefined
+}
+
+export interface HealthRule {
+  /** An API group. `*.example.com` matches its subgroups. */
+  readonly group: string
+  /** Absent for all kinds of the group. */
+  readonly kinds?: readonly string[] | undefined
+  /** The first check that matches decides. Otherwise the general conventions apply. */
+  readonly checks?: readonly HealthCheck[] | undefined
+  readonly ignoreConditions?: readonly string[] | undefined
+  /** The status omits ready and available replica counts of zero. */
+  readonly omitsZeroCounts?: boolean | undefined
+}
+
+export const needsAttention = (health: HealthWord): boolean => health === 'Progressing' || health === 'Degraded'

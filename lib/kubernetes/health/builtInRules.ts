@@ -1,0 +1,96 @@
+import type { HealthRule } from '../../core/healthRule'
+
+/** Where well-known operators differ from the general conventions. Each entry follows the operator's API reference. */
+export const builtInHealthRules: readonly HealthRule[] = [
+  {
+    group: 'argoproj.io',
+    kinds: ['Application'],
+    ignoreConditions: ['OrphanedResourceWarning', 'SharedResourceWarning', 'RepeatedResourceWarning'],
+    checks: [
+      { field: 'status.health.status', in: ['Missing'], health: 'Degraded', reason: 'ResourcesMissing' },
+      { field: 'status.operationState.phase', in: ['Running'], health: 'Progressing', reason: 'Syncing' },
+      { condition: 'ComparisonError', health: 'Degraded' },
+      { condition: 'InvalidSpecError', health: 'Degraded' },
+      { condition: 'SyncError', health: 'Degraded' },
+      { field: 'status.health.status', in: ['Degraded'], health: 'Degraded' },
+      { field: 'status.health.status', in: ['Suspended'], health: 'Suspended' },
+      { field: 'status.sync.status', in: ['OutOfSync'], health: 'Progressing' },
+    ],
+  },
+  {
+    group: 'argoproj.io',
+    kinds: ['Rollout'],
+    omitsZeroCounts: true,
+    // The controller sets these to False during every rollout.
+    ignoreConditions: ['Healthy', 'Completed'],
+    checks: [
+      { field: 'status.abort', in: [true], health: 'Degraded', reason: 'RolloutAborted' },
+      { field: 'status.pauseConditions', health: 'Suspended', reason: 'RolloutPaused' },
+    ],
+  },
+  {
+    group: '*.toolkit.fluxcd.io',
+    ignoreConditions: ['Remediated', 'Drifted'],
+    checks: [{ condition: 'Stalled', health: 'Degraded' }],
+  },
+  {
+    group: 'source.toolkit.fluxcd.io',
+    kinds: ['HelmRepository'],
+    checks: [{ field: 'spec.type', in: ['oci'], health: 'Healthy' }],
+  },
+  {
+    group: 'cert-manager.io',
+    kinds: ['Certificate', 'Issuer', 'ClusterIssuer'],
+    checks: [{ condition: 'Issuing', health: 'Progressing' }],
+  },
+  {
+    group: 'gateway.networking.k8s.io',
+    kinds: ['Gateway', 'GatewayClass', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute'],
+    checks: [
+      { condition: 'ResolvedRefs', in: ['False'], health: 'Degraded' },
+      { condition: 'Conflicted', health: 'Degraded' },
+    ],
+  },
+  {
+    group: 'kafka.strimzi.io',
+    kinds: ['Kafka', 'KafkaConnect', 'KafkaConnector', 'KafkaTopic', 'KafkaUser', 'KafkaBridge', 'KafkaMirrorMaker2'],
+    ignoreConditions: ['Warning'],
+    checks: [{ condition: 'ReconciliationPaused', health: 'Suspended' }],
+  },
+  {
+    group: 'postgresql.cnpg.io',
+    kinds: ['Cluster'],
+    checks: [
+      { condition: 'cnpg.io/hibernation', health: 'Suspended' },
+      { condition: 'ContinuousArchiving', in: ['False'], health: 'Degraded' },
+      {
+        field: 'status.phase',
+        in: ['Failing over', 'Switchover in progress', 'Setting up primary'],
+        health: 'Progressing',
+      },
+    ],
+  },
+  {
+    group: 'monitoring.coreos.com',
+    kinds: ['Prometheus', 'PrometheusAgent', 'Alertmanager', 'ThanosRuler'],
+    checks: [{ condition: 'Available', in: ['Degraded'], health: 'Degraded' }],
+  },
+  {
+    group: 'apps.kruise.io',
+    kinds: ['CloneSet', 'StatefulSet'],
+    omitsZeroCounts: true,
+    checks: [{ field: 'spec.updateStrategy.paused', in: [true], health: 'Suspended', reason: 'Paused' }],
+  },
+  {
+    group: 'keda.sh',
+    kinds: ['ScaledObject', 'ScaledJob'],
+    // An inactive scaler has no work to do.
+    ignoreConditions: ['Active'],
+    checks: [{ condition: 'Fallback', health: 'Degraded' }],
+  },
+  {
+    group: 'velero.io',
+    kinds: ['Backup', 'Restore', 'BackupStorageLocation', 'Schedule'],
+    checks: [{ field: 'status.phase', in: ['Enabled'], health: 'Healthy' }],
+  },
+]

@@ -1,0 +1,153 @@
+import type { HealthWord } from '../../core/healthRule'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { objectAt, objectsAt, textAt } from '../kinds/fields'
+import type { Figures } from '../kinds/kind'
+import { healthy, type Verdict, verdict } from './verdict'
+import { meaningOf } from './words'
+
+/** Reads the status of a custom resource by the conventions that most operators follow. */
+
+export interface StatusCondition {
+  readonly type: string
+  readonly status: string
+  readonly reason: string
+  readonly message: string
+  readonly observedGeneration: number | null
+}
+
+/** Argo Rollouts writes a generation as text. */
+export function generationOf(value: unknown): number | null {
+  if (typeof value === 'string') return /^\d{1,8}$/.test(value) ? Number(value) : null
+  return Number.isSafeInteger(value) ? Number(value) : null
+}
+
+/** Includes the conditions of list entries in the status, such as a route's parents. */
+export function statusConditions(status: JsonObject): StatusCondition[] {
+  const holders = [status, ...Object.keys(status).flatMap((name) => objectsAt(status, name))]
+  const all = holders.flatMap((holder) => objectsAt(holder, 'conditions'))
+  return all.map((one) => ({
+    type: textAt(one, 'type') ?? '',
+    // Argo CD's conditions have no status. They apply while they are listed.
+    status: String(one.status ?? 'True').replace(/^(true|false)$/, (word) => (word === 'true' ? 'True' : 'False')),
+    reason: textAt(one, 'reason') ?? '',
+    message: textAt(one, 'message') ?? '',
+    observedGeneration: generationOf(one.observedGeneration),
+  }))
+}
+
+/** These sum up the whole object. Most other conditions describe one part or step. */
+const summaryTypes = /^(Ready|Available|Healthy|Succeeded)$/i
+/** False means that the operator has refused or cannot apply the spec. */
+const requiredTypes = /^(Accepted|Programmed|Admitted|Synced|Synchronized|Reconciled|Established|Valid|Validated)$/i
+const transitionalReasons = /Not(Ready|Running|Available|Complete|Yet)|DoesNotExist|Unavailable$/
+
+function conditionHealth({ type, status, reason }: StatusCondition): HealthWord | null {
+  const ofReason = meaningOf(reason)
+  if (summaryTypes.test(type) || requiredTypes.test(type)) {
+    if (status === 'True') return 'Healthy'
+    if (ofReason === 'Suspended' || ofReason === 'Progressing') return ofReason
+    return status === 'False' ? 'Degraded' : ofReason === 'Degraded' ? 'Degraded' : 'Progressing'
+  }
+  const ofType = meaningOf(type)
+  if (status !== 'True')
+    return status === 'False' && ofReason === 'Degraded' && ofType !== 'Degraded' && !transitionalReasons.test(reason)
+      ? 'Degraded'
+      : null
+  // A Deployment keeps Progressing true after it has finished, and many operators copy that.
+  if (ofType === 'Progressing' && ofReason === 'Healthy') return null
+  if (ofType === 'Degraded' && ofReason === 'Progressing') return 'Progressing'
+  if (ofType === 'Healthy' && ofReason === 'Degraded') return 'Degraded'
+  return ofType
+}
+
+const isPendingStep = ({ type, status, reason }: StatusCondition) =>
+  status !== 'True' && meaningOf(reason) === 'Progressing' && meaningOf(type) !== 'Degraded'
+
+const phaseFields = /^(phase|state|status|health|\w+(Phase|State|Status))$/
+const errorFields = /^(error|failure)(Message|Reason|Description)?$/
+
+/** Whether the status has a field in which operators state a phase, whatever its value. */
+export const hasPhase = (status: JsonObject): boolean => ['phase', 'state'].some((name) => status[name] != null)
+
+function phasesOf(status: JsonObject): Verdict[] {
+  const message = textAt(status, 'message') ?? textAt(status, 'reason')
+  return Object.entries(status).flatMap(([name, value]) => {
+    if (name === 'ready' && typeof value === 'boolean')
+      return verdict(value ? 'Healthy' : 'Progressing', ['NotReady'], message)
+    if (errorFields.test(name) && typeof value === 'string' && value !== '')
+      return verdict('Degraded', [value, 'Error'], value)
+    const word = !isJsonObject(value)
+      ? value
+      : phaseFields.test(name)
+        ? (value.status ?? value.state ?? value.phase)
+        : value.health
+    if (typeof word !== 'string' || name.startsWith('desired') || !(phaseFields.test(name) || isJsonObject(value)))
+      return []
+    const health = /warn/i.test(word) ? 'Degraded' : meaningOf(word)
+    const own = isJsonObject(value) ? textAt(value, 'message') : null
+    return health === null ? [] : verdict(health, [word], own ?? message ?? `The status is "${word.slice(0, 200)}".`)
+  })
+}
+
+/** Some operators report one status for each controller or component. */
+function nestedPhases(parent: JsonObject, depth = 2): Verdict[] {
+  const children = depth === 0 ? [] : Object.values(parent).filter(isJsonObject)
+  return children.flatMap((child) => (hasPhase(child) ? phasesOf(child) : nestedPhases(child, depth - 1)))
+}
+
+export function countHealth({ desired, current, updated, ready, available }: Figures): Verdict | null {
+  const serving = available ?? ready
+  if (desired === null) return null
+  if (serving !== null && serving < desired)
+    return verdict('Progressing', ['LessAvailable'], `${serving} of ${desired} replicas are available.`)
+  if (current !== null && current !== desired)
+    return verdict('Progressing', ['Scaling'], `${current} replicas exist, and ${desired} are desired.`)
+  if (updated !== null && updated < desired)
+    return verdict('Progressing', ['LessUpdated'], `${updated} of ${desired} replicas are updated.`)
+  return serving === null ? null : healthy
+}
+
+/** Null if the status follows no known convention. */
+export function conventionalHealth(
+  object: JsonObject,
+  conditions: readonly StatusCondition[],
+  figures: Figures,
+): Verdict | null {
+  const status = objectAt(object, 'status')
+  const read = conditions.flatMap((one) => {
+    const health = conditionHealth(one)
+    return health === null ? [] : { ...verdict(health, [one.reason, one.type], one.message), condition: one }
+  })
+  const stated = phasesOf(status)
+  const phases = stated.length + conditions.length > 0 ? stated : nestedPhases(status)
+  const counts = countHealth(figures)
+  const isReady = read.some(({ health, condition }) => health === 'Healthy' && summaryTypes.test(condition.type))
+  const isWorking =
+    phases.some(({ health }) => health === 'Progressing') ||
+    read.some(({ health, condition }) => health === 'Progressing' && condition.status === 'True') ||
+    conditions.some(isPendingStep)
+
+  const signals = read.flatMap(({ condition, ...one }): Verdict | [] => {
+    const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
+    if (one.health !== 'Degraded' || condition.status === 'True') return one
+    if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
+    // An operator that is still working is not ready either. Only a failure in the reason counts then.
+    const hasFailed = meaningOf(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
+    const isPaused = phases.some(({ health }) => health === 'Suspended')
+    if (!hasFailed && isPaused) return []
+    return !hasFailed && isWorking ? { ...one, health: 'Progressing' } : one
+  })
+  const all = [...signals, ...phases, ...(counts === null ? [] : [counts])]
+  const first = (health: HealthWord) => all.find((one) => one.health === health)
+  const problem = first('Degraded') ?? first('Suspended') ?? first('Progressing')
+  if (problem !== undefined) return problem
+  // One step that has succeeded does not show that the others have.
+  const waiting = conditions.find(
+    (one) => isPendingStep(one) || (one.status !== 'True' && meaningOf(one.type) === 'Healthy'),
+  )
+  if (waiting !== undefined && !isReady && (phases.length === 0 || isPendingStep(waiting)))
+    return verdict('Progressing', [waiting.reason, waiting.type], waiting.message)
+  if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0)
+    return verdict('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
+  return first('Healthy') ?? null
+}

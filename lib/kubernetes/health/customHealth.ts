@@ -1,0 +1,114 @@
+import type { HealthCheck, HealthRule } from '../../core/healthRule'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { daemonFigures } from '../kinds/daemonSet'
+import { integerAt, objectAt, textAt } from '../kinds/fields'
+import { groupOf, metadataOf } from '../kinds/identity'
+import type { Figures } from '../kinds/kind'
+import { builtInHealthRules } from './builtInRules'
+import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
+import { type Verdict, verdict } from './verdict'
+
+/** The health of a custom resource: the user's rules, then the built-in rules, then the general conventions. */
+
+export const noStatus = 'NoStatus'
+
+export function rulesFor(object: JsonObject, own: readonly HealthRule[]): HealthRule[] {
+  const [group, kind] = [groupOf(object.apiVersion), textAt(object, 'kind') ?? '']
+  return [...own, ...builtInHealthRules].filter(
+    (rule) =>
+      (rule.group.startsWith('*.') ? group.endsWith(rule.group.slice(1)) : rule.group === group) &&
+      (rule.kinds?.includes(kind) ?? true),
+  )
+}
+
+export function customFigures(object: JsonObject, rules: readonly HealthRule[]): Figures {
+  const [spec, status] = [objectAt(object, 'spec'), objectAt(object, 'status')]
+  const zero = rules.some((rule) => rule.omitsZeroCounts) ? 0 : null
+  if (integerAt(status, 'desiredNumberScheduled') !== null) return daemonFigures(status)
+  return {
+    desired: integerAt(spec, 'replicas'),
+    current: integerAt(status, 'replicas'),
+    updated: integerAt(status, 'updatedReplicas'),
+    ready: integerAt(status, 'readyReplicas') ?? (integerAt(status, 'availableReplicas') === null ? zero : null),
+    available: integerAt(status, 'availableReplicas') ?? zero,
+  }
+}
+
+/** `rules` come from {@link rulesFor}. */
+export function customHealth(object: JsonObject, rules: readonly HealthRule[]): Verdict {
+  const [metadata, spec, status] = [metadataOf(object), objectAt(object, 'spec'), objectAt(object, 'status')]
+  if (metadata.deletionTimestamp) return verdict('Progressing', ['Terminating'], 'The object is being deleted.')
+  // A suspended controller does not observe new generations.
+  const pause = ['suspend', 'suspended', 'paused'].find((name) => spec[name] === true)
+  if (pause !== undefined) return verdict('Suspended', ['Suspended'], `spec.${pause} is true.`)
+
+  const ignored = rules.flatMap((rule) => rule.ignoreConditions ?? [])
+  const conditions = statusConditions(status).filter(({ type }) => !ignored.includes(type))
+  const generation = integerAt(metadata, 'generation')
+  // A condition that has not changed can keep an old generation, so the newest one counts.
+  const observed = Math.max(
+    0,
+    generationOf(status.observedGeneration) ?? 0,
+    ...conditions.map((one) => one.observedGeneration ?? 0),
+  )
+  const lag =
+    generation !== null && observed > 0 && observed < generation
+      ? verdict(
+          'Progressing',
+          ['LatestGenerationNotObserved'],
+          `The status describes generation ${observed}, but the object is at generation ${generation}.`,
+        )
+      : null
+
+  const checked = rules
+    .flatMap((rule) => rule.checks ?? [])
+    .flatMap((check) => applied(check, object, conditions) ?? [])
+  const figures = customFigures(object, rules)
+  const found =
+    checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...figures, updated: null } : figures)
+  // Some controllers never update the generation while they fail.
+  if (lag !== null)
+    return found?.health === 'Degraded' && found.message
+      ? { ...lag, message: `${lag.message} It reported: ${found.message}` }
+      : lag
+  if (found !== null) return found
+  const hasStatus = Object.keys(status).some((name) => name !== 'observedGeneration' && name !== 'replicas')
+  if (hasStatus)
+    return verdict(
+      'Unknown',
+      ['UnrecognizedStatus'],
+      'The status follows no known convention. Add a health rule for this kind.',
+    )
+  const expectsStatus = rules.some((rule) => rule.kinds !== undefined)
+  return verdict(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
+}
+
+/** A partition keeps some replicas on the old version on purpose. */
+function isPartitioned(spec: JsonObject): boolean {
+  const strategy = objectAt(spec, 'updateStrategy')
+  return Boolean(strategy.partition ?? objectAt(strategy, 'rollingUpdate').partition)
+}
+
+function applied(check: HealthCheck, object: JsonObject, conditions: readonly StatusCondition[]): Verdict | null {
+  const isWanted = (value: unknown, wanted = check.in) =>
+    wanted?.some((one) => String(one).toLowerCase() === String(value).toLowerCase())
+  if (check.field === undefined) {
+    const found = conditions.find(
+      ({ type, status }) => type === check.condition && isWanted(status, check.in ?? ['True']),
+    )
+    return found === undefined ? null : verdict(check.health, [check.reason, found.reason, found.type], found.message)
+  }
+  const path = check.field.replace(/^\./, '').split('.')
+  const valueAt = (names: readonly string[]) =>
+    names.reduce<unknown>(
+      (parent, name) => (isJsonObject(parent) && Object.hasOwn(parent, name) ? parent[name] : undefined),
+      object,
+    )
+  const value = valueAt(path)
+  if (value == null || (Array.isArray(value) && value.length === 0) || isWanted(value) === false) return null
+  const message = [valueAt([...path.slice(0, -1), 'message']), valueAt(['status', 'message'])].find(
+    (one) => typeof one === 'string',
+  )
+  const stated = typeof value === 'object' ? null : `${path.join('.')} is ${String(value).slice(0, 200)}.`
+  return verdict(check.health, [check.reason, typeof value === 'string' ? value : null], message ?? stated)
+}

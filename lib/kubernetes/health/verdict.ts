@@ -1,0 +1,34 @@
+import type { InsightKind } from '../../contract'
+import type { HealthWord } from '../../core/healthRule'
+
+export interface Verdict {
+  readonly health: HealthWord
+  /** One word, because each distinct reason is stored. Null if the object is healthy. */
+  readonly reason: string | null
+  readonly message: string | null
+}
+
+export const healthy: Verdict = { health: 'Healthy', reason: null, message: null }
+
+/** Uses the first of `reasons` that is a single word. */
+export function verdict(
+  health: HealthWord,
+  reasons: readonly (string | null | undefined)[],
+  message: string | null = null,
+): Verdict {
+  if (health === 'Healthy') return healthy
+  return {
+    health,
+    reason: reasons.find((word) => /^[\w./-]{1,80}$/.test(word ?? '')) ?? health,
+    message: message || null,
+  }
+}
+
+/** Findings about Pods that do not go away by waiting. The first one that applies is the reason. */
+export const degradingInsights: readonly InsightKind[] = [
+  'PodsRefused',
+  'NodeNotReady',
+  'PodsImage',
+  'PodsCrashing',
+  'PodsUnschedulable',
+]

@@ -1,0 +1,13 @@
+import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
+import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import type { ChangeRow, ClusterRef } from '../../store/store'
+import type { Scope } from '../common/scope'
+import { recordedObject } from '../restore/recordedObject'
+
+/** The labels and annotations of the object that a change wrote or deleted. Those of a Secret come from its fingerprint. */
+export async function changedMetadata({ reader }: Scope, cluster: ClusterRef, { op, epoch, key, revision }: ChangeRow) {
+  const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
+  const secret = row?.fingerprint ? readFingerprint(row.fingerprint).secret : null
+  const metadata = metadataOf((row && recordedObject(row)) ?? { metadata: { ...secret?.metadata } })
+  return { labels: labelsIn(metadata, 'labels'), annotations: labelsIn(metadata, 'annotations') }
+}

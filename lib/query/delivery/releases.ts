@@ -1,0 +1,65 @@
+import type { AnswerOf, InputOf, ReleaseRevision } from '../../contract'
+import { readFingerprint } from '../../kubernetes/redact/fingerprint'
+import type { ChangeRow, ClusterRow } from '../../store/store'
+import { authorsOf } from '../audit/auditItem'
+import { timeOf } from '../common/instant'
+import { clusterOf, type Scope } from '../common/scope'
+
+/** Helm keeps one Secret for each revision of a release. Its name and labels say enough, so the payload is never stored. */
+
+export const releasePrefix = 'sh.helm.release.v1.'
+const maxWrites = 5_000
+
+export async function releases(scope: Scope, input: InputOf<'releases'>): Promise<AnswerOf<'releases'>> {
+  return releaseRevisions(scope, await clusterOf(scope, input.cluster))
+}
+
+export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?: { namespace: string; name: string }) {
+  const filter = {
+    resources: ['secrets'],
+    text: `${releasePrefix}${only?.name ?? ''}`,
+    ...(only && { namespaces: [only.namespace] }),
+  }
+  const rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: maxWrites, after: null })
+  // A reinstall uses the same Secret names again.
+  const lives: ChangeRow[][] = []
+  const open = new Map<string, ChangeRow[]>()
+  for (const row of rows.toReversed()) {
+    const id = `${row.epoch} ${row.namespace} ${row.name}`
+    const known = row.op === 'create' ? undefined : open.get(id)
+    const writes = known ?? []
+    if (known === undefined) lives.push(writes)
+    writes.push(row)
+    open.set(id, writes)
+  }
+  const byOf = await authorsOf(
+    scope,
+    cluster,
+    lives.flatMap((writes) => writes.slice(0, 1)),
+  )
+  const items = lives.flatMap((writes): ReleaseRevision | [] => {
+    const [first] = writes
+    const [, name, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(first?.name ?? '') ?? []
+    if (first === undefined || name === undefined || (only !== undefined && name !== only.name)) return []
+    const ended = writes.find((row) => !statusOf(row)?.startsWith('pending'))
+    // Versions before format 6 have no labels, so the end of their operation is unknown.
+    const complete = first.op === 'create' && first.origin === 'watch' && statusOf(first) !== null
+    const outcome = ended === undefined ? null : statusOf(ended)
+    return {
+      ...{ namespace: first.namespace ?? '', name, version: Number(version), epoch: first.epoch, complete },
+      status: writes.map(statusOf).findLast((status) => status !== null) ?? null,
+      outcome: outcome === 'superseded' && !complete ? null : outcome,
+      fromRevision: String(first.revision),
+      toRevision: ended === undefined ? null : String(ended.revision),
+      startedAt: timeOf(first.atMs),
+      endedAt: ended === undefined ? null : timeOf(ended.atMs),
+      deleted: writes.at(-1)?.op === 'delete',
+      manager: complete ? first.manager : null,
+      by: complete ? byOf(first) : undefined,
+    }
+  })
+  return { items: items.reverse(), truncated: rows.length === maxWrites }
+}
+
+const statusOf = ({ op, fingerprint }: ChangeRow): string | null =>
+  (op !== 'delete' && fingerprint && readFingerprint(fingerprint).secret?.metadata.labels?.status) || null

@@ -1,0 +1,89 @@
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { conditionsOf, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
+import { type Labels, timeAt } from '../../kubernetes/kinds/identity'
+
+/** How Argo CD and Flux mark the objects that they manage, and how they report a sync. */
+
+export interface Source {
+  readonly tool: 'Argo CD' | 'Flux'
+  readonly kind: string
+  readonly resource: string
+  readonly namespace: string | null
+  readonly name: string
+  /** Helm sets the same label, so the Application must exist. */
+  readonly isGuessed?: boolean
+}
+
+export const toolManagers = { 'Argo CD': /^argocd-/, Flux: /^(kustomize|helm)-controller$/ }
+
+export function sourceOf(labels: Labels, annotations: Labels): Source | null {
+  for (const [kind, group] of [
+    ['HelmRelease', 'helm'],
+    ['Kustomization', 'kustomize'],
+  ] as const) {
+    const [name, namespace = null] = ['name', 'namespace'].map((part) => labels[`${group}.toolkit.fluxcd.io/${part}`])
+    if (name)
+      return { tool: 'Flux', kind, resource: `${kind.toLowerCase()}s.${group}.toolkit.fluxcd.io`, namespace, name }
+  }
+  const tracked = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ?? labels['argocd.argoproj.io/instance']
+  // An Application outside Argo CD's own namespace is written as namespace_name.
+  const [name, namespace = null] = (tracked ?? labels['app.kubernetes.io/instance'] ?? '').split('_').reverse()
+  if (!name) return null
+  return {
+    tool: 'Argo CD',
+    kind: 'Application',
+    resource: 'applications.argoproj.io',
+    namespace,
+    name,
+    isGuessed: tracked === undefined,
+  }
+}
+
+export interface Sync {
+  readonly commit: string
+  /** Argo CD names the repository. Flux refers to a GitRepository. */
+  readonly repository: string | null
+}
+
+/** Argo CD's times are whole seconds, from another clock. */
+const toleranceMs = 2_000
+
+/** `isLater`: this version of the source was written after the change. Null if it reports no sync at that time. */
+export function syncAt({ tool }: Source, object: JsonObject, atMs: number, isLater: boolean): Sync | null {
+  const status = objectAt(object, 'status')
+  if (tool === 'Flux') {
+    const isRunning = conditionsOf(object)?.some((one) => one.type === 'Reconciling' && one.status === 'True') ?? false
+    // The version that ends a reconciliation is the first to report it if it was short.
+    const revision = isRunning !== isLater ? textAt(status, 'lastAttemptedRevision') : null
+    return revision === null
+      ? null
+      : { commit: revision.replace(/^.*(sha\d+:|\/)(?=[0-9a-f]{7,}$)/, ''), repository: null }
+  }
+  const operation = objectAt(status, 'operationState')
+  const [startedMs, finishedMs] = [timeAt(operation, 'startedAt'), timeAt(operation, 'finishedAt')]
+  if (
+    startedMs === null ||
+    startedMs > atMs + toleranceMs ||
+    (finishedMs !== null && (!isLater || finishedMs < atMs - toleranceMs))
+  )
+    return null
+  const [result, wanted, spec] = [
+    objectAt(operation, 'syncResult'),
+    objectAt(objectAt(operation, 'operation'), 'sync'),
+    objectAt(object, 'spec'),
+  ]
+  const [commit] = [result, wanted].flatMap((one) => one.revision || one.revisions || [])
+  const [source] = [...objectsAt(spec, 'sources'), objectAt(spec, 'source')]
+  return typeof commit === 'string' ? { commit, repository: textAt(source ?? {}, 'repoURL') } : null
+}
+
+/** The commit's page on GitHub, GitLab, Gitea or Bitbucket. Credentials in the repository's URL are left out. */
+export function commitUrl(repository: string | null, commit: string): string | null {
+  const [, web, ssh, path] =
+    /^(?:https?:\/\/(?:[^/@]*@)?([\w.:-]+)\/|(?:ssh:\/\/)?[\w.-]+@([\w.-]+)(?::\d+\/|[:/]))([\w./~-]+?)(?:\.git)?\/?$/.exec(
+      repository ?? '',
+    ) ?? []
+  const host = web ?? ssh
+  if (host === undefined || !/^[0-9a-f]{7,64}$/.test(commit)) return null
+  return `${repository?.startsWith('http:') ? 'http' : 'https'}://${host}/${path}/${host === 'bitbucket.org' ? 'commits' : 'commit'}/${commit}`
+}

@@ -1,0 +1,96 @@
+import type { Change, WorkloadCause } from '../../contract'
+import { needsAttention } from '../../core/healthRule'
+import { objectAt } from '../../kubernetes/kinds/fields'
+import type { ChangeRow, ClusterRow } from '../../store/store'
+import type { TrackedRow } from '../../store/workloadStore'
+import { authorsOf } from '../audit/auditItem'
+import { changeItem } from '../common/changeItem'
+import type { Scope } from '../common/scope'
+import { recordedObject } from '../restore/recordedObject'
+import { belongingsOf } from './belongings'
+import { identityOf } from './items'
+import type { Span } from './span'
+
+/** What started a workload's current problem: a change to the workload, or a Node that failed or was drained. */
+
+/** Kubernetes' default progress deadline. An earlier change is not named as the cause. */
+const lookBackMs = 600_000
+/** An eviction and the change of status that it causes are this close. */
+const evictionMs = 120_000
+const maxWorkloads = 50
+const maxNodes = 10
+const newest = { order: 'desc', after: null } as const
+
+export async function causeOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  span: Span,
+  workload: TrackedRow,
+): Promise<WorkloadCause | null> {
+  const { health, healthSinceMs } = workload.step
+  if (!needsAttention(health)) return null
+  const { reader } = scope
+  const { epoch } = span
+  const fromMs = healthSinceMs - lookBackMs
+  const around = { ...span, fromMs, from: (await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n }
+
+  async function withAuthor(row: ChangeRow | undefined): Promise<Change | null> {
+    return row === undefined ? null : changeItem(row, undefined, (await authorsOf(scope, cluster, [row]))(row))
+  }
+
+  /** The Nodes of the Pods that exist now or were deleted when the problem began. */
+  async function nodesOf({ keyId, step }: TrackedRow) {
+    const { pods } = await belongingsOf(scope, cluster, around, keyId)
+    const names = (some: typeof pods) => new Set(some.flatMap(({ node }) => node ?? []))
+    const left = pods.filter(({ toMs }) => toMs !== null && Math.abs(toMs - step.healthSinceMs) <= evictionMs)
+    return { left: names(left), all: names([...left, ...pods.filter(({ toMs }) => toMs === null)]) }
+  }
+
+  async function cordonOf(key: Uint8Array): Promise<ChangeRow | undefined> {
+    const filter = { key, epoch, significances: ['spec'] as const, fromMs, toMs: healthSinceMs }
+    const isCordoned = async (revision: bigint) => {
+      const row = await reader.valueAt(cluster, epoch, key, revision)
+      return objectAt((row && recordedObject(row)) ?? {}, 'spec').unschedulable === true
+    }
+    for (const row of await reader.changes(cluster, filter, { ...newest, limit: 5 })) {
+      if ((await isCordoned(row.revision)) && !(await isCordoned(row.revision - 1n))) return row
+    }
+    return undefined
+  }
+
+  async function nodeCause(): Promise<WorkloadCause['node']> {
+    const { left, all } = await nodesOf(workload)
+    if (all.size === 0) return null
+    const nodes = (await reader.trackedAt(cluster, epoch, span.to, 'node')).filter(({ name }) => all.has(name ?? ''))
+    const failed = nodes.find(({ step }) => step.status === 'InProgress')
+    const cordons = failed
+      ? []
+      : await Promise.all(
+          nodes
+            .filter(({ name }) => left.has(name ?? ''))
+            .slice(0, maxNodes)
+            .map(({ key }) => cordonOf(key)),
+        )
+    const cordon = cordons.find((row) => row !== undefined)
+    const name = (failed ?? cordon)?.name
+    if (name == null) return null
+    const unhealthy = (await reader.trackedAt(cluster, epoch, span.to, 'workload')).filter(
+      ({ keyId, step }) => keyId !== workload.keyId && needsAttention(step.health) && step.healthSinceMs >= fromMs,
+    )
+    const workloads = []
+    for (const other of unhealthy.slice(0, maxWorkloads))
+      if ((await nodesOf(other)).all.has(name)) workloads.push(identityOf(other))
+    return {
+      name,
+      problem: failed ? 'notReady' : 'drained',
+      change: await withAuthor(cordon),
+      workloads,
+      truncated: unhealthy.length > maxWorkloads,
+    }
+  }
+
+  const edits = { key: workload.key, epoch, significances: ['spec'] as const, fromMs, toMs: healthSinceMs }
+  const [edit] = await reader.changes(cluster, edits, { ...newest, limit: 1 })
+  // A version that was only found in a snapshot has no known time.
+  return { change: await withAuthor(edit?.origin === 'watch' ? edit : undefined), node: await nodeCause() }
+}

@@ -1,0 +1,44 @@
+import { countHealth } from '../kubernetes/health/conventions'
+import { noStatus } from '../kubernetes/health/customHealth'
+import { degradingInsights, healthy, type Verdict, verdict } from '../kubernetes/health/verdict'
+import type { Figures } from '../kubernetes/kinds/kind'
+import type { StoredInsight } from '../store'
+import { type Entry, podsUnder, type WorkloadModel } from './model'
+
+/** Combines what an object reports with its Pods and its CustomResourceDefinition. */
+
+/** Fills in the counts that the scale subresource of a custom resource points to. */
+export function figuresOf({ resource, facts: { figures, integers } }: Entry, model: WorkloadModel): Figures | null {
+  const scale = integers && model.scaleOf(resource)
+  if (!scale || figures === null) return figures
+  return {
+    ...figures,
+    desired: integers[scale.desiredPath] ?? figures.desired,
+    current: integers[scale.currentPath] ?? figures.current,
+  }
+}
+
+export function healthOf(entry: Entry, figures: Figures | null, insights: readonly StoredInsight[]): Verdict {
+  const { health: own, integers, cron, job } = entry.facts
+  if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
+  if (cron !== null)
+    return insights.some(({ kind }) => kind === 'CronJobFailing') ? verdict('Degraded', ['CronJobFailing']) : own
+
+  const isCustom = integers !== null
+  const counts =
+    isCustom && own.health !== 'Progressing' && figures !== null ? countHealth({ ...figures, updated: null }) : null
+  const stated = counts?.health === 'Progressing' ? counts : own
+  // An operator that counts no replicas can be wrong about its Pods. So can a running Job.
+  const trustsStatus =
+    stated.health === 'Healthy' &&
+    job?.outcome !== 'running' &&
+    (!isCustom || (figures?.available ?? figures?.ready) != null)
+  const failure = trustsStatus ? undefined : degradingInsights.find((kind) => insights.some((one) => one.kind === kind))
+  if (failure !== undefined) return verdict('Degraded', [failure])
+
+  if (stated.health !== 'Unknown' || stated.reason !== noStatus) return stated
+  const phases = [...podsUnder(entry)].map((pod) => pod.facts.pod?.state.phase).filter((phase) => phase !== 'succeeded')
+  if (phases.length === 0) return stated
+  const ready = phases.filter((phase) => phase === 'ready').length
+  return ready >= (figures?.desired ?? phases.length) ? healthy : verdict('Progressing', ['PodsNotReady'])
+}

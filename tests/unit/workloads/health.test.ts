@@ -1,0 +1,424 @@
+import { readFileSync } from 'node:fs'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
+import { endpoints } from '@/lib/contract'
+import { systemClock } from '@/lib/core/clock'
+import { factsOf } from '@/lib/kubernetes/kinds/facts'
+import { gitops } from '@/lib/query/delivery/gitops'
+import { release } from '@/lib/query/delivery/release'
+import { releases } from '@/lib/query/delivery/releases'
+import { commitUrl } from '@/lib/query/delivery/syncs'
+import { workload } from '@/lib/query/workloads/detail'
+import { workloads } from '@/lib/query/workloads/list'
+import { createDeriver } from '@/lib/workloads/deriver'
+import { openTables } from '../../support/recordTables'
+import { testRecord } from '../store/recordFixture'
+import { change, deployment, isoOf, pod, replicaSet, running, timeOf } from './madeObjects'
+
+const resourceOf = ({ apiVersion, kind }) =>
+  `${kind.toLowerCase()}s${apiVersion.includes('.') ? `.${apiVersion.split('/')[0]}` : ''}`
+const object = (apiVersion: string, kind: string, parts: object, metadata: object = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name: 'x', namespace: 'shop', uid: `uid-${kind}`, generation: 1, ...metadata },
+  ...parts,
+})
+const conditions = (...all: string[]) => ({
+  conditions: all.map((text) => text.split(' ')).map(([type, status, reason]) => ({ type, status, reason })),
+})
+const put = (revision: number, made, more = {}) => change(revision, resourceOf(made), made, made.metadata.name, more)
+
+async function recorded(changes, healthRules = []) {
+  const record = await testRecord()
+  const { cluster, writer, reader, ownership } = record
+  const signal = new AbortController().signal
+  const derive = (rules = healthRules, through = writer) =>
+    createDeriver({
+      cluster,
+      writer: through,
+      ownership: () => ownership,
+      clock: systemClock,
+      signal,
+      log: () => {},
+      healthRules: rules,
+    }).catchUp()
+  await record.append(changes)
+  await derive()
+  const last = Number(changes.at(-1).revision)
+  const scope = { reader, nowMs: timeOf(last), version: 'test' }
+  const list = async () =>
+    (await workloads(scope, { cluster: 'prod', ...endpoints.workloads.query.parse({ at: String(last) }) })).items
+  const detail = (kind: string, name: string) =>
+    workload(scope, { cluster: 'prod', kind, namespace: 'shop', name, to: isoOf(last) })
+  const alerting = async () => {
+    const nowMs = timeOf(last + 1_000)
+    const read = await workloadUnconvergedSeconds.read(reader, cluster, {
+      fromMs: nowMs,
+      toMs: nowMs,
+      windowMs: 0,
+      isNow: true,
+    })
+    return read({ nowMs })
+  }
+  return { ...record, scope, list, detail, alerting, derive }
+}
+
+describe('the health of one object', () => {
+  const widget = (status: object, spec = {}) => object('example.com/v1', 'Widget', { spec, status })
+  // The statuses of named operators follow their API references.
+  it.each([
+    ['Healthy', null, widget(conditions('Ready True'))],
+    ['Degraded', 'NoQuorum', widget(conditions('Ready False NoQuorum'))],
+    ['Progressing', 'Provisioning', widget(conditions('Ready False Provisioning'))],
+    ['Degraded', 'DiskFull', widget(conditions('Available True', 'Degraded True DiskFull'))],
+    ['Healthy', null, widget(conditions('Available True', 'Degraded False AsExpected', 'Progressing False'))],
+    ['Healthy', null, widget(conditions('Available True', 'Progressing True NewReplicaSetAvailable'))],
+    ['Progressing', 'Upgrading', widget({ phase: 'Upgrading' })],
+    ['Degraded', 'NotReady', widget({ state: 'NotReady' })],
+    ['Unknown', 'UnrecognizedStatus', widget({ phase: 'Purple' })],
+    ['Unknown', 'UnrecognizedStatus', widget({ observedGeneration: 1, color: 'blue' })],
+    ['Progressing', 'LessAvailable', widget({ readyReplicas: 1 }, { replicas: 3 })],
+    ['Suspended', 'Suspended', widget(conditions('Ready True'), { suspend: true })],
+    [
+      'Progressing',
+      'OutOfSync',
+      object('argoproj.io/v1alpha1', 'Application', {
+        status: { health: { status: 'Healthy' }, sync: { status: 'OutOfSync' } },
+      }),
+    ],
+    [
+      'Healthy',
+      null,
+      object('argoproj.io/v1alpha1', 'Application', {
+        status: {
+          health: { status: 'Healthy' },
+          sync: { status: 'Synced' },
+          conditions: [{ type: 'OrphanedResourceWarning' }],
+        },
+      }),
+    ],
+    [
+      'Degraded',
+      'ComparisonError',
+      object('argoproj.io/v1alpha1', 'Application', {
+        status: { health: { status: 'Healthy' }, conditions: [{ type: 'ComparisonError' }] },
+      }),
+    ],
+    [
+      'Suspended',
+      'RolloutPaused',
+      object('argoproj.io/v1alpha1', 'Rollout', {
+        status: { phase: 'Paused', pauseConditions: [{ reason: 'CanaryPauseStep' }] },
+      }),
+    ],
+    [
+      'Degraded',
+      'RetriesExceeded',
+      object('helm.toolkit.fluxcd.io/v2', 'HelmRelease', {
+        status: conditions('Stalled True RetriesExceeded', 'Ready False UpgradeFailed'),
+      }),
+    ],
+    [
+      'Progressing',
+      'Renewing',
+      object('cert-manager.io/v1', 'Certificate', { status: conditions('Ready True', 'Issuing True Renewing') }),
+    ],
+    [
+      'Degraded',
+      'AddressNotAssigned',
+      object('gateway.networking.k8s.io/v1', 'Gateway', {
+        status: conditions('Accepted True', 'Programmed False AddressNotAssigned'),
+      }),
+    ],
+    ['Progressing', 'NoStatus', object('kafka.strimzi.io/v1beta2', 'Kafka', {})],
+    [
+      'Degraded',
+      'ContinuousArchivingFailing',
+      object('postgresql.cnpg.io/v1', 'Cluster', {
+        status: {
+          phase: 'Cluster in healthy state',
+          ...conditions('Ready True', 'ContinuousArchiving False ContinuousArchivingFailing'),
+        },
+      }),
+    ],
+    [
+      'Degraded',
+      'SomePodsNotReady',
+      object('monitoring.coreos.com/v1', 'Prometheus', {
+        status: conditions('Available Degraded SomePodsNotReady', 'Reconciled True'),
+      }),
+    ],
+    [
+      'Healthy',
+      null,
+      object('keda.sh/v1alpha1', 'ScaledObject', {
+        status: conditions('Ready True', 'Active False ScalerNotActive', 'Fallback False'),
+      }),
+    ],
+    ['Degraded', 'PartiallyFailed', object('velero.io/v1', 'Backup', { status: { phase: 'PartiallyFailed' } })],
+    ['Degraded', 'DeadlineExceeded', object('batch/v1', 'Job', { status: conditions('Failed True DeadlineExceeded') })],
+    ['Suspended', 'Suspended', object('batch/v1', 'CronJob', { spec: { suspend: true } })],
+  ])('is %s (%s) for %j', (health, reason, made) => {
+    expect(factsOf(resourceOf(made), made, 0, null)?.health).toMatchObject({ health, reason })
+  })
+
+  it('is not assessed for a resource that only holds configuration', () => {
+    const monitor = object('monitoring.coreos.com/v1', 'ServiceMonitor', { spec: {} })
+    expect(factsOf(resourceOf(monitor), monitor, 0, null)).toBeNull()
+  })
+})
+
+it('lists broken operator resources with their own reasons, and they alert', async () => {
+  const { items } = JSON.parse(readFileSync('tests/fixtures/operator-health.json', 'utf8'))
+  const { list, alerting } = await recorded(
+    items.map((item, at) => put(at + 1, { ...item, metadata: { ...item.metadata, uid: `u${at}` } })),
+  )
+  const listed = await list()
+  expect(
+    Object.fromEntries(listed.map(({ kind, health, healthReason }) => [kind, `${health} ${healthReason}`])),
+  ).toEqual({
+    Rollout: 'Degraded NoPods',
+    CloneSet: 'Progressing LessAvailable',
+    Kafka: 'Degraded BrokersDown',
+    Application: 'Degraded Degraded',
+    HTTPRoute: 'Degraded NoListener',
+    Backup: 'Degraded Failed',
+    Certificate: 'Progressing LatestGenerationNotObserved',
+  })
+  expect(listed.find(({ kind }) => kind === 'Rollout')).toMatchObject({ status: 'Current', desired: 2, available: 0 })
+  expect((await alerting()).filter(({ value }) => value > 900)).toHaveLength(7)
+})
+
+it('does not call an OnDelete rollout converged while old Pods run', async () => {
+  const set = (generation: number, updatedReplicas: number) =>
+    object(
+      'apps/v1',
+      'StatefulSet',
+      {
+        spec: { replicas: 2, updateStrategy: { type: 'OnDelete' }, template: { spec: { image: `app:${generation}` } } },
+        status: { observedGeneration: generation, replicas: 2, readyReplicas: 2, updatedReplicas },
+      },
+      { generation },
+    )
+  const waiting = [put(1, set(1, 2), { op: 'create' }), put(2, set(2, 0))]
+  expect(await (await recorded(waiting)).list()).toMatchObject([
+    {
+      status: 'Current',
+      health: 'Progressing',
+      healthMessage: expect.stringContaining('0 of 2 updated, waiting for pods to be deleted'),
+      lastRollout: { outcome: 'in-progress' },
+    },
+  ])
+  expect(await (await recorded([...waiting, put(9, set(2, 2))])).list()).toMatchObject([
+    { health: 'Healthy', lastRollout: { convergedMs: 7_000 } },
+  ])
+})
+
+it("reads the counts that a definition's scale subresource names", async () => {
+  const scale = { specReplicasPath: '.spec.size', statusReplicasPath: '.status.members' }
+  const definition = object('apiextensions.k8s.io/v1beta1', 'CustomResourceDefinition', {
+    spec: { subresources: { scale } },
+  })
+  const { list } = await recorded([
+    change(1, 'customresourcedefinitions', definition, 'widgets.example.com', { namespace: null }),
+    put(
+      2,
+      object('example.com/v1', 'Widget', { spec: { size: 3 }, status: { members: 1, ...conditions('Ready True') } }),
+    ),
+  ])
+  expect(await list()).toMatchObject([{ health: 'Progressing', desired: 3, current: 1 }])
+})
+
+describe('a change of the health rules', () => {
+  const purple = [
+    put(1, object('example.com/v1', 'Widget', { status: { phase: 'Purple' } })),
+    put(2, deployment('web', { generation: 1, replicas: 1, ready: 1 })),
+  ]
+  const rules = [{ group: 'example.com', checks: [{ field: 'status.phase', in: ['purple'], health: 'Degraded' }] }]
+
+  it('applies to the stored history, and workload alerts wait for it', async () => {
+    const { list, alerting, derive, writer } = await recorded(purple)
+    expect((await list()).map(({ health }) => health)).toEqual(['Unknown', 'Healthy'])
+    expect(await alerting()).toEqual([])
+    const interrupted = { ...writer, objectChanges: () => Promise.reject(new Error('stopped')) }
+    await expect(derive(rules, interrupted)).rejects.toThrow('stopped')
+    await expect(alerting()).rejects.toThrow('being reprocessed')
+    await derive(rules)
+    expect(await list()).toMatchObject([
+      { health: 'Degraded', healthReason: 'Purple', healthSince: isoOf(1) },
+      { health: 'Healthy' },
+    ])
+    expect(await alerting()).toHaveLength(1)
+  })
+
+  it('includes an upgrade from a version without health', async () => {
+    const { list, derive, databaseUrl } = await recorded(purple)
+    const tables = openTables(databaseUrl)
+    onTestFinished(tables.close)
+    tables.exec('UPDATE derivation SET rules = NULL; UPDATE workload_step SET health = NULL')
+    await derive()
+    expect((await list()).map(({ health }) => health)).toEqual(['Unknown', 'Healthy'])
+  })
+})
+
+describe('the cause of a problem', () => {
+  const web = (generation: number, ready: number) =>
+    deployment('web', { generation, replicas: 1, ready, image: `app:${generation}` })
+  const node = (ready: string, unschedulable = false) =>
+    object('v1', 'Node', { spec: { unschedulable }, status: conditions(`Ready ${ready}`) }, { name: 'n1' })
+  const status = { significance: 'status' }
+  const onNode = pod('web-1-a', 'web-1', running)
+  const start = [
+    put(1, node('True')),
+    put(2, web(1, 1)),
+    put(3, replicaSet('web-1', 'web'), status),
+    put(4, { ...onNode, spec: { nodeName: 'n1' } }, status),
+  ]
+
+  it('is the change just before it, and not a later one', async () => {
+    const { detail } = await recorded([
+      ...start,
+      put(2_000, web(2, 0), { manager: 'helm' }),
+      put(2_010, web(3, 0), { manager: 'kubectl' }),
+    ])
+    expect((await detail('Deployment', 'web')).cause).toMatchObject({
+      change: { revision: '2000', manager: 'helm' },
+      node: null,
+    })
+  })
+
+  it('is a Node that failed', async () => {
+    const { detail } = await recorded([...start, put(2_000, node('Unknown'), status), put(2_001, web(1, 0), status)])
+    expect(await detail('Deployment', 'web')).toMatchObject({
+      current: { health: 'Degraded', healthReason: 'NodeNotReady' },
+      cause: { change: null, node: { name: 'n1', problem: 'notReady' } },
+    })
+  })
+
+  it('is a Node that was drained', async () => {
+    const evicted = change(2_001, 'pods', null, 'web-1-a', status)
+    const { detail } = await recorded([
+      ...start,
+      put(2_000, node('True', true), { manager: 'kubectl' }),
+      evicted,
+      put(2_002, web(1, 0), status),
+    ])
+    expect((await detail('Deployment', 'web')).cause?.node).toMatchObject({
+      name: 'n1',
+      problem: 'drained',
+      change: { manager: 'kubectl' },
+    })
+  })
+})
+
+it('finds Events in another cluster only if their UID matches', async () => {
+  const { detail, writer } = await recorded([put(5, deployment('web', { generation: 1, replicas: 1, ready: 1 }))])
+  expect(await detail('Deployment', 'web')).toMatchObject({ events: [], eventsCluster: null })
+  for (const [name, uid] of [
+    ['another', 'uid-other'],
+    ['events', 'uid-web'],
+  ]) {
+    const cluster = await writer.ensureCluster(name, 'etcd', false)
+    const ownership = await writer.acquire(cluster, 'test', 60_000, Date.now())
+    const event = object(
+      'v1',
+      'Event',
+      { reason: name, involvedObject: { kind: 'Deployment', name: 'web', uid } },
+      { name: 'web.1' },
+    )
+    await writer.append({ cluster, epoch: 1, ownership, changes: [put(5, event)], through: 5n })
+  }
+  expect(await detail('Deployment', 'web')).toMatchObject({ events: [{ reason: 'events' }], eventsCluster: 'events' })
+})
+
+describe('GitOps', () => {
+  const commit = 'a1b2c3d4'.repeat(5)
+  const menu = (price: number, metadata: object) =>
+    object('v1', 'ConfigMap', { data: { price: String(price) } }, metadata)
+  const at = async ({ scope }, revision: number) => gitops(scope, { cluster: 'prod', revision: String(revision) })
+
+  it("names Argo CD's commit, and marks a manual edit with its revert", async () => {
+    const tracked = { annotations: { 'argocd.argoproj.io/tracking-id': 'x:/ConfigMap:shop/x' } }
+    const application = (operationState: object) =>
+      object('argoproj.io/v1alpha1', 'Application', {
+        spec: { source: { repoURL: 'git@github.com:acme/shop.git' } },
+        status: { operationState },
+      })
+    const record = await recorded([
+      put(1, application({ startedAt: isoOf(-50), finishedAt: isoOf(-40), syncResult: { revision: 'b'.repeat(40) } })),
+      put(10, menu(1, tracked), { manager: 'argocd-controller' }),
+      put(11, application({ startedAt: isoOf(9), finishedAt: isoOf(11), syncResult: { revision: commit } })),
+      put(50, menu(2, tracked), { manager: 'kubectl-edit' }),
+      put(60, menu(1, tracked), { manager: 'argocd-controller' }),
+    ])
+    expect(await at(record, 10)).toMatchObject({
+      source: { tool: 'Argo CD', name: 'x' },
+      sync: { commit, url: `https://github.com/acme/shop/commit/${commit}` },
+      manual: null,
+    })
+    expect(await at(record, 50)).toMatchObject({ sync: null, manual: { revertedRevision: '60' } })
+    expect((await at(record, 60)).sync, 'no sync is recorded for that time').toBeNull()
+  })
+
+  it('shows nothing of another namespace to a limited user', async () => {
+    const labels = { 'kustomize.toolkit.fluxcd.io/name': 'x' }
+    const secret = change(2, 'secrets', {}, 'sh.helm.release.v1.till.v1', {
+      op: 'create',
+      value: null,
+      fingerprint: new Uint8Array(32),
+    })
+    const { scope } = await recorded([put(1, menu(1, { labels }), { manager: 'kubectl' }), secret])
+    const seenBy = async (namespace: string) => {
+      const own = {
+        ...scope,
+        reader: limitedReader(scope.reader, { role: 'viewer', clusters: null, namespaces: [namespace] }),
+      }
+      const one = await release(own, { cluster: 'prod', namespace: 'shop', name: 'till' }).catch(({ code }) => code)
+      return [
+        (await at({ scope: own }, 1)).source?.name,
+        (await releases(own, { cluster: 'prod' })).items.length,
+        one.version ?? one,
+      ]
+    }
+    expect(await seenBy('shop')).toEqual(['x', 1, 1])
+    expect(await seenBy('other')).toEqual([undefined, 0, 'NOT_FOUND'])
+  })
+
+  it("names Flux's commit", async () => {
+    const labels = { 'kustomize.toolkit.fluxcd.io/name': 'x', 'kustomize.toolkit.fluxcd.io/namespace': 'shop' }
+    const record = await recorded([
+      change(
+        1,
+        'gitrepositories.source.toolkit.fluxcd.io',
+        object('source.toolkit.fluxcd.io/v1', 'GitRepository', { spec: { url: 'https://gitlab.com/acme/shop' } }),
+        'x',
+      ),
+      put(
+        2,
+        object('kustomize.toolkit.fluxcd.io/v1', 'Kustomization', {
+          spec: { sourceRef: { kind: 'GitRepository', name: 'x' } },
+          status: { lastAttemptedRevision: `main@sha1:${commit}`, ...conditions('Reconciling True Progressing') },
+        }),
+      ),
+      put(3, menu(1, { labels }), { manager: 'kustomize-controller' }),
+    ])
+    expect((await at(record, 3)).sync).toEqual({ commit, url: `https://gitlab.com/acme/shop/commit/${commit}` })
+  })
+
+  it("does not take Helm's instance label for Argo CD", async () => {
+    const record = await recorded([
+      put(1, menu(1, { labels: { 'app.kubernetes.io/instance': 'x' } }), { manager: 'helm' }),
+    ])
+    expect((await at(record, 1)).source).toBeNull()
+  })
+
+  it.each([
+    ['https://user:token@git.example:8443/a/b.git', `https://git.example:8443/a/b/commit/${commit}`],
+    ['ssh://git@bitbucket.org:22/a/b.git', `https://bitbucket.org/a/b/commits/${commit}`],
+    ['javascript:alert(1)', null],
+    ['oci://ghcr.io/a/b', null],
+  ])('links %s to %s', (repository, url) => {
+    expect(commitUrl(repository, commit)).toBe(url)
+  })
+})
