@@ -217,7 +217,12 @@ const access = z.strictObject({
 
 const healthCheck = z
   .strictObject({
-    field: may(text, 'A path in the object, such as `status.state`.'),
+    field: may(
+      z
+        .string()
+        .regex(/^\.?[\w-]+(\[\*\])?(\.[\w-]+(\[\*\])?)*$/, 'a path such as status.state or status.tasks[*].state'),
+      'A path in the object, such as `status.state` or `status.tasks[*].state`.',
+    ),
     condition: may(text, 'The type of a condition. Its status is compared.'),
     in: may(
       z.array(z.union([z.string(), z.number(), z.boolean()])).min(1),
@@ -236,8 +241,18 @@ const healthCheck = z
     'a check with either field or condition',
   )
 const healthRule = z.strictObject({
-  group: text.describe('An API group. `*.example.com` matches its subgroups.'),
-  kinds: may(list, 'Kinds in that group.', 'all'),
+  group: z
+    .string()
+    .regex(
+      /^(\*|[a-z0-9-]+)(\.[a-z0-9-]+)+$/,
+      'the API group of a custom resource without a version, such as example.com',
+    )
+    .describe('An API group. `*.example.com` matches its subgroups.'),
+  kinds: may(
+    z.array(z.string().regex(/^[A-Z]\w*$/, 'a kind as objects write it, such as Widget')).min(1),
+    'Kinds in that group.',
+    'all',
+  ),
   checks: may(z.array(healthCheck).max(100), 'The first check that matches decides. Otherwise the conventions apply.'),
   ignoreConditions: may(list, 'Condition types that do not affect health.'),
   omitsZeroCounts: may(z.boolean(), 'Treats missing ready and available replica counts as zero.', 'false'),

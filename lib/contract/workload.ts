@@ -405,7 +405,7 @@ export const workloadCause = z.object({
       name: z.string(),
       problem: z.enum(['notReady', 'drained']),
       change: change.nullable().describe('The change that cordoned the Node.'),
-      workloads: z.array(z.object(identity)).describe('The other unhealthy workloads that had Pods on the Node.'),
+      workloads: z.array(z.object(identity)).describe('The other workloads that are affected.'),
       truncated: z.boolean().describe('True if only the first 50 unhealthy workloads were examined.'),
     })
     .nullable(),

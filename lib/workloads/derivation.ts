@@ -1,4 +1,4 @@
-import type { HealthRule } from '../core/healthRule'
+import { type HealthRule, needsAttention } from '../core/healthRule'
 import { maxBigInt } from '../core/int64'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import { hasRollouts } from '../kubernetes/kinds/kinds'
@@ -419,9 +419,11 @@ export class Derivation {
 }
 
 /** Null while a rollout continues. kstatus alone calls many unfinished rollouts Current. */
-function outcomeOf({ status, health: { health }, integers }: ObjectFacts): 'converged' | 'failed' | null {
-  if (status.status === 'Failed' || health === 'Degraded') return 'failed'
-  const isWaiting = health === 'Progressing' || (health === 'Suspended' && integers !== null)
+function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
+  // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
+  if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))
+    return 'failed'
+  const isWaiting = needsAttention(health) || (health === 'Suspended' && integers !== null)
   return status.status === 'Current' && !isWaiting ? 'converged' : null
 }
 

@@ -4,7 +4,7 @@
  *   npm run bench workloads
  *
  * Evaluation and derivation count processor time, on the recorded Kubernetes history. Answers count the clock: the
- * list of 5,000 workloads at random past moments, and one workload's thirty days with 10,000 changes.
+ * list of 10,000 workloads at random past moments, and one workload's thirty days with 10,000 changes.
  */
 import { endpoints } from '../../lib/contract'
 import { decodeValue } from '../../lib/kubernetes/decode/decodedObjects'
@@ -18,7 +18,7 @@ import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../sup
 import { quantile, report } from './measure'
 
 const dayMs = 86_400_000
-const workloadCount = 5_000
+const workloadCount = 10_000
 const versionsEach = 8
 const longVersions = 10_000
 const asked = 60

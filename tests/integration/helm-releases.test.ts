@@ -90,7 +90,7 @@ it('explains a failed upgrade, and lists the revisions as Helm does', async () =
   expect(failed.workloads[0].item.healthMessage).toContain('quota')
   expect((await get('workloads/Deployment/shop/till')).cause.change).toMatchObject({
     manager: 'helm',
-    summary: expect.stringContaining('till:2'),
+    summary: expect.stringContaining('1 → 2'),
   })
 
   await helm('rollback', 'till', '1', '--wait')

@@ -58,5 +58,7 @@ export function builtInHealth(
       `${updated} of ${desired} updated, waiting for pods to be deleted. The update strategy is OnDelete.`,
     )
   }
+  if ((figures.current ?? 0) > (desired ?? 0))
+    return verdict('Progressing', ['ExtraPods'], 'Surplus pods are terminating.')
   return countHealth({ ...figures, available: figures.ready }) ?? healthy
 }

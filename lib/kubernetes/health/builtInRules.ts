@@ -41,7 +41,8 @@ export const builtInHealthRules: readonly HealthRule[] = [
   {
     group: 'cert-manager.io',
     kinds: ['Certificate', 'Issuer', 'ClusterIssuer'],
-    checks: [{ condition: 'Issuing', health: 'Progressing' }],
+    // A certificate whose renewal fails stays Ready until it expires.
+    checks: [{ condition: 'Issuing', in: ['False'], health: 'Degraded' }],
   },
   {
     group: 'gateway.networking.k8s.io',
@@ -55,7 +56,10 @@ export const builtInHealthRules: readonly HealthRule[] = [
     group: 'kafka.strimzi.io',
     kinds: ['Kafka', 'KafkaConnect', 'KafkaConnector', 'KafkaTopic', 'KafkaUser', 'KafkaBridge', 'KafkaMirrorMaker2'],
     ignoreConditions: ['Warning'],
-    checks: [{ condition: 'ReconciliationPaused', health: 'Suspended' }],
+    checks: [
+      { condition: 'ReconciliationPaused', health: 'Suspended' },
+      { field: 'status.connectorStatus.tasks[*].state', in: ['FAILED'], health: 'Degraded', reason: 'TaskFailed' },
+    ],
   },
   {
     group: 'postgresql.cnpg.io',
@@ -68,6 +72,14 @@ export const builtInHealthRules: readonly HealthRule[] = [
         in: ['Failing over', 'Switchover in progress', 'Setting up primary'],
         health: 'Progressing',
       },
+    ],
+  },
+  {
+    group: 'postgresql.cnpg.io',
+    kinds: ['Database', 'Publication', 'Subscription'],
+    checks: [
+      { field: 'status.applied', in: [false], health: 'Degraded', reason: 'NotApplied' },
+      { field: 'status.applied', in: [true], health: 'Healthy' },
     ],
   },
   {

@@ -21,9 +21,15 @@ export function generationOf(value: unknown): number | null {
   return Number.isSafeInteger(value) ? Number(value) : null
 }
 
+/** These describe earlier operations, which can have failed without harm. */
+const pastFields = /^(last|previous|desired|operationState)|history/i
+
 /** Includes the conditions of list entries in the status, such as a route's parents. */
 export function statusConditions(status: JsonObject): StatusCondition[] {
-  const holders = [status, ...Object.keys(status).flatMap((name) => objectsAt(status, name))]
+  const holders = [
+    status,
+    ...Object.keys(status).flatMap((name) => (pastFields.test(name) ? [] : objectsAt(status, name))),
+  ]
   const all = holders.flatMap((holder) => objectsAt(holder, 'conditions'))
   return all.map((one) => ({
     type: textAt(one, 'type') ?? '',
@@ -74,33 +80,39 @@ function phasesOf(status: JsonObject): Verdict[] {
   return Object.entries(status).flatMap(([name, value]) => {
     if (name === 'ready' && typeof value === 'boolean')
       return verdict(value ? 'Healthy' : 'Progressing', ['NotReady'], message)
-    if (errorFields.test(name) && typeof value === 'string' && value !== '')
-      return verdict('Degraded', [value, 'Error'], value)
+    const error = name === 'errors' && Array.isArray(value) ? value[0] : errorFields.test(name) ? value : null
+    if (typeof error === 'string' && !/^(none|null|nil|)$/i.test(error))
+      return verdict('Degraded', [error, 'Error'], error)
     const word = !isJsonObject(value)
       ? value
       : phaseFields.test(name)
         ? (value.status ?? value.state ?? value.phase)
         : value.health
-    if (typeof word !== 'string' || name.startsWith('desired') || !(phaseFields.test(name) || isJsonObject(value)))
-      return []
+    if (typeof word !== 'string' || pastFields.test(name) || !(phaseFields.test(name) || isJsonObject(value))) return []
     const health = /warn/i.test(word) ? 'Degraded' : meaningOf(word)
-    const own = isJsonObject(value) ? textAt(value, 'message') : null
-    return health === null ? [] : verdict(health, [word], own ?? message ?? `The status is "${word.slice(0, 200)}".`)
+    const own = isJsonObject(value) ? textAt(value, 'message') : message
+    return health === null ? [] : verdict(health, [word], own ?? `The status is "${word.slice(0, 200)}".`)
   })
 }
 
 /** Some operators report one status for each controller or component. */
 function nestedPhases(parent: JsonObject, depth = 2): Verdict[] {
-  const children = depth === 0 ? [] : Object.values(parent).filter(isJsonObject)
+  const children =
+    depth === 0
+      ? []
+      : Object.keys(parent)
+          .filter((name) => !pastFields.test(name))
+          .map((name) => objectAt(parent, name))
   return children.flatMap((child) => (hasPhase(child) ? phasesOf(child) : nestedPhases(child, depth - 1)))
 }
 
+/** More replicas than desired are normal with shards or during a blue-green release. */
 export function countHealth({ desired, current, updated, ready, available }: Figures): Verdict | null {
   const serving = available ?? ready
   if (desired === null) return null
   if (serving !== null && serving < desired)
     return verdict('Progressing', ['LessAvailable'], `${serving} of ${desired} replicas are available.`)
-  if (current !== null && current !== desired)
+  if (current !== null && current < desired)
     return verdict('Progressing', ['Scaling'], `${current} replicas exist, and ${desired} are desired.`)
   if (updated !== null && updated < desired)
     return verdict('Progressing', ['LessUpdated'], `${updated} of ${desired} replicas are updated.`)
@@ -119,7 +131,8 @@ export function conventionalHealth(
     return health === null ? [] : { ...verdict(health, [one.reason, one.type], one.message), condition: one }
   })
   const stated = phasesOf(status)
-  const phases = stated.length + conditions.length > 0 ? stated : nestedPhases(status)
+  const nested = conditions.length > 0 ? [] : nestedPhases(status)
+  const phases = [...stated, ...nested.filter(({ health }) => stated.length === 0 || health === 'Degraded')]
   const counts = countHealth(figures)
   const isReady = read.some(({ health, condition }) => health === 'Healthy' && summaryTypes.test(condition.type))
   const isWorking =
@@ -147,7 +160,9 @@ export function conventionalHealth(
   )
   if (waiting !== undefined && !isReady && (phases.length === 0 || isPendingStep(waiting)))
     return verdict('Progressing', [waiting.reason, waiting.type], waiting.message)
-  if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0)
+  if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0 && figures.current === null)
     return verdict('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
+  // Ready replicas do not explain a phase that nobody recognizes.
+  if (hasPhase(status) && stated.length === 0 && !isReady) return null
   return first('Healthy') ?? null
 }

@@ -98,17 +98,21 @@ function applied(check: HealthCheck, object: JsonObject, conditions: readonly St
     )
     return found === undefined ? null : verdict(check.health, [check.reason, found.reason, found.type], found.message)
   }
-  const path = check.field.replace(/^\./, '').split('.')
-  const valueAt = (names: readonly string[]) =>
-    names.reduce<unknown>(
-      (parent, name) => (isJsonObject(parent) && Object.hasOwn(parent, name) ? parent[name] : undefined),
-      object,
-    )
-  const value = valueAt(path)
-  if (value == null || (Array.isArray(value) && value.length === 0) || isWanted(value) === false) return null
-  const message = [valueAt([...path.slice(0, -1), 'message']), valueAt(['status', 'message'])].find(
-    (one) => typeof one === 'string',
-  )
-  const stated = typeof value === 'object' ? null : `${path.join('.')} is ${String(value).slice(0, 200)}.`
+  const path = check.field.replace(/^\./, '').replaceAll('[*]', '').split('.')
+  const value = valuesAt(object, path).find((one) => isWanted(one) !== false)
+  if (value === undefined) return null
+  const message = [
+    ...valuesAt(object, [...path.slice(0, -1), 'message']),
+    ...valuesAt(object, ['status', 'message']),
+  ].find((one) => typeof one === 'string')
+  const stated = typeof value === 'object' ? null : `${check.field} is ${String(value).slice(0, 200)}.`
   return verdict(check.health, [check.reason, typeof value === 'string' ? value : null], message ?? stated)
 }
+
+/** A list on the path stands for each of its items. */
+const valuesAt = (object: JsonObject, path: readonly string[]): unknown[] =>
+  path.reduce<unknown[]>(
+    (parents, name) =>
+      parents.flatMap((parent) => (isJsonObject(parent) && Object.hasOwn(parent, name) ? (parent[name] ?? []) : [])),
+    [object],
+  )

@@ -8,7 +8,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 const formVersion = 3
 const maxBytes = 4096
 const safeAnnotations =
-  /^(meta\.helm\.sh\/release-(name|namespace)|helm\.sh\/resource-policy|kubernetes\.io\/service-account\.name|argocd\.argoproj\.io\/tracking-id|cert-manager\.io\/(certificate-name|issuer-(name|kind|group)))$/
+  /^(meta\.helm\.sh\/release-(name|namespace)|helm\.sh\/(resource-policy|hook)|kubernetes\.io\/service-account\.name|argocd\.argoproj\.io\/tracking-id|cert-manager\.io\/(certificate-name|issuer-(name|kind|group)))$/
 
 /** Empty if the metadata is too large. */
 export function writeSecretMetadata({ type, immutable, metadata }: JsonObject): Uint8Array {

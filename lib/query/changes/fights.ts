@@ -1,5 +1,7 @@
 import type { AnswerOf, Fight, InputOf } from '../../contract'
 import { stringifyExactJson } from '../../core/exactJson'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangePosition, ChangeRow, ClusterRef, RecordReader } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
@@ -124,19 +126,26 @@ async function fieldsSetBy(
   cluster: ClusterRef,
   { op, epoch, key, revision }: ChangeRow,
 ): Promise<[field: string, value: string][]> {
-  if (op !== 'update') return [[existence, op]]
   const sides = await Promise.all([revision - 1n, revision].map((at) => reader.valueAt(cluster, epoch, key, at)))
   const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretOf(row.fingerprint)))
+  if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []
   return structuralDiff(before, after)
     .filter(({ path }) => !/^(status|metadata\.(generation|managedFields|resourceVersion))\b/.test(path))
     .map((step) => [step.path, step.after === undefined ? '' : stringifyExactJson(step.after)])
 }
 
+/** Helm and Argo CD create and delete a hook with every deployment. */
+function isHook(object: JsonObject | null | undefined): boolean {
+  return Object.keys(labelsIn(metadataOf(object ?? {}), 'annotations')).some((name) =>
+    /^(helm\.sh|argocd\.argoproj\.io)\/hook$/.test(name),
+  )
+}
+
 /** A Secret's entries are compared by their fingerprints. */
-function secretOf(fingerprint: Uint8Array | null): object | null {
+function secretOf(fingerprint: Uint8Array | null): JsonObject | null {
   if (fingerprint === null) return null
   const { entries, secret } = readFingerprint(fingerprint)
   const data = (entries ?? []).map((entry) => [entry.name, Buffer.from(entry.fingerprint).toString('hex')])
-  return { metadata: secret?.metadata, data: Object.fromEntries(data) }
+  return { metadata: { ...secret?.metadata }, data: Object.fromEntries(data) }
 }

@@ -1,4 +1,4 @@
-import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
+import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRef } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -8,6 +8,11 @@ import { recordedObject } from '../restore/recordedObject'
 export async function changedMetadata({ reader }: Scope, cluster: ClusterRef, { op, epoch, key, revision }: ChangeRow) {
   const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
   const secret = row?.fingerprint ? readFingerprint(row.fingerprint).secret : null
-  const metadata = metadataOf((row && recordedObject(row)) ?? { metadata: { ...secret?.metadata } })
-  return { labels: labelsIn(metadata, 'labels'), annotations: labelsIn(metadata, 'annotations') }
+  const object = (row && recordedObject(row)) ?? { metadata: { ...secret?.metadata } }
+  const metadata = metadataOf(object)
+  return {
+    labels: labelsIn(metadata, 'labels'),
+    annotations: labelsIn(metadata, 'annotations'),
+    isOwned: controllerOf(object) !== null,
+  }
 }

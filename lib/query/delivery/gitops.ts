@@ -32,8 +32,9 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<An
   const [change] = await scope.reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })
   if (change === undefined || change.origin !== 'watch' || !['spec', 'metadata'].includes(change.significance))
     return unmanaged
-  const { labels, annotations } = await changedMetadata(scope, cluster, change)
-  const found = sourceOf(labels, annotations)
+  const { labels, annotations, isOwned } = await changedMetadata(scope, cluster, change)
+  // Operators copy labels and annotations to the objects that they own.
+  const found = isOwned ? null : sourceOf(change.name, labels, annotations)
   if (found === null) return unmanaged
   const history = new History(scope, cluster, change)
   const key = await history.keyOf(found)
@@ -45,13 +46,17 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<An
   // A deletion, or a write that only removes fields, names no manager.
   if (change.manager === null || change.op !== 'update' || controlPlane.test(change.manager))
     return { ...unmanaged, source }
-  const revert = await history.revert()
+  const revert = await history.revert(found)
   return {
     source,
     sync: null,
     manual: { revertedAt: revert && timeOf(revert.atMs), revertedRevision: revert && String(revert.revision) },
   }
 }
+
+const bookkeeping = /^(status|metadata\.(generation|managedFields|resourceVersion))\b|last-applied-configuration/
+const changedPaths = (before: unknown, after: unknown) =>
+  structuralDiff(before, after).flatMap(({ path }) => (bookkeeping.test(path) ? [] : path))
 
 /** The history around one change. */
 class History {
@@ -99,27 +104,31 @@ class History {
     return null
   }
 
-  /** The first later write after which every field of the change has its old value again. */
-  async revert(): Promise<ChangeRow | null> {
+  /** The first later write that restores the edited fields, or by which the tool overwrites them. */
+  async revert({ tool }: Source): Promise<ChangeRow | null> {
     const { key, revision, epoch } = this.change
     const before = await this.scope.reader.valueAt(this.cluster, epoch, key, revision - 1n)
-    const old = before && recordedObject(before)
-    const pathsAt = async (at: bigint) =>
-      structuralDiff(old, await this.#object(key, at)).flatMap(({ path }) =>
-        /^(status|metadata\.(generation|managedFields|resourceVersion))\b|last-applied-configuration/.test(path)
-          ? []
-          : path,
-      )
-    const edited = old === null ? [] : await pathsAt(revision)
+    const [old, edit] = [before && recordedObject(before), await this.#object(key, revision)]
+    const edited = changedPaths(old, edit)
     for (const row of await this.#after(key, true)) {
       if (row.op === 'delete') return null
-      const isBack =
-        old === null
-          ? before?.fingerprint &&
-            row.fingerprint &&
-            compareFingerprints(before.fingerprint, row.fingerprint) !== 'changed'
-          : edited.length > 0 && !(await pathsAt(row.revision)).some((path) => edited.includes(path))
-      if (isBack) return row
+      if (old === null) {
+        if (
+          before?.fingerprint &&
+          row.fingerprint &&
+          compareFingerprints(before.fingerprint, row.fingerprint) !== 'changed'
+        )
+          return row
+        continue
+      }
+      const later = await this.#object(key, row.revision)
+      const [sinceOld, sinceEdit] = [changedPaths(old, later), changedPaths(edit, later)]
+      const isByTool = toolManagers[tool].test(row.manager ?? '')
+      if (
+        edited.length > 0 &&
+        edited.every((path) => !sinceOld.includes(path) || (isByTool && sinceEdit.includes(path)))
+      )
+        return row
     }
     return null
   }

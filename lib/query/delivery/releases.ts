@@ -44,16 +44,20 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     const ended = writes.find((row) => !statusOf(row)?.startsWith('pending'))
     // Versions before format 6 have no labels, so the end of their operation is unknown.
     const complete = first.op === 'create' && first.origin === 'watch' && statusOf(first) !== null
-    const outcome = ended === undefined ? null : statusOf(ended)
+    // An atomic install that fails goes straight to the uninstall.
+    const outcome =
+      ended === undefined ? null : complete && statusOf(ended) === 'uninstalling' ? 'failed' : statusOf(ended)
+    const status = writes.map(statusOf).findLast((one) => one !== null) ?? null
+    const deleted = writes.at(-1)?.op === 'delete'
     return {
       ...{ namespace: first.namespace ?? '', name, version: Number(version), epoch: first.epoch, complete },
-      status: writes.map(statusOf).findLast((status) => status !== null) ?? null,
+      status: deleted && status === 'uninstalling' ? 'uninstalled' : status,
       outcome: outcome === 'superseded' && !complete ? null : outcome,
       fromRevision: String(first.revision),
       toRevision: ended === undefined ? null : String(ended.revision),
       startedAt: timeOf(first.atMs),
       endedAt: ended === undefined ? null : timeOf(ended.atMs),
-      deleted: writes.at(-1)?.op === 'delete',
+      deleted,
       manager: complete ? first.manager : null,
       by: complete ? byOf(first) : undefined,
     }

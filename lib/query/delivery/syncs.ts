@@ -16,7 +16,7 @@ export interface Source {
 
 export const toolManagers = { 'Argo CD': /^argocd-/, Flux: /^(kustomize|helm)-controller$/ }
 
-export function sourceOf(labels: Labels, annotations: Labels): Source | null {
+export function sourceOf(objectName: string | null, labels: Labels, annotations: Labels): Source | null {
   for (const [kind, group] of [
     ['HelmRelease', 'helm'],
     ['Kustomization', 'kustomize'],
@@ -25,7 +25,11 @@ export function sourceOf(labels: Labels, annotations: Labels): Source | null {
     if (name)
       return { tool: 'Flux', kind, resource: `${kind.toLowerCase()}s.${group}.toolkit.fluxcd.io`, namespace, name }
   }
-  const tracked = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ?? labels['argocd.argoproj.io/instance']
+  const trackingId = annotations['argocd.argoproj.io/tracking-id']
+  if (trackingId !== undefined && !trackingId.endsWith(`/${objectName}`)) return null
+  const tracked = trackingId?.split(':')[0] ?? labels['argocd.argoproj.io/instance']
+  // Argo CD renders charts without making a Helm release.
+  if (tracked === undefined && annotations['meta.helm.sh/release-name'] !== undefined) return null
   // An Application outside Argo CD's own namespace is written as namespace_name.
   const [name, namespace = null] = (tracked ?? labels['app.kubernetes.io/instance'] ?? '').split('_').reverse()
   if (!name) return null

@@ -2,7 +2,7 @@ import type { Change, WorkloadCause } from '../../contract'
 import { needsAttention } from '../../core/healthRule'
 import { objectAt } from '../../kubernetes/kinds/fields'
 import type { ChangeRow, ClusterRow } from '../../store/store'
-import type { TrackedRow } from '../../store/workloadStore'
+import type { StoredInsight, TrackedRow } from '../../store/workloadStore'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
 import type { Scope } from '../common/scope'
@@ -58,7 +58,7 @@ export async function causeOf(
     return undefined
   }
 
-  async function nodeCause(): Promise<WorkloadCause['node']> {
+  async function nodeCause(): Promise<{ node: WorkloadCause['node']; sinceMs: number } | null> {
     const { left, all } = await nodesOf(workload)
     if (all.size === 0) return null
     const nodes = (await reader.trackedAt(cluster, epoch, span.to, 'node')).filter(({ name }) => all.has(name ?? ''))
@@ -74,23 +74,34 @@ export async function causeOf(
     const cordon = cordons.find((row) => row !== undefined)
     const name = (failed ?? cordon)?.name
     if (name == null) return null
-    const unhealthy = (await reader.trackedAt(cluster, epoch, span.to, 'workload')).filter(
-      ({ keyId, step }) => keyId !== workload.keyId && needsAttention(step.health) && step.healthSinceMs >= fromMs,
+    const others = (await reader.trackedAt(cluster, epoch, span.to, 'workload')).filter(
+      ({ keyId }) => keyId !== workload.keyId,
+    )
+    if (failed) {
+      const isOnNode = ({ kind, detail }: StoredInsight) => kind === 'NodeNotReady' && detail.split(', ').includes(name)
+      const workloads = others.filter(({ step }) => step.insights.some(isOnNode)).map(identityOf)
+      return {
+        node: { name, problem: 'notReady', change: null, workloads, truncated: false },
+        sinceMs: failed.step.sinceMs,
+      }
+    }
+    const unhealthy = others.filter(
+      ({ step }) => needsAttention(step.health) && step.healthSinceMs >= (cordon?.atMs ?? fromMs),
     )
     const workloads = []
     for (const other of unhealthy.slice(0, maxWorkloads))
-      if ((await nodesOf(other)).all.has(name)) workloads.push(identityOf(other))
+      if ((await nodesOf(other)).left.has(name)) workloads.push(identityOf(other))
+    const truncated = unhealthy.length > maxWorkloads
     return {
-      name,
-      problem: failed ? 'notReady' : 'drained',
-      change: await withAuthor(cordon),
-      workloads,
-      truncated: unhealthy.length > maxWorkloads,
+      node: { name, problem: 'drained', change: await withAuthor(cordon), workloads, truncated },
+      sinceMs: cordon?.atMs ?? fromMs,
     }
   }
 
   const edits = { key: workload.key, epoch, significances: ['spec'] as const, fromMs, toMs: healthSinceMs }
   const [edit] = await reader.changes(cluster, edits, { ...newest, limit: 1 })
-  // A version that was only found in a snapshot has no known time.
-  return { change: await withAuthor(edit?.origin === 'watch' ? edit : undefined), node: await nodeCause() }
+  const { node = null, sinceMs = null } = (await nodeCause()) ?? {}
+  // A version from a snapshot has no known time. A Node that failed after the edit, and before the problem, explains more.
+  const isCause = edit?.origin === 'watch' && (sinceMs === null || sinceMs < edit.atMs || sinceMs > healthSinceMs)
+  return { change: await withAuthor(isCause ? edit : undefined), node }
 }

@@ -5,6 +5,7 @@ import { workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workl
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { factsOf } from '@/lib/kubernetes/kinds/facts'
+import { fights } from '@/lib/query/changes/fights'
 import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import { releases } from '@/lib/query/delivery/releases'
@@ -78,6 +79,46 @@ describe('the health of one object', () => {
     ['Degraded', 'NotReady', widget({ state: 'NotReady' })],
     ['Unknown', 'UnrecognizedStatus', widget({ phase: 'Purple' })],
     ['Unknown', 'UnrecognizedStatus', widget({ observedGeneration: 1, color: 'blue' })],
+    ['Unknown', 'UnrecognizedStatus', widget({ phase: 'SplitBrain', readyReplicas: 2 }, { replicas: 2 })],
+    ['Degraded', 'Failed', widget({ phase: 'Running', components: { db: { phase: 'Failed' } } })],
+    [
+      'Healthy',
+      null,
+      widget({
+        phase: 'Ready',
+        error: 'none',
+        history: [conditions('Ready False')],
+        operationState: { phase: 'Failed' },
+      }),
+    ],
+    ['Healthy', null, widget({ replicas: 4, availableReplicas: 4 }, { replicas: 2, shards: 2 })],
+    [
+      'Degraded',
+      'Failed',
+      object('cert-manager.io/v1', 'Certificate', { status: conditions('Ready True', 'Issuing False Failed') }),
+    ],
+    [
+      'Degraded',
+      'Expired',
+      object('cert-manager.io/v1', 'Certificate', {
+        status: conditions('Ready False Expired', 'Issuing True Renewing'),
+      }),
+    ],
+    [
+      'Degraded',
+      'TaskFailed',
+      object('kafka.strimzi.io/v1beta2', 'KafkaConnector', {
+        status: {
+          ...conditions('Ready True'),
+          connectorStatus: { tasks: [{ state: 'RUNNING' }, { state: 'FAILED' }] },
+        },
+      }),
+    ],
+    [
+      'Unknown',
+      'UnrecognizedStatus',
+      object('kafka.strimzi.io/v1beta2', 'KafkaNodePool', { status: { conditions: [], replicas: 3 } }),
+    ],
     ['Progressing', 'LessAvailable', widget({ readyReplicas: 1 }, { replicas: 3 })],
     ['Suspended', 'Suspended', widget(conditions('Ready True'), { suspend: true })],
     [
@@ -332,6 +373,22 @@ it('finds Events in another cluster only if their UID matches', async () => {
   expect(await detail('Deployment', 'web')).toMatchObject({ events: [{ reason: 'events' }], eventsCluster: 'events' })
 })
 
+it.each([
+  [{}, 1],
+  [{ 'helm.sh/hook': 'pre-upgrade' }, 0],
+])(
+  'an object with the annotations %j that is created and deleted in turn gives %i conflicts',
+  async (annotations, count) => {
+    const made = object('v1', 'ConfigMap', {}, { annotations })
+    const { scope } = await recorded(
+      Array.from({ length: 12 }, (_, at) =>
+        at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, made, { op: 'create' }),
+      ),
+    )
+    expect((await fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
+  },
+)
+
 describe('GitOps', () => {
   const commit = 'a1b2c3d4'.repeat(5)
   const menu = (price: number, metadata: object) =>
@@ -350,6 +407,7 @@ describe('GitOps', () => {
       put(10, menu(1, tracked), { manager: 'argocd-controller' }),
       put(11, application({ startedAt: isoOf(9), finishedAt: isoOf(11), syncResult: { revision: commit } })),
       put(50, menu(2, tracked), { manager: 'kubectl-edit' }),
+      put(55, menu(3, tracked), { manager: 'kubectl-edit' }),
       put(60, menu(1, tracked), { manager: 'argocd-controller' }),
     ])
     expect(await at(record, 10)).toMatchObject({
@@ -358,6 +416,7 @@ describe('GitOps', () => {
       manual: null,
     })
     expect(await at(record, 50)).toMatchObject({ sync: null, manual: { revertedRevision: '60' } })
+    expect((await at(record, 55)).manual?.revertedRevision).toBe('60')
     expect((await at(record, 60)).sync, 'no sync is recorded for that time').toBeNull()
   })
 
@@ -404,6 +463,13 @@ describe('GitOps', () => {
       put(3, menu(1, { labels }), { manager: 'kustomize-controller' }),
     ])
     expect((await at(record, 3)).sync).toEqual({ commit, url: `https://gitlab.com/acme/shop/commit/${commit}` })
+  })
+
+  it.each([
+    { labels: { 'kustomize.toolkit.fluxcd.io/name': 'x' }, ownerReferences: [{ controller: true }] },
+    { annotations: { 'argocd.argoproj.io/tracking-id': 'x:example.com/Widget:shop/parent' } },
+  ])('ignores marks that an operator has copied: %j', async (metadata) => {
+    expect((await at(await recorded([put(1, menu(1, metadata), { manager: 'operator' })]), 1)).source).toBeNull()
   })
 
   it("does not take Helm's instance label for Argo CD", async () => {

@@ -89,6 +89,7 @@ describe('rollouts', () => {
       const { status } = statusOf(object, change.atMs)
       const { updatedReplicas = 0, readyReplicas = 0 } = object.status
       const isWaiting =
+        object.kind === 'StatefulSet' &&
         object.spec.updateStrategy?.type === 'OnDelete' &&
         [updatedReplicas, readyReplicas].some((count) => count !== replicas)
       if (status === 'Current' && !isWaiting) end('converged', change.revision)

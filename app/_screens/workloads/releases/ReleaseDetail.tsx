@@ -13,7 +13,7 @@ import type { ReleaseAnswer, ReleaseRevision } from '@/lib/contract'
 import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { objectTitle } from '../../history/objectWords'
 import { authorOf, healthTone, isUnhealthy, outcomeWords, placeName } from '../workloadWords'
-import '../workloads.css'
+import '../workload/workload.css'
 
 export function releaseTone(status: string | null): StatusTone {
   if (status === null) return 'unknown'
@@ -31,6 +31,8 @@ function explanation({ complete, outcome, workloads, changes, convergedMs }: Rel
   const broken = workloads.find(({ item }) => isUnhealthy(item))?.item
   if (broken) return `${broken.kind} ${broken.name} is ${broken.health}: ${broken.healthMessage ?? broken.healthReason}`
   const made = `It made ${plural(changes.length, 'change')}.`
+  const job = workloads.find(({ item }) => item.kind === 'Job' && (item.available ?? 0) < (item.desired ?? 0))?.item
+  if (outcome === 'failed' && job) return `${made} Job ${job.name} has not completed.`
   if (outcome === 'failed') return `${made} No workload explains the failure. Run "helm history" for Helm's own error.`
   return convergedMs === null ? made : `${made} Its workloads converged after ${formatDuration(convergedMs)}.`
 }

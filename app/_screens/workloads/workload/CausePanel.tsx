@@ -41,7 +41,7 @@ export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer
         {node !== null && node.workloads.length > 0 && (
           <>
             <dt>Also affected</dt>
-            <dd className="note-links">
+            <dd className="cause-links">
               {node.workloads.map((one) => (
                 <a key={one.key} className="link" href={workloadHref(cluster, one, shared)}>
                   {placeName(one)}
@@ -51,14 +51,18 @@ export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer
             </dd>
           </>
         )}
-        <dt>Last change</dt>
-        <dd>
-          {change === null ? (
-            <span className="mid">No change to its spec was recorded in the ten minutes before.</span>
-          ) : (
-            link(change)
-          )}
-        </dd>
+        {(change !== null || node === null) && (
+          <>
+            <dt>Last change</dt>
+            <dd>
+              {change === null ? (
+                <span className="mid">No change to its spec was recorded in the ten minutes before.</span>
+              ) : (
+                link(change)
+              )}
+            </dd>
+          </>
+        )}
         {change !== null && <GitopsRows cluster={cluster} change={change} />}
       </dl>
     </Panel>
