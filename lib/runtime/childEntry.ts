@@ -29,7 +29,9 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
   main({ signal: abort.signal, report, greeting }).then(
     () => process.exit(0),
     (error: unknown) => {
-      const permanent = error instanceof ScopeError && !isTransient(error) && error.code !== 'INTERNAL'
+      // A database that is down or full recovers without a restart of the whole instance.
+      const permanent =
+        error instanceof ScopeError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
       report({ type: 'failed', message: sentenceOf(error), permanent })
       if (!(error instanceof ScopeError)) console.error(error)
       // Lets the report leave before the channel closes.

@@ -37,7 +37,7 @@ export function watchStorage({ settings, reader, clock, log }: Options): () => P
 
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
-    const cause = await reader.writeTrouble().catch(sentenceOf)
+    const cause = await reader.writeTrouble('locks').catch(sentenceOf)
     // Channels from the UI are remembered for the time when they cannot be read.
     if (cause === null) stored = await reader.channels().catch(() => stored)
     failingSinceMs = cause === null ? null : (failingSinceMs ?? startedMs)

@@ -217,7 +217,7 @@ export interface RecordReader
   readonly engine: 'sqlite' | 'postgresql'
   sizeBytes(): Promise<number>
   /** Why nothing can be stored at present (a full disk), as one sentence; null while it can. Costs a small write. */
-  writeTrouble(): Promise<string | null>
+  writeTrouble(alsoCheck?: 'locks'): Promise<string | null>
   clusters(): Promise<ClusterRow[]>
   cluster(name: string): Promise<ClusterRow | null>
 

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import postgres from 'postgres'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startEtcd } from '../support/etcdServer'
 import { startHttpReceiver } from '../support/httpReceiver'
 import { startPostgres } from '../support/postgresServer'
@@ -23,6 +23,12 @@ const get = (route: string) => fetch(`${product.address}${route}`)
 const changes = async () => (await (await get('/api/v1/clusters/prod/changes?limit=100')).json()).items ?? []
 const notified = () =>
   receiver.requests.map(({ body }) => body).filter((body) => body.includes('etcdscopeStorageFailing'))
+
+async function moveLeader() {
+  const statuses = JSON.parse((await etcd.etcdctl('endpoint', 'status', '-w', 'json')).replace(/:(\d{16,})/g, ':"$1"'))
+  const follower = statuses.find(({ Status }) => Status.leader !== Status.header.member_id)
+  await etcd.etcdctl('move-leader', BigInt(follower.Status.header.member_id).toString(16))
+}
 
 beforeAll(async () => {
   ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
@@ -79,6 +85,27 @@ it('other requests are served while one waits for a lock', async () => {
   expect((await blocked).status).toBe(200)
 })
 
+it('a database that refuses connections gives 503, and recording continues afterwards', async () => {
+  const leaderChanges = async () =>
+    (await (await get(`/api/v1/clusters/prod/leader-changes?from=${Date.now() - 600_000}`)).json()).items
+  const before = (await leaderChanges()).length
+  proxy.refuse(true)
+  onTestFinished(() => proxy.refuse(false))
+  proxy.cut()
+  await sleep(3_000)
+  for (const route of ['clusters', 'silences', 'clusters/prod/changes']) {
+    const response = await get(`/api/v1/${route}`)
+    expect([route, response.status, response.headers.get('retry-after')]).toEqual([route, 503, '5'])
+  }
+  await moveLeader()
+  await etcd.etcdctl('put', '/refused', 'x')
+  await sleep(5_000)
+  expect((await get('/livez')).status).toBe(200)
+  proxy.refuse(false)
+  await until('the change', async () => (await changes()).some(({ key }) => key === '/refused'), 90_000)
+  await until('the leader change', async () => (await leaderChanges())?.length === before + 1)
+})
+
 it('a frozen database is reported, and what happened meanwhile is recorded afterwards', async () => {
   receiver = await startHttpReceiver()
   const created = await fetch(`${product.address}/api/v1/channels`, {
@@ -96,9 +123,7 @@ it('a frozen database is reported, and what happened meanwhile is recorded after
   expect((await response.json()).detail).toBe('The database is not responding.')
   expect([(await get('/livez')).status, (await get('/readyz')).status]).toEqual([200, 503])
 
-  const statuses = JSON.parse((await etcd.etcdctl('endpoint', 'status', '-w', 'json')).replace(/:(\d{16,})/g, ':"$1"'))
-  const follower = statuses.find(({ Status }) => Status.leader !== Status.header.member_id)
-  await etcd.etcdctl('move-leader', BigInt(follower.Status.header.member_id).toString(16))
+  await moveLeader()
   await etcd.etcdctl('put', '/during', 'x')
   await until('a notification', () => notified().length > 0, 90_000)
   expect(notified()[0]).toContain('The database is not responding.')

@@ -72,6 +72,11 @@ it('?schema= keeps two installations apart', async () => {
   expect(firstCell(server.url, 'SELECT count(*) FROM one.cluster')).toBe(1)
 })
 
+it('?schema= accepts a name that needs quoting', async () => {
+  expect(await clustersAfterWriting(`${server.url}?schema=My-Scope`, 'a')).toEqual(['a'])
+  expect(firstCell(server.url, 'SELECT count(*) FROM "My-Scope".cluster')).toBe(1)
+})
+
 async function behindPgBouncer(mode: string): Promise<string> {
   const [port] = await freePorts(1)
   const [file, users] = [path.join(folder, `${mode}.ini`), path.join(folder, 'users.txt')]

@@ -30,7 +30,7 @@ export function errorAnswer(error: unknown, endpoint: string): Response {
 
 function headersOf({ status }: Problem, error: unknown): Record<string, string> {
   if (status === 401) return { 'www-authenticate': 'Bearer' }
-  const seconds = retryAfterOf(error)
+  const seconds = retryAfterOf(error) ?? (status === 503 ? 5 : null)
   return seconds === null ? {} : { 'retry-after': String(seconds) }
 }
 

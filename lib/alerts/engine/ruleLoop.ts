@@ -61,7 +61,8 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
     }
     const tookMs = performance.now() - fromMs
     await clock.sleep(Math.max(options.spacingMs, tookMs * (busyShare - 1)), signal)
-    await movements.next(startedMs + silenceIntervals * options.intervalMs, signal)
+    // If the database cannot be read, the next evaluation reports it.
+    await movements.next(startedMs + silenceIntervals * options.intervalMs, signal).catch(() => undefined)
   }
 }
 

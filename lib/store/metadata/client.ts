@@ -5,6 +5,7 @@ import type { Prisma, PrismaClient } from '../generated/sqlite/client'
 import { METADATA_SCOPE } from '../sql/engine/database'
 import { databasePath, engineOf, storeError } from '../sql/engine/openDatabase'
 import { transactionPreamble } from '../sql/engine/postgresql/locks'
+import { PostgresError } from '../sql/engine/postgresql/postgresError'
 import { sqliteCodeOf } from '../sql/engine/sqlite'
 import { connectSqlite } from './sqliteAdapter'
 
@@ -42,7 +43,8 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
     })
     try {
       return await work(await connection)
-    } catch (error) {
+    } catch (thrown) {
+      const error = engine === 'postgresql' ? unwrapped(thrown) : thrown
       if (sqliteCodeOf(error) !== 'SQLITE_BUSY') throw storeError(path, error)
       throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
     }
@@ -66,6 +68,13 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
       await opened?.prisma.$disconnect()
     },
   }
+}
+
+/** Prisma replaces the adapter's error with its own and keeps only the message and the code. */
+function unwrapped(error: unknown): unknown {
+  if (!(error instanceof Error) || error.name !== 'PrismaClientKnownRequestError') return error
+  const { code } = error as Prisma.PrismaClientKnownRequestError
+  return /^P\d{4}$/.test(code) ? error : new PostgresError(error.message.trim(), code, null)
 }
 
 async function sqliteClient(path: string): Promise<Connection> {

@@ -35,6 +35,7 @@ import {
   databasePath,
   engineOf,
   guarded,
+  lockTroubleAt,
   openForReading,
   shownLocation,
   writeTroubleAt,
@@ -99,7 +100,7 @@ function createReader(db: Database, path: string, clock: Clock): RecordReader {
   return Object.assign(
     madeAnew(db, () => createQueries(db)),
     {
-      writeTrouble: async () => writeTroubleAt(path),
+      writeTrouble: async (check?: 'locks') => (await writeTroubleAt(path)) ?? (check === 'locks' ? lockTroubleAt(path) : null),
       ...createMetadataReader(metadata),
       verify: createVerify(path),
       nextCommit: createCommitWatch(db, clock),

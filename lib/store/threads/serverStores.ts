@@ -5,6 +5,7 @@ import type { AuditStore } from '../audit'
 import { metadataReads } from '../metadata/metadataReader'
 import type { OperatorWriter } from '../operator'
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
+import { sqliteCodeOf } from '../sql/engine/sqlite'
 import type { RecordReader } from '../store'
 import { monitorDatabase } from './databaseMonitor'
 import { type Caller, remoteReader, remoteStore, withThreads } from './remoteStore'
@@ -24,6 +25,10 @@ export interface ServerStores {
 /** PostgreSQL's threads mostly wait for the network. SQLite's are bound by CPU. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
 const prismaReads = new Set<string | null>(metadataReads)
+const outages: Readonly<Record<string, string>> = {
+  SQLITE_BUSY: 'The database is locked by another transaction.',
+  SQLITE_CANTOPEN: 'The database cannot be reached.',
+}
 
 export function openServerStores({ databaseUrl }: { databaseUrl: string }): Promise<ServerStores> {
   const pool = new ThreadPool(
@@ -40,7 +45,7 @@ export function openServerStores({ databaseUrl }: { databaseUrl: string }): Prom
   })
   const requests = new AsyncLocalStorage<AbortSignal>()
 
-  const caller: Caller = {
+  const threads: Caller = {
     async call(target, args) {
       if (monitor.isHung()) throw hung()
       if (target.store === 'audit') return pool.call(target, args)
@@ -54,6 +59,22 @@ export function openServerStores({ databaseUrl }: { databaseUrl: string }): Prom
           .finally(() => waiting.delete(reject))
       })
     },
+  }
+
+  const caller: Caller = {
+    call: (target, args) =>
+      threads
+        .call(target, args)
+        // After a failover, each thread's first read fails once while it discards its caches.
+        .catch((error) =>
+          target.store === 'reader' && sqliteCodeOf(error) === 'SQLITE_CANTOPEN'
+            ? threads.call(target, args)
+            : Promise.reject(error),
+        )
+        .catch((error) => {
+          const message = outages[sqliteCodeOf(error) ?? '']
+          throw message === undefined ? error : unavailable(message)
+        }),
   }
 
   const cancellable: ServerStores['cancellable'] = async (signal, deadlineMs, work) => {

@@ -112,6 +112,22 @@ function serverTrouble(url: string): string | null {
   }
 }
 
+const lockProbeMs = 5_000
+
+/** Reports a lock that keeps changes from being written. It waits for the lock, so requests must not call it. */
+export function lockTroubleAt(path: string): string | null {
+  const db = (isPostgres(path) ? openPostgres : openSqlite)(path, { busyTimeoutMs: lockProbeMs })
+  try {
+    db.exec('DELETE FROM change WHERE false')
+    return null
+  } catch (error) {
+    if (sqliteCodeOf(error) !== 'SQLITE_BUSY') throw error
+    return `Another transaction has locked the database ${shownLocation(path)}.`
+  } finally {
+    db.close()
+  }
+}
+
 /** Several may be asked for at once. */
 let probes = 0
 

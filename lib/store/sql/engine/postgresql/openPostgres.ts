@@ -307,7 +307,7 @@ const shapesSql = `SELECT c.relname, a.attname, coalesce(array_position(i.indkey
     format_type(a.atttypid, NULL)
   FROM pg_class AS c JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
   LEFT JOIN pg_index AS i ON i.indrelid = c.oid AND i.indisprimary
-  WHERE a.attgenerated = '' AND c.relkind IN ('r', 'p') AND c.relnamespace = current_schema()::regnamespace ORDER BY c.relname, a.attnum`
+  WHERE a.attgenerated = '' AND c.relkind IN ('r', 'p') AND c.relnamespace = to_regnamespace(quote_ident(current_schema())) ORDER BY c.relname, a.attnum`
 
 function readShapes(found: readonly Row[]): Map<string, TableShape> {
   const shapes = new Map<string, { columns: string[]; types: string[]; primaryKey: string[] }>()

@@ -13,7 +13,7 @@ export class PostgresError extends Error {
     if (this.code.startsWith('23')) return 'SQLITE_CONSTRAINT'
     if (this.code === '53100') return 'SQLITE_FULL'
     if (this.code === '25006') return 'SQLITE_READONLY'
-    return /^[0-9A-Z]{5}$/.test(this.code) && !/^(08|57P|25P03|28|3D|53)/.test(this.code)
+    return /^[0-9A-Z]{5}$/.test(this.code) && !/^(08|57P|25P03|28|3D|53|EPIPE)/.test(this.code)
       ? 'SQLITE_ERROR'
       : 'SQLITE_CANTOPEN'
   }
