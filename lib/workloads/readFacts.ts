@@ -1,7 +1,7 @@
 import type { HealthRule } from '../core/healthRule'
 import { decodeValue } from '../kubernetes/decode/decodedObjects'
-import { verdict } from '../kubernetes/health/verdict'
 import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
+import { verdict } from '../kubernetes/kinds/health/verdict'
 import { unknown } from '../kubernetes/kinds/result'
 import type { ObjectRow } from '../store'
 

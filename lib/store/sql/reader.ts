@@ -100,7 +100,8 @@ function createReader(db: Database, path: string, clock: Clock): RecordReader {
   return Object.assign(
     madeAnew(db, () => createQueries(db)),
     {
-      writeTrouble: async (check?: 'locks') => (await writeTroubleAt(path)) ?? (check === 'locks' ? lockTroubleAt(path) : null),
+      writeTrouble: async (check?: 'locks') =>
+        (await writeTroubleAt(path)) ?? (check === 'locks' ? lockTroubleAt(path) : null),
       ...createMetadataReader(metadata),
       verify: createVerify(path),
       nextCommit: createCommitWatch(db, clock),

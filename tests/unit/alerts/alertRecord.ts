@@ -1,4 +1,4 @@
-import { healthOfStatus } from '@/lib/kubernetes/health/builtInHealth'
+import { healthOfStatus } from '@/lib/kubernetes/kinds/health/builtInHealth'
 import type { StoredSample, StoredSeries } from '@/lib/store'
 import type { LeaderChangeInput, RecordReader } from '@/lib/store/store'
 import type { RolloutRow, StatusLane, StepStatus } from '@/lib/store/workloadStore'

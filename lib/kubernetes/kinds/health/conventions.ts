@@ -1,7 +1,7 @@
-import type { HealthWord } from '../../core/healthRule'
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { objectAt, objectsAt, textAt } from '../kinds/fields'
-import type { Figures } from '../kinds/kind'
+import type { HealthWord } from '../../../core/healthRule'
+import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
+import { objectAt, objectsAt, textAt } from '../fields'
+import type { Figures } from '../kind'
 import { healthy, type Verdict, verdict } from './verdict'
 import { meaningOf } from './words'
 

@@ -1,5 +1,5 @@
-import type { InsightKind } from '../../contract'
-import type { HealthWord } from '../../core/healthRule'
+import type { InsightKind } from '../../../contract'
+import type { HealthWord } from '../../../core/healthRule'
 
 export interface Verdict {
   readonly health: HealthWord

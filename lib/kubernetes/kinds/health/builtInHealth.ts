@@ -1,7 +1,7 @@
-import type { JsonObject } from '../decode/decodeObject'
-import { conditionsOf, integerAt, objectAt, textAt } from '../kinds/fields'
-import type { Figures } from '../kinds/kind'
-import type { ObjectStatus } from '../kinds/result'
+import type { JsonObject } from '../../decode/decodeObject'
+import { conditionsOf, integerAt, objectAt, textAt } from '../fields'
+import type { Figures } from '../kind'
+import type { ObjectStatus } from '../result'
 import { countHealth } from './conventions'
 import { healthy, type Verdict, verdict } from './verdict'
 

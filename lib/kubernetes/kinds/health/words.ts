@@ -1,4 +1,4 @@
-import type { HealthWord } from '../../core/healthRule'
+import type { HealthWord } from '../../../core/healthRule'
 
 /** What the words in phases, condition types and reasons usually mean. */
 
