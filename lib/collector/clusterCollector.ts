@@ -51,7 +51,9 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
   const cluster = await writer.ensureCluster(settings.name, sourceOf(settings), settings.demo)
   let waiting = false
   while (!signal.aborted) {
-    const ownership = shares.mayTake() ? await writer.acquire(cluster, context.owner, leaseTtlMs, clock.nowMs()) : null
+    const ownership = await shares.take(settings.name, async () =>
+      signal.aborted ? null : writer.acquire(cluster, context.owner, leaseTtlMs, clock.nowMs()),
+    )
     if (ownership === null) {
       if (!waiting) log(`${settings.name}: another collector is recording this cluster, standing by`)
       waiting = true
@@ -59,7 +61,6 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
       continue
     }
     waiting = false
-    shares.took(settings.name)
     try {
       await collectOwned(cluster, ownership, context)
     } finally {

@@ -7,8 +7,8 @@ import type { RecordWriter } from '../store'
  * takes those that are free, who has more gives some back. A collector alone takes all.
  */
 export interface Shares {
-  mayTake(): boolean
-  took(cluster: string): void
+  /** Calls `acquire` if this collector is below its share, and counts the cluster unless the result is null. */
+  take<Lease>(cluster: string, acquire: () => Promise<Lease | null>): Promise<Lease | null>
   /** True once for each cluster above the share: it is given back then. */
   gives(cluster: string): boolean
   ended(cluster: string): void
@@ -30,9 +30,18 @@ export function createShares(options: {
   const { clusters, writer, owner, clock, troubles } = options
   const held = new Set<string>()
   let share = clusters
+  // Concurrent attempts would all pass the check, and their leases would expire while they wait for the database.
+  let previous: Promise<unknown> = Promise.resolve()
   return {
-    mayTake: () => held.size < share,
-    took: (cluster) => void held.add(cluster),
+    take(cluster, acquire) {
+      const taken = previous.then(async () => {
+        const lease = held.size < share ? await acquire() : null
+        if (lease !== null) held.add(cluster)
+        return lease
+      })
+      previous = taken.catch(() => undefined)
+      return taken
+    },
     gives: (cluster) => held.size > share && held.delete(cluster),
     ended: (cluster) => void held.delete(cluster),
     async keepPresent(signal) {

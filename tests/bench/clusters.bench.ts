@@ -17,7 +17,7 @@ import { until } from '../support/until'
 import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
 
 const clusters = Number(process.env.BENCH_CLUSTERS ?? 200)
-const seconds = 90
+const seconds = 60
 const questions = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
 const ends: (() => unknown)[] = []

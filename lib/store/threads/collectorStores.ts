@@ -11,10 +11,11 @@ import type { ThreadWriter } from './threadWriter'
 /** Clusters beyond this number share threads. Each thread has its own caches and connection. */
 const maxHistoryThreads = 4
 
+/** With many clusters, leases would expire while these calls queue behind metric samples. */
+const leaseMethods = new Set<string | null>(['renew', 'presentCollectors'] satisfies (keyof RecordWriter)[])
+
 /** Short calls that must continue while a cluster's history is in a long transaction. */
 const statusMethods = new Set<string | null>([
-  'renew',
-  'presentCollectors',
   'cursor',
   'observeMembers',
   'recordLeaderChange',
@@ -33,7 +34,7 @@ export function openCollectorStores(databaseUrl: string) {
     if (isPostgres(databaseUrl)) threads.push(new StoreThread(databaseUrl))
     return threads.at(-1) as StoreThread
   }
-  const status = another()
+  const [leases, status] = [another(), another()]
   const history = Array.from({ length: maxHistoryThreads }, another)
   const assigned = new Map<number, StoreThread>()
 
@@ -46,6 +47,7 @@ export function openCollectorStores(databaseUrl: string) {
 
   const caller: Caller = {
     call(target, args = []) {
+      if (leaseMethods.has(target.method)) return leases.call(target, args)
       if (statusMethods.has(target.method)) return status.call(target, args)
       const cluster = clusterIn(args[0])
       return (cluster === null ? maintenance : historyOf(cluster)).call(target, args)
@@ -55,7 +57,7 @@ export function openCollectorStores(databaseUrl: string) {
   async function openWriter() {
     const remote = await remoteStore<ThreadWriter>(databaseUrl, 'writer', caller)
     // Opening a writer waits for all transactions, so it must not happen during the first lease renewal.
-    await status.call({ store: 'writer', method: null })
+    for (const thread of [leases, status]) await thread.call({ store: 'writer', method: null })
     return writerOf(remote())
   }
 

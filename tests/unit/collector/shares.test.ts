@@ -1,0 +1,11 @@
+import { expect, it } from 'vitest'
+import { createShares } from '@/lib/collector/shares'
+
+it('concurrent attempts take no more clusters than the share', async () => {
+  const shares = createShares({ clusters: 2 })
+  const leases = await Promise.all(['a', 'b', 'c', 'd'].map((name) => shares.take(name, async () => name)))
+  expect(leases).toEqual(['a', 'b', null, null])
+  shares.ended('a')
+  await expect(shares.take('c', () => Promise.reject(new Error('down')))).rejects.toThrow('down')
+  expect(await shares.take('d', async () => 'd')).toBe('d')
+})
