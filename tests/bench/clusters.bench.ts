@@ -1,6 +1,6 @@
 /**
  * 200 clusters on one PostgreSQL, shared by two instances. It measures whether all stay recorded and evaluated, and how
- * long queries over all of them take. Members are polled every 10 s and scraped every minute, so that two cores suffice.
+ * long queries over all of them take. Members are polled every 10 s and scraped every minute.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
