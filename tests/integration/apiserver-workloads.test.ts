@@ -138,7 +138,9 @@ async function detailOf(cluster: string, item: { kind: string; namespace: string
     name,
     ...endpoints.workload.query.parse({}),
   }
-  return endpoints.workload.answer.parse(await workload(scope(), input))
+  const { eventsCluster, ...detail } = endpoints.workload.answer.parse(await workload(scope(), input))
+  if (detail.events.length > 0) expect(eventsCluster).toBe(cluster)
+  return detail
 }
 
 const time = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/
