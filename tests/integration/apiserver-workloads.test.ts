@@ -140,7 +140,8 @@ async function detailOf(cluster: string, item: { kind: string; namespace: string
   }
   const { eventsCluster, ...detail } = endpoints.workload.answer.parse(await workload(scope(), input))
   if (detail.events.length > 0) expect(eventsCluster).toBe(cluster)
-  return detail
+  // The causing change is selected by estimated times, and its size is that of the source's encoding.
+  return { ...detail, cause: detail.cause && { node: detail.cause.node } }
 }
 
 const time = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/
