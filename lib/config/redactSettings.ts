@@ -3,7 +3,7 @@ import { type RedactionDefault, type RedactionRule, redactionDefaultNames } from
 import { parseKeyPrefix, parseResource } from '../core/typedNames'
 import { badSetting } from './badSetting'
 import { clusterDefaults } from './clusterDefaults'
-import type { ConfigCluster } from './configSchema'
+import type { ConfigCluster } from './clusterSchema'
 import type { ClusterSettings, RedactSettings } from './settings'
 
 type Where = (...path: (string | number)[]) => string

@@ -1,7 +1,7 @@
 import { maxKeptMs, minDatabaseBytes, minKeptMs } from '../contract'
 import { readAge, readSize } from '../core/quantity'
 import { badSetting } from './badSetting'
-import type { ConfigRetention } from './configSchema'
+import type { ConfigRetention } from './clusterSchema'
 import type { RetentionSettings } from './settings'
 
 /** Ages and a size as people write them in the file, within the bounds of a policy set on the screen. */
