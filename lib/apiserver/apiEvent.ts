@@ -31,14 +31,25 @@ export interface ApiResource {
   readonly kind: string
   readonly namespaced: boolean
   readonly shortNames: readonly string[]
+  /** Only the objects of this namespace are listed and watched. */
+  readonly namespace?: string | undefined
 }
 
-/** The path of all its objects: `/apis/apps/v1/deployments`. */
-export function pathOf({ group, version, plural }: Pick<ApiResource, 'group' | 'version' | 'plural'>): string {
-  return group === '' ? `/api/${version}/${plural}` : `/apis/${group}/${version}/${plural}`
+/** The path of its objects: `/apis/apps/v1/deployments`. */
+export function pathOf({ group, version, plural, namespace }: ApiResource): string {
+  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
+  return `${root}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`
 }
 
-/** `deployments.apps`, `pods`: what stays the same when the preferred version moves. */
-export function resourceName({ group, plural }: Pick<ApiResource, 'group' | 'plural'>): string {
-  return group === '' ? plural : `${plural}.${group}`
+/** `deployments.apps`, `pods` or `shop/pods`: what stays the same when the preferred version moves. */
+export function resourceName({
+  group,
+  plural,
+  namespace,
+}: Pick<ApiResource, 'group' | 'plural' | 'namespace'>): string {
+  return `${namespace === undefined ? '' : `${namespace}/`}${group === '' ? plural : `${plural}.${group}`}`
 }
+
+/** Narrows the key prefix of a resource to its namespace, if it has one. */
+export const ownPrefix = (keyPrefix: string, { namespace }: Pick<ApiResource, 'namespace'>): string =>
+  namespace === undefined ? keyPrefix : `${keyPrefix}${namespace}/`

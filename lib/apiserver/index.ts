@@ -1,6 +1,6 @@
 /** The Kubernetes apiserver as a source: discovery, lists and watches in the order of revisions. It only reads. */
 export { type ApiClient, createApiClient } from './apiClient'
-export { type ApiResource, resourceName } from './apiEvent'
+export { type ApiResource, ownPrefix, resourceName } from './apiEvent'
 export { discover } from './discovery'
 export { type ApiLimits, apiLimits } from './limits'
 export { headOf, listResource } from './listResource'

@@ -3,7 +3,7 @@ import type { Clock } from '../core/clock'
 import { ScopeError, sentenceOf } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import type { ApiClient } from './apiClient'
-import type { ObjectEvent } from './apiEvent'
+import { type ObjectEvent, ownPrefix } from './apiEvent'
 import { setBack } from './callFailure'
 import type { ApiLimits } from './limits'
 import { listResource } from './listResource'
@@ -148,6 +148,6 @@ function gapOf(losses: readonly Loss[], pinned: bigint): Extract<SourceItem, { k
     fromRevision: losses.map(({ fromRevision }) => fromRevision).reduce(minBigInt),
     toRevision: pinned,
     reason,
-    keyPrefixes: losses.map(({ of }) => of.stream.keyPrefix),
+    keyPrefixes: losses.map(({ of }) => ownPrefix(of.stream.keyPrefix, of.stream.resource)),
   }
 }

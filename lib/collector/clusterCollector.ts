@@ -5,7 +5,7 @@ import type { Clock } from '../core/clock'
 import { ScopeError, sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import type { Troubles } from '../core/troubles'
-import type { Describer } from '../kubernetes'
+import { type Describer, scopeFilter } from '../kubernetes'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 import { createApiSource } from './apiserver/apiSource'
@@ -17,6 +17,7 @@ import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import { type MembersView, startMembers } from './members'
 import { recordingSamples } from './recordingSamples'
+import { scopedSource } from './scopedSource'
 import type { Shares } from './shares'
 import { superviseRecording } from './superviseRecording'
 import { createWriteMoments, momentEveryMs } from './writeMoments'
@@ -184,10 +185,15 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
             hasDiverged: members.hasDiverged,
           })
         : createApiSource({ ...recording, view: api, kubernetes: kubernetesOf(settings) })
-    await superviseRecording(source, {
-      ...recording,
-      commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
-    })
+    const { scope = null } = settings
+    await superviseRecording(
+      scope === null ? source : scopedSource(source, scopeFilter(scope, settings.kubernetesPrefixes)),
+      {
+        ...recording,
+        scope,
+        commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
+      },
+    )
   } catch (error) {
     if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
     log(`${settings.name}: ${sentenceOf(error)}`, 'warn')

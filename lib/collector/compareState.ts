@@ -19,13 +19,14 @@ export async function compareState(
   reader: RecordReader,
   cluster: ClusterRef,
   moment: { readonly epoch: number; readonly revision: bigint },
+  isRecorded: (key: Uint8Array) => boolean = () => true,
 ): Promise<StateComparison> {
   let from: Uint8Array = new Uint8Array(0)
   let keys = 0
   for await (const page of readKeyspace(connection, { revision: moment.revision })) {
     const to = page.nextKey ?? new Uint8Array(0)
     const recorded = await recordedKeys(reader, cluster, moment, { from, to })
-    for (const own of page.kvs) {
+    for (const own of page.kvs.filter(({ key }) => isRecorded(key))) {
       keys++
       const text = byteText(own.key)
       const reason = await differenceOf(own, recorded.get(text), reader, cluster, moment)

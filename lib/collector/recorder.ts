@@ -34,7 +34,7 @@ export interface RecorderContext {
 
 /** What only streams tell that are not one etcd's: changes below what is stored, and holes in between. */
 export type AsideItem =
-  | { readonly kind: 'late'; readonly events: readonly KeyEvent[]; readonly receivedAtMs: number }
+  | Extract<WatchItem, { kind: 'late' }>
   | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
   /** Called when everything before it is on disk. */
   | { readonly kind: 'after'; readonly run: () => Promise<void> }

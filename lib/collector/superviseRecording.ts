@@ -2,6 +2,7 @@ import { createBackoff } from '../core/backoff'
 import type { Clock } from '../core/clock'
 import { isTransient, ScopeError } from '../core/errors'
 import type { Log } from '../core/log'
+import { isSameScope, type RecordingScope, scopeText } from '../core/recordingScope'
 import type { Troubles } from '../core/troubles'
 import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
@@ -29,6 +30,8 @@ export interface RecordingContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly troubles: Troubles
+  /** What the source delivers. Absent or null: the whole cluster. */
+  readonly scope?: RecordingScope | null
   readonly commitIntervalMs?: number | undefined
   /** Without them a back-fill never holds back. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
@@ -87,7 +90,7 @@ async function recordOnce(
 ): Promise<Cursor> {
   const { writer, cluster, status, lastRevision } = context
   const contact = await source.contact(context.signal)
-  const cursor = await presentEpoch(contact, known, context)
+  const cursor = await presentEpoch(contact, await withPresentScope(known, context), context)
   status.reached(cursor.revision, contact.headRevision)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)
@@ -98,6 +101,15 @@ async function recordOnce(
   }
   const end = await session(contact, cursor, context, onProgress)
   return end?.kind === 'restored' ? openEpoch(end.etcdClusterId, end.reason, context) : writer.cursor(cluster)
+}
+
+async function withPresentScope(cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+  const { writer, cluster, clock, log, scope = null } = context
+  const recorded = cursor.scope ?? null
+  if (isSameScope(recorded, scope)) return cursor
+  const reason = `the scope changed from [${scopeText(recorded)}] to [${scopeText(scope)}]`
+  if (cursor.revision > 0n) log(`${cluster.name}: ${reason}, starting a new epoch`)
+  return writer.changeScope(cluster, context.ownership(), { scope, reason, atMs: clock.nowMs() })
 }
 
 /** The epoch to go on in: a new one when another cluster answers. */

@@ -62,6 +62,13 @@ const redact = z.strictObject({
   paths: may(z.array(redactedPath).min(1).max(100), 'Individual fields to redact.'),
 })
 
+const scope = z.strictObject({
+  include: may(list, 'Records only keys under these prefixes.', 'all keys'),
+  exclude: may(list, 'Does not record keys under these prefixes.'),
+  namespaces: may(list, 'Records only Kubernetes objects in these namespaces.', 'all keys'),
+  excludeNamespaces: may(list, 'Does not record Kubernetes objects in these namespaces.'),
+})
+
 const kubernetes = z.strictObject({
   kubeconfig: may(text, 'Path of the kubeconfig file.'),
   context: may(text, 'The kubeconfig context to use.', 'the current context'),
@@ -129,6 +136,7 @@ export const configCluster = z.strictObject({
     'Prefixes under which Kubernetes stores objects. Secrets under these prefixes are redacted.',
     '/registry',
   ),
+  scope: may(scope, 'Records only [part of the cluster](../operations/scope.md).'),
   redact: may(redact, 'Data to redact in addition to Secret values.'),
   retention: may(retention, 'Retention policy for this cluster. It replaces the top-level `retention`.'),
   audit: may(audit, 'Ingestion of the API server audit log.'),
@@ -143,6 +151,7 @@ export const clusterKeys = {
   auth: Object.keys(auth.shape),
   intervals: Object.keys(intervals.shape),
   timeouts: Object.keys(timeouts.shape),
+  scope: Object.keys(scope.shape),
   redact: Object.keys(redact.shape),
   defaults: Object.keys(defaults.shape),
   kubernetes: Object.keys(kubernetes.shape),

@@ -13,6 +13,7 @@ import { type NamedFile, readSecretFile } from './namedFile'
 import { redactOf } from './redactSettings'
 import { reloading } from './reloading'
 import { retentionOf } from './retentionSettings'
+import { scopeOf } from './scopeSettings'
 import type { AuditSettings, ClusterSettings, DiscoverySettings, RetentionSettings, TlsSettings } from './settings'
 import { readTls } from './tlsFiles'
 
@@ -79,6 +80,7 @@ function configCluster(
     ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),
     answerTimeoutMs: answerTimeoutMs(cluster, where),
     kubernetesPrefixes: (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash),
+    scope: scopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
     redact: redactOf(cluster, where),
     kubernetes,
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? common ?? undefined,

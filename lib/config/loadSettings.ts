@@ -14,6 +14,7 @@ import { externalAddress } from './externalAddress'
 import { kubernetesSource } from './kubernetesSource'
 import { checkHost, checkPort, defaultHost, defaultPort } from './listenAddress'
 import { localPath, readTextFile } from './namedFile'
+import { environmentScope } from './scopeSettings'
 import { fingerprintKey, secretKeys } from './secretKeys'
 import { serverTls } from './serverTls'
 import type { ClusterSettings, KubernetesSettings, Settings } from './settings'
@@ -112,8 +113,9 @@ function findClusters(
   const etcd = etcdctlCluster(env, name, cwd)
   const kubernetes = environmentKubernetes(env, cwd)
   const labels = environmentLabels(env)
-  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels }]
-  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, kubernetes }]
+  const scope = environmentScope(env)
+  if (kubernetes === null) return etcd === null ? [] : [{ ...etcd, labels, scope }]
+  return [{ ...(etcd ?? clusterWithoutEtcd(name)), labels, scope, kubernetes }]
 }
 
 const kubernetesVariables = {

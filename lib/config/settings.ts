@@ -1,5 +1,6 @@
 import type { AlertRuleInput, ChannelInput } from '../contract'
 import type { HealthRule } from '../core/healthRule'
+import type { RecordingScope } from '../core/recordingScope'
 import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
 import type { AccessSettings } from './accessSettings'
 
@@ -67,6 +68,8 @@ export interface ClusterSettings {
   readonly answerTimeoutMs?: number | undefined
   /** Key prefixes with Kubernetes' layout, e.g. `/registry`; their secrets are redacted. */
   readonly kubernetesPrefixes: readonly string[]
+  /** Absent: the whole cluster is recorded. */
+  readonly scope?: RecordingScope | undefined
   /** What is redacted beside Secrets; absent: nothing. */
   readonly redact?: RedactSettings | undefined
   /** Its apiserver; beside etcd endpoints it only adds what discovery tells. Absent or null: none. */

@@ -33,10 +33,16 @@ export const gap = z.object({
   to: time.nullable().describe('Time of the first recorded revision after the gap.'),
 })
 
+const names = z.array(z.string()).readonly()
+export const recordingScope = z
+  .object({ include: names, exclude: names, namespaces: names, excludeNamespaces: names })
+  .describe('The key prefixes and namespaces that are recorded. Absent if the whole cluster is recorded.')
+
 export const epoch = z.object({
   epoch: z.number().int(),
   startedAt: time,
   reason: z.string().nullable().describe('Why the previous epoch ended. Null for the first epoch.'),
+  scope: recordingScope.optional(),
 })
 
 export const coverage = z.object({ epoch: z.number().int(), fromRevision: int64, toRevision: int64 })
@@ -92,7 +98,11 @@ export const cluster = z.object({
     .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
   firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
-  epochs: z.array(epoch).default([]).describe('Oldest first. A restored or replaced cluster starts a new epoch.'),
+  epochs: z
+    .array(epoch)
+    .default([])
+    .describe('Oldest first. A restore, a replacement or a change of scope starts a new epoch.'),
+  scope: recordingScope.optional(),
   coverage: z.array(coverage),
   gaps: z.array(gap),
   dbSizeBytes: z.number().nullable(),

@@ -1,4 +1,7 @@
+import { earlierScope } from '../core/recordingScope'
+
 interface Gap {
+  readonly reason: string
   readonly epoch: number
   readonly fromRevision: string | bigint
 }
@@ -9,5 +12,7 @@ export function gapsWithin<G extends Gap>(record: {
   readonly epochs: readonly { readonly epoch: number }[]
 }): readonly G[] {
   const first = record.epochs[0]?.epoch
-  return record.gaps.filter(({ epoch, fromRevision }) => epoch !== first || BigInt(fromRevision) > 1n)
+  return record.gaps.filter(
+    ({ epoch, fromRevision, reason }) => reason !== earlierScope && (epoch !== first || BigInt(fromRevision) > 1n),
+  )
 }

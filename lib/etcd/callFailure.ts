@@ -123,7 +123,7 @@ export function explainAnswer({
     return new ScopeError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
   }
   if (error.code === code.PERMISSION_DENIED || /permission denied/.test(text)) {
-    return permissionDenied(endpoint, user, method)
+    return permissionDenied(endpoint, settings, method)
   }
   if (/required revision has been compacted/.test(text)) return new RevisionCompactedError(endpoint)
   if (/not supported for learner/.test(text)) {
@@ -146,10 +146,14 @@ export function explainAnswer({
   return null
 }
 
-function permissionDenied(endpoint: Endpoint, user: string | undefined, method: string): ScopeError {
-  const who = user ? `User ${user}` : 'This client'
-  const sentence = /Range|Watch/.test(method)
-    ? `${who} lacks permission to read all keys on ${endpoint.authority}. To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read '' --from-key`
-    : `${who} lacks permission to call ${method} on ${endpoint.authority}. To grant it, run: etcdctl user grant-role ${user ?? 'USER'} root`
+function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSettings, method: string): ScopeError {
+  const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
+  const grant = "To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read"
+  const prefixes = scope?.include ?? []
+  const sentence = !/Range|Watch/.test(method)
+    ? `${lacks} call ${method} on ${authority}. To grant it, run: etcdctl user grant-role ${auth?.user ?? 'USER'} root`
+    : prefixes.length > 0
+      ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
+      : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`
   return new ScopeError('PERMISSION_DENIED', sentence)
 }

@@ -9,7 +9,6 @@ import { codeOf, connectFailure, securityFailure } from './failureProbe'
 import { probeDeadlineMs } from './limits'
 import { linearizableRead } from './linearizableRead'
 import { connectMember, type MemberConnection, withMember } from './memberConnection'
-import { wholeKeyspace } from './wholeKeyspace'
 
 interface CheckedStep {
   readonly step: ConnectionStep
@@ -114,7 +113,7 @@ async function checkEndpoint(
     tcp: async () => outcomeOf(await connectFailure(endpoint, clock), `${endpoint.authority} accepts connections`),
     tls: () => checkTls(endpoint, settings, clock),
     'sign-in': () => checkSignIn(connection, settings),
-    permission: () => checkPermission(connection),
+    permission: () => checkPermission(connection, settings),
     cluster: checkCluster,
     version: () => checkVersion(connection),
   }
@@ -157,18 +156,22 @@ async function checkTls(endpoint: Endpoint, { tls }: ClusterSettings, clock: Clo
   )
 }
 
-const oneKey = { ...wholeKeyspace, limit: 1n, keysOnly: true }
+const readRanges = (connection: MemberConnection) =>
+  Promise.all(connection.ranges.map((range) => connection.range({ ...range, limit: 1n, keysOnly: true })))
 
 async function checkSignIn(connection: MemberConnection, { auth }: ClusterSettings): Promise<Outcome> {
-  const failure = await failureOf(connection.range(oneKey))
+  const failure = await failureOf(readRanges(connection))
   if (failure !== null && failure.code !== 'PERMISSION_DENIED') return failed(failure)
   return auth === null
     ? { outcome: 'not-needed', detail: 'No password is required' }
     : { outcome: 'passed', detail: `Authenticated as ${auth.user}` }
 }
 
-async function checkPermission(connection: MemberConnection): Promise<Outcome> {
-  return outcomeOf(await failureOf(connection.range(oneKey)), 'All keys are readable')
+async function checkPermission(connection: MemberConnection, { scope }: ClusterSettings): Promise<Outcome> {
+  return outcomeOf(
+    await failureOf(readRanges(connection)),
+    scope?.include.length ? `The keys under ${scope.include.join(', ')} are readable` : 'All keys are readable',
+  )
 }
 
 async function checkVersion(connection: MemberConnection): Promise<Outcome> {

@@ -1,8 +1,8 @@
 import { ScopeError } from '../core/errors'
 import { RevisionCompactedError } from './callFailure'
+import { probeOf } from './keyRanges'
 import { watchOpenDeadlineMs } from './limits'
 import type { CallOptions, MemberConnection } from './memberConnection'
-import { wholeKeyspace } from './wholeKeyspace'
 
 /**
  * Up to which revision history is gone; 0n when it was never compacted. etcd has no call for it: a read at revision 1
@@ -10,8 +10,7 @@ import { wholeKeyspace } from './wholeKeyspace'
  */
 export async function findCompactRevision(connection: MemberConnection, call: CallOptions = {}): Promise<bigint> {
   try {
-    const key = new Uint8Array(1)
-    await connection.range({ key, rangeEnd: new Uint8Array(0), revision: 1n, countOnly: true }, call)
+    await connection.range({ ...probeOf(connection), revision: 1n }, call)
     return 0n
   } catch (error) {
     if (!(error instanceof RevisionCompactedError)) throw error
@@ -38,7 +37,7 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
     })
     opening.then((stream) => {
       stream.send({
-        create: { ...wholeKeyspace, startRevision: 1n, progressNotify: false, fragment: true, watchId: 1n },
+        create: { ...connection.ranges[0], startRevision: 1n, progressNotify: false, fragment: true, watchId: 1n },
       })
     }, reject)
   })

@@ -4,7 +4,6 @@ import { historyLimitBytes } from './limits'
 import type { CallOptions, MemberConnection } from './memberConnection'
 import { readKeyspace } from './readKeyspace'
 import { scrapeMetrics } from './scrapeMetrics'
-import { wholeKeyspace } from './wholeKeyspace'
 import type { StatusResponse } from './wire/status'
 
 /**
@@ -22,7 +21,7 @@ export async function historyTooLarge(
 ): Promise<{ readonly through: bigint; readonly bytes: number } | null> {
   const statusBytes = await toldByStatus(connection, call)
   if (statusBytes !== null && statusBytes <= limitBytes) return null
-  const { count, header } = await connection.range({ ...wholeKeyspace, countOnly: true }, call)
+  const { count, header } = await connection.range({ ...connection.ranges[0], countOnly: true }, call)
   const revisions = Number(header.revision - after)
   if (revisions * largestBytes <= limitBytes) return null
   const databaseBytes = statusBytes ?? (await toldByMetrics(connection, settings))

@@ -1,3 +1,4 @@
+import { probeOf } from './keyRanges'
 import type { CallOptions, MemberConnection } from './memberConnection'
 import type { ResponseHeader } from './wire/header'
 
@@ -6,6 +7,5 @@ import type { ResponseHeader } from './wire/header'
  * Its header holds the cluster's true head revision at some moment during the call.
  */
 export async function linearizableRead(connection: MemberConnection, call?: CallOptions): Promise<ResponseHeader> {
-  const oneKey = { key: new Uint8Array(1), rangeEnd: new Uint8Array(0), countOnly: true }
-  return (await connection.range(oneKey, call)).header
+  return (await connection.range(probeOf(connection), call)).header
 }

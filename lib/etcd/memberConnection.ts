@@ -17,6 +17,7 @@ import {
   toMemberList,
   toPermission,
 } from './etcd3Responses'
+import { type KeyRanges, rangesOf } from './keyRanges'
 import { callDeadlineMs } from './limits'
 import { loginOf } from './login'
 import { openWatchStream, type WatchHandlers, type WatchStream } from './watchStream'
@@ -33,6 +34,8 @@ export interface MemberConnection {
   readonly endpoint: string
   /** Whose time the deadlines follow. */
   readonly clock: Clock
+  /** The ranges that are read: the included prefixes, or all keys. */
+  readonly ranges: KeyRanges
   status(call?: CallOptions): Promise<StatusResponse>
   memberList(call?: CallOptions & { readonly linearizable?: boolean }): Promise<MemberListResponse>
   /** 0n: the member's newest revision. */
@@ -182,6 +185,7 @@ export function connectMember(
   return {
     endpoint: endpointUrl,
     clock,
+    ranges: rangesOf(settings),
     status: (call) =>
       unary('Status', viaCodec('/etcdserverpb.Maintenance/Status', Buffer.alloc(0), decodeStatusResponse), call),
     range: (request, call) =>

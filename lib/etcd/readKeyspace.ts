@@ -1,12 +1,12 @@
 import { ScopeError } from '../core/errors'
+import type { KeyRange } from './keyRanges'
 import { pageBytes as defaultPageBytes } from './limits'
 import type { CallOptions, MemberConnection } from './memberConnection'
-import { wholeKeyspace } from './wholeKeyspace'
 import type { KeyEvent } from './wire/keyValue'
 import type { RangeResponse } from './wire/range'
 
 /**
- * The whole keyspace as it was at one revision, in pages in key order. Every page is linearizable: behind one address
+ * The connection's ranges as they were at one revision, in pages in key order. Every page is linearizable: behind one address
  * each may be answered by another member, and one that lags does not have the revision yet. Rejects with
  * RevisionCompactedError when the revision is compacted meanwhile.
  */
@@ -17,7 +17,7 @@ export interface KeyspacePage {
   readonly nextKey: Uint8Array | null
   /** The pinned revision, the same on every page. */
   readonly revision: bigint
-  /** Keys at and after this page's first. */
+  /** Keys of this range at and after this page's first. */
   readonly count: bigint
 }
 
@@ -37,22 +37,21 @@ export async function* readKeyspace(
   { revision, pageBytes = defaultPageBytes, ...call }: ReadKeyspaceOptions,
 ): AsyncGenerator<KeyspacePage, void, undefined> {
   let pinned = revision
-  let key: Uint8Array = wholeKeyspace.key
   let limit = firstPageKeys
-  for (;;) {
-    const { answer, limit: used } = await page(connection, { key, revision: pinned, limit }, call)
-    if (pinned === 0n) pinned = answer.header.revision
-    const last = answer.kvs.at(-1)
-    const nextKey = answer.more && last ? successor(last.key) : null
-    yield { kvs: answer.kvs, nextKey, revision: pinned, count: answer.count }
-    if (nextKey === null) return
-    key = nextKey
-    limit = nextLimit(used, answer, pageBytes)
+  for (const [at, range] of connection.ranges.entries()) {
+    for (let key: Uint8Array | null = range.key; key !== null; ) {
+      const { answer, limit: used } = await page(connection, { ...range, key, revision: pinned, limit }, call)
+      if (pinned === 0n) pinned = answer.header.revision
+      const last = answer.kvs.at(-1)
+      key = answer.more && last ? successor(last.key) : null
+      const nextKey = key ?? connection.ranges[at + 1]?.key ?? null
+      yield { kvs: answer.kvs, nextKey, revision: pinned, count: answer.count }
+      limit = key === null ? firstPageKeys : nextLimit(used, answer, pageBytes)
+    }
   }
 }
 
-interface PageRequest {
-  readonly key: Uint8Array
+interface PageRequest extends KeyRange {
   readonly revision: bigint
   readonly limit: number
 }
@@ -63,10 +62,10 @@ async function page(
   request: PageRequest,
   call: CallOptions,
 ): Promise<{ answer: RangeResponse; limit: number }> {
-  const { key, revision } = request
+  const { key, rangeEnd, revision } = request
   for (let limit = request.limit; ; limit = Math.ceil(limit / 2)) {
     try {
-      const range = { key, rangeEnd: wholeKeyspace.rangeEnd, revision, limit: BigInt(limit) }
+      const range = { key, rangeEnd, revision, limit: BigInt(limit) }
       return { answer: await connection.range(range, { deadlineMs: 30_000, ...call }), limit }
     } catch (error) {
       const tooLarge = error instanceof ScopeError && error.detail?.tooLarge === true

@@ -1,9 +1,9 @@
 import { maxBigInt } from '../core/int64'
 import { isCrowded, wholeBytes, wholeWithinRevisions } from './fragments'
+import { wholeKeyspace } from './keyRanges'
 import { decodedEventBytes } from './limits'
 import type { WatchLimits } from './watchLimits'
 import { type Run, WatchSegment } from './watchSegment'
-import { wholeKeyspace } from './wholeKeyspace'
 import type { WatchRequest, WatchResponse } from './wire/watch'
 
 /**

@@ -7,9 +7,11 @@ import { explainAnswer, foreignCluster, isStaleToken } from './callFailure'
 import { parseEndpoint } from './endpoint'
 import type { FragmentPlan } from './fragments'
 import { heldAlone, type Others } from './heldByMost'
+import type { KeyRange } from './keyRanges'
 import { watchOpenDeadlineMs } from './limits'
 import { linearizableRead } from './linearizableRead'
 import type { MemberConnection } from './memberConnection'
+import { type RangeOutput, RangeWatcher } from './rangeWatcher'
 import { type AssemblyOutput, WatchAssembly } from './watchAssembly'
 import type { WatchLimits } from './watchLimits'
 import type { Run } from './watchSegment'
@@ -24,8 +26,12 @@ import type { ResponseHeader } from './wire/header'
 /** Where an etcd begins: no change ever has this revision. */
 const emptyRevision = 1n
 
-export interface Stay {
+const progressEveryMs = 500
+
+export interface Stay extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly connection: MemberConnection
+  /** Undefined: the whole keyspace. */
+  readonly range?: KeyRange | undefined
   readonly afterRevision: bigint
   readonly settings: ClusterSettings
   readonly limits: WatchLimits
@@ -108,7 +114,9 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
     refused: (reason) => failed(refusal(stay, reason)),
   }
   const after = maxBigInt(stay.afterRevision, emptyRevision)
-  const assembly = new WatchAssembly(after, limits, output, stay.fragments.fragment)
+  const assembly = stay.range
+    ? new RangeWatcher(stay.range, after, { ...output, progress: stay.progress, late: stay.late })
+    : new WatchAssembly(after, limits, output, stay.fragments.fragment)
   stream = await connection.openWatch({
     onResponse: (response) => {
       try {
@@ -138,6 +146,7 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   stay.onRoom(resume)
   try {
     assembly.start(header.revision)
+    if (stay.range) void requestProgress(stream, opened, clock, watchdog.signal)
     questionSilence({ stay, stream, assembly, header, opened, silence, signal: watchdog.signal }).then(
       failed,
       (error) => {
@@ -155,10 +164,17 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
   }
 }
 
+async function requestProgress(stream: WatchStream, opened: Silence['opened'], clock: Clock, signal: AbortSignal) {
+  for (await clock.sleep(progressEveryMs, signal); !signal.aborted; await clock.sleep(progressEveryMs, signal)) {
+    // Responses that pile up in a paused stream would confirm each other at once.
+    if (opened.value && !stream.paused) stream.send({ progress: true })
+  }
+}
+
 interface Silence {
   readonly stay: Stay
   readonly stream: WatchStream
-  readonly assembly: WatchAssembly
+  readonly assembly: Pick<WatchAssembly, 'through'>
   readonly header: ResponseHeader
   readonly opened: { readonly value: boolean }
   readonly silence: { readonly sinceMs: number }

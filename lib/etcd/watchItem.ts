@@ -13,8 +13,10 @@ export type WatchItem =
       /** True for revisions that were written before this watch reached them: `receivedAtMs` is only a bound then. */
       readonly catchingUp: boolean
     }
-  /** Nothing up to `through` is missing, though it holds no change: an etcd that was never written to. */
+  /** Nothing up to `through` is missing, though no change is delivered for it. */
   | { readonly kind: 'progress'; readonly through: bigint }
+  /** Changes that arrived after etcd had reported progress beyond them. */
+  | { readonly kind: 'late'; readonly events: readonly KeyEvent[]; readonly receivedAtMs: number }
   /** No watch brings what lies between the last event and here, though all of them go on behind it. */
   | { readonly kind: 'missing'; readonly through: bigint }
   /** Everything up to there is gone, and it begins above what was delivered. */

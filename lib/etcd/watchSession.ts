@@ -7,6 +7,7 @@ import { parseEndpoint } from './endpoint'
 import { fragmentsAfter, noFragments, usualFragments } from './fragments'
 import { heldAlone, isHeldAlone, type Others } from './heldByMost'
 import { ItemQueue } from './itemQueue'
+import type { KeyRange } from './keyRanges'
 import { linearizableRead } from './linearizableRead'
 import { connectMember, type MemberConnection } from './memberConnection'
 import { type Contradiction, type Stay, type StayEnd, watchAt } from './watchEndpoint'
@@ -24,6 +25,8 @@ import type { ResponseHeader } from './wire/header'
 
 export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
+  /** Absent: the whole keyspace. */
+  readonly range?: KeyRange
   /** Where to watch, in order of preference; by default the settings' endpoints. */
   readonly endpoints?: () => readonly string[]
   /** Decides whether the cluster with this other ID has replaced the expected one. By default the endpoints vote. */
@@ -154,6 +157,7 @@ class WatchSession {
     const connection = connectMember(endpoint, settings, clock)
     const stay: Stay = {
       connection,
+      range: this.#options.range,
       afterRevision: this.#cursor,
       settings,
       limits: this.#limits,
@@ -169,6 +173,11 @@ class WatchSession {
         this.#connection('open', endpoint, null)
       },
       deliver: (run, liveFrom) => this.#deliver(run, liveFrom),
+      progress: (through) => {
+        this.#cursor = through
+        this.queue.push({ kind: 'progress', through }, 0, 1)
+      },
+      late: (events) => this.queue.push({ kind: 'late', events, receivedAtMs: clock.nowMs() }, 0, events.length),
       isFull: () => this.queue.isFull,
       onRoom: (resume) => {
         this.#resume = resume

@@ -10,6 +10,7 @@ import {
   foreignCluster,
   type MemberConnection,
   otherMembers,
+  probeOf,
   surveyAccess,
   surveyLeases,
 } from '../etcd'
@@ -119,7 +120,7 @@ export function createEtcdNow(
 
 /** The read is serializable, so it also works without a quorum. */
 async function verifyClusterId(connection: MemberConnection, clusterId: string): Promise<void> {
-  const request = { key: new Uint8Array(1), rangeEnd: new Uint8Array(0), countOnly: true, serializable: true }
+  const request = { ...probeOf(connection), serializable: true }
   const { header } = await connection.range(request, { deadlineMs })
   if (header.clusterId !== clusterId) throw foreignCluster(connection.endpoint, header.clusterId, clusterId)
 }

@@ -1,4 +1,5 @@
 import type { ChangeOp, Significance } from '../contract'
+import type { RecordingScope } from '../core/recordingScope'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
 
@@ -44,6 +45,8 @@ export interface EpochRow {
   readonly etcdClusterId: string | null
   readonly startedMs: number
   readonly reason: string | null
+  /** Absent if the epoch records the whole cluster. */
+  readonly scope?: RecordingScope
   readonly storedRevision: bigint
   /** First revision that the record holds or declares. */
   readonly firstRevision: bigint | null

@@ -1,5 +1,6 @@
 import type { CollectorState, StreamTopic } from '../contract'
 import type { LeaderTransition } from '../contract/leaderTransition'
+import type { RecordingScope } from '../core/recordingScope'
 import type { AlertReader } from './alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './apiResources'
 import type { AuditReader } from './audit'
@@ -57,6 +58,10 @@ export interface Cursor {
   readonly etcdClusterId: string | null
   /** atMs of the newest stored change, the floor for the next one; null when the epoch is empty. */
   readonly lastAtMs: number | null
+  /** Absent if the epoch records the whole cluster. */
+  readonly scope?: RecordingScope
+  /** After a change of scope: the previous epoch has the history up to this revision. */
+  readonly resumesAfter?: bigint
 }
 
 export interface AppendBatch {
@@ -144,6 +149,13 @@ export interface RecordWriter
     cluster: ClusterRef,
     ownership: Ownership,
     epoch: { etcdClusterId: string; reason: string; atMs: number },
+  ): Promise<Cursor>
+
+  /** An epoch has one scope, so this starts the next epoch unless the present one is still empty. */
+  changeScope(
+    cluster: ClusterRef,
+    ownership: Ownership,
+    change: { scope: RecordingScope | null; reason: string; atMs: number },
   ): Promise<Cursor>
 
   /** Appends whole revisions and moves the cursor. Rejects with INTERNAL when the batch breaks an invariant. */

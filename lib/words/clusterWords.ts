@@ -57,8 +57,8 @@ export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string 
   if (cluster.state === 'backfilling') return `back-filling, ${keys ? backfillProgress(cluster) : lag}`
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'
-  if (cluster.state === 'archived') return gaps.length === 0 ? 'complete' : plural(gaps.length, 'gap')
-  return `${gaps.length === 0 ? 'complete' : plural(gaps.length, 'gap')}, ${lag}`
+  const state = gaps.length > 0 ? plural(gaps.length, 'gap') : cluster.scope ? 'complete within its scope' : 'complete'
+  return cluster.state === 'archived' ? state : `${state}, ${lag}`
 }
 
 export interface WorkloadWords {

@@ -1,5 +1,6 @@
 import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { scopeText } from '../../core/recordingScope'
 import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
 import { backupWords, quotaWords, recordWords } from '../../words/clusterWords'
 import { formatBytes, formatDuration, formatSecond, formatSpan } from '../../words/format'
@@ -93,6 +94,7 @@ function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Termina
     ['database', databaseWords(cluster, nowMs)],
     ...(members.length === 0 ? [] : [['backup', backupWords(cluster, nowMs)] as const]),
     ['record', recordLine(cluster)],
+    ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
     ),

@@ -1,5 +1,6 @@
 import type { AnswerOf, Cluster } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { scopeText } from '../../core/recordingScope'
 import { question } from '../question'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'
@@ -96,6 +97,7 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
   return [
     `${name}: ${checkedChanges} changes and ${checkedValues} values checked, stored up to revision ` +
       `${storedRevision ?? 0} of epoch ${epoch}, ${gaps.length} gaps`,
+    ...(cluster.scope ? [`  scope: ${scopeText(cluster.scope)}`] : []),
     ...auditLine(record),
     ...(purged ? [`  purged: ${purged.changes} changes, most recently at ${purged.lastAt}`] : []),
     ...gaps.map(

@@ -3,6 +3,7 @@ import { Membership } from '../../collector/etcd/membership'
 import type { ClusterSettings } from '../../config/settings'
 import { sentenceOf } from '../../core/errors'
 import { connectMember, linearizableRead } from '../../etcd'
+import { scopeFilter } from '../../kubernetes'
 import { keyFieldsOf } from '../../query/common/keyBytes'
 import type { RecordReader } from '../../store'
 import type { EtcdComparison } from './source'
@@ -23,7 +24,13 @@ export async function compareWithEtcd(settings: ClusterSettings, reader: RecordR
         continue
       }
       const { epoch, storedRevision: revision } = newest
-      const { keys, firstDifference } = await compareState(connection, reader, cluster, { epoch, revision })
+      const { keys, firstDifference } = await compareState(
+        connection,
+        reader,
+        cluster,
+        { epoch, revision },
+        scopeFilter(newest.scope ?? null, settings.kubernetesPrefixes),
+      )
       const difference = firstDifference && { ...keyFieldsOf(firstDifference.key), reason: firstDifference.reason }
       return { revision: String(revision), keys, difference }
     } catch (error) {

@@ -53,9 +53,11 @@ export async function takeInventory(
   limits: ApiLimits,
   signal: AbortSignal,
   skip: ReadonlySet<string> = new Set(),
+  inScope: (resource: ApiResource) => readonly ApiResource[] = (resource) => [resource],
 ): Promise<ApiInventory> {
-  const { resources, unknownGroups } = await discover(client, signal)
-  const reference = await findReference(client, resources, signal)
+  const { unknownGroups, ...discovered } = await discover(client, signal)
+  const resources = discovered.resources.flatMap(inScope)
+  const reference = await findReference(client, resources, discovered.resources, signal)
   const before = await headOf(client, reference, signal)
   const asked = resources.filter((resource) => !skip.has(resourceName(resource)))
   const answers = await inTurns(asked, limits.requests, (resource) => look(client, resource, signal))
@@ -81,23 +83,33 @@ async function look(client: ApiClient, resource: ApiResource, signal: AbortSigna
 }
 
 /** Of the core group, so that it is no aggregated one; namespaces are few and nearly always readable. */
-async function findReference(client: ApiClient, resources: readonly ApiResource[], signal: AbortSignal) {
-  const core = resources.filter(({ group }) => group === '')
-  const first = core.find(({ plural }) => plural === 'namespaces')
-  let failure: unknown = new ScopeError(
-    'PERMISSION_DENIED',
-    'These credentials cannot list any resource on the apiserver. Grant them the list and watch permissions.',
+async function findReference(
+  client: ApiClient,
+  recorded: readonly ApiResource[],
+  served: readonly ApiResource[],
+  signal: AbortSignal,
+) {
+  const namespaces = [...new Set(recorded.flatMap(({ namespace }) => namespace ?? []))]
+  // Events can be in another etcd.
+  const core = (namespaces.length > 0 ? recorded : served).filter(
+    ({ group, plural }) => group === '' && plural !== 'events',
   )
-  for (const resource of [...(first === undefined ? [] : [first]), ...core.filter((one) => one !== first)]) {
+  const first = core.filter(({ plural }) => plural === 'namespaces')
+  for (const resource of new Set([...first, ...core, ...recorded.filter(({ group }) => group === 'apps')])) {
     try {
       await headOf(client, resource, signal)
       return resource
     } catch (error) {
       if (!isRefusal(error)) throw error
-      failure = error
     }
   }
-  throw failure
+  throw new ScopeError(
+    'PERMISSION_DENIED',
+    namespaces.length > 0
+      ? `These credentials cannot list any core resource in ${namespaces.join(', ')}. Grant them the list and watch permissions there.`
+      : 'These credentials cannot list any core resource in all namespaces. Grant them the list and watch permissions ' +
+          'with a ClusterRoleBinding, or list the permitted namespaces in scope.namespaces or ETCDSCOPE_NAMESPACES.',
+  )
 }
 
 function isRefusal(error: unknown): boolean {

@@ -6,12 +6,14 @@ import {
   createApiClient,
   headOf,
   ObjectStream,
+  ownPrefix,
   resourceName,
   watchCluster,
 } from '../../apiserver'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
+import { earlierScope, mayRecordUnder } from '../../core/recordingScope'
 import { storagePrefix } from '../../kubernetes'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../../store'
 import type { SessionItem } from '../recorder'
@@ -44,10 +46,12 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view } = options
   const client = createApiClient({ settings: kubernetes, clock, limits })
   const shared: Shared = { ...options, client, limits }
+  /** The API server may have dropped the revision at which the previous scope ended, so it is tried only once. */
+  let hasResumed = false
   return {
     async contact(signal) {
       const clusterId = await clusterIdOf(client, signal)
-      const inventory = await takeInventory(client, limits, signal)
+      const inventory = await takeInventory(client, limits, signal, new Set(), inScope(options.settings))
       const { head } = inventory
       view.identified({ clusterId, version: await versionOf(client, signal), revision: head })
       tellUnread(shared, inventory)
@@ -55,7 +59,17 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
         clusterId,
         headRevision: head,
         // What is missed later, each resource's stream finds and declares itself.
-        missed: async (cursor) => (cursor.revision === 0n ? wholeState(shared, inventory, cursor, signal) : null),
+        async missed(cursor) {
+          if (cursor.revision > 0n) return null
+          const { resumesAfter } = cursor
+          const resumes = !hasResumed && resumesAfter !== undefined && resumesAfter <= head
+          hasResumed = true
+          if (!resumes) return wholeState(shared, inventory, cursor, signal)
+          return {
+            ...wholeState(shared, { ...inventory, head: resumesAfter }, cursor, signal),
+            gapReason: earlierScope,
+          }
+        },
         // Not recognised: a restore under the same namespace uid whose head has passed the cursor. An apiserver serves
         // past revisions for minutes only, and its objects are mostly rewritten by then.
         async *watch(cursor, until) {
@@ -80,7 +94,8 @@ function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }:
 function wholeState(shared: Shared, { readable, head }: ApiInventory, cursor: Cursor, signal: AbortSignal): WholeState {
   const { writer, cluster, client, limits, settings } = shared
   const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
-  ranges.sort((a, b) => Buffer.compare(Buffer.from(a.keyPrefix), Buffer.from(b.keyPrefix)))
+  const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(ownPrefix(keyPrefix, resource))
+  ranges.sort((a, b) => Buffer.compare(start(a), start(b)))
   const cursors = new Map(readable.map((resource) => [resourceName(resource), head]))
   return {
     revision: head,
@@ -98,7 +113,8 @@ async function streamOf(
   epoch: number,
 ): Promise<ObjectStream> {
   const keyPrefix = prefixOf(settings, resource)
-  const live = await writer.liveKeys(cluster, epoch, Buffer.from(keyPrefix), prefixEnd(keyPrefix))
+  const start = ownPrefix(keyPrefix, resource)
+  const live = await writer.liveKeys(cluster, epoch, Buffer.from(start), prefixEnd(start))
   const known = live.map((own) => [Buffer.from(own.key).toString('utf8').slice(keyPrefix.length), own] as const)
   return new ObjectStream(resource, keyPrefix, saved.get(resourceName(resource)) ?? 0n, known)
 }
@@ -139,7 +155,7 @@ async function* watch(
     gone,
     readHead: (now) => headOf(client, inventory.reference, now),
     async rediscover(watched) {
-      const now = await takeInventory(client, limits, signal, new Set(watched.keys()))
+      const now = await takeInventory(client, limits, signal, new Set(watched.keys()), inScope(shared.settings))
       unread = now.unread
       const kept = [...watched].filter(([name]) => now.served.has(name) || now.unknownGroups.has(groupOf(name)))
       const fresh = now.readable.filter((resource) => !watched.has(resourceName(resource)))
@@ -182,10 +198,23 @@ function prefixOf({ kubernetesPrefixes }: ClusterSettings, resource: Pick<ApiRes
   return storagePrefix(kubernetesPrefixes[0] ?? '/registry', resource)
 }
 
-/** Of a name such as `deployments.apps`: plurals hold no dot. */
-function partsOf(name: string): { readonly plural: string; readonly group: string } {
-  const dot = name.indexOf('.')
-  return dot === -1 ? { plural: name, group: '' } : { plural: name.slice(0, dot), group: name.slice(dot + 1) }
+/** What is watched of a resource: all of it, each included namespace, or nothing. */
+function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResource[] {
+  const { scope = null } = settings
+  const namespaces = scope?.namespaces ?? []
+  return (resource) =>
+    (namespaces.length === 0
+      ? [resource]
+      : resource.namespaced
+        ? namespaces.map((namespace) => ({ ...resource, namespace }))
+        : []
+    ).filter((part) => mayRecordUnder(scope, ownPrefix(prefixOf(settings, part), part)))
+}
+
+/** The inverse of `resourceName`. Plurals have no dot. */
+function partsOf(name: string): Pick<ApiResource, 'plural' | 'group' | 'namespace'> {
+  const [, namespace, plural = '', group = ''] = /^(?:(.*)\/)?([^.]*)\.?(.*)$/.exec(name) ?? []
+  return { plural, group, namespace }
 }
 
 /** Of one that is no longer served only the name is left. */

@@ -1,6 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
+import { earlierScope } from '../../core/recordingScope'
 import {
   connectMember,
   findCompactRevision,
@@ -15,7 +16,7 @@ import {
   RevisionCompactedError,
   readKeyspace,
   type WatchItem,
-  watchKeyspace,
+  watchReadable,
 } from '../../etcd'
 import type { ClusterRef, Cursor, RecordWriter } from '../../store'
 import type { RecordSource, WholeState } from '../recordSource'
@@ -66,7 +67,13 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
       return {
         clusterId: header.clusterId,
         headRevision: header.revision,
-        missed: (cursor) => missedAfter(cursor.revision, leftOut?.epoch === cursor.epoch ? leftOut.through : 0n, reach),
+        missed({ epoch, revision, resumesAfter = 0n }) {
+          if (revision === 0n && resumesAfter > 0n && resumesAfter <= header.revision) {
+            return missedAfter(0n, { through: resumesAfter, reason: earlierScope }, reach)
+          }
+          const through = leftOut?.epoch === epoch ? leftOut.through : 0n
+          return missedAfter(revision, { through, reason: 'left out by every watch, though later ones came' }, reach)
+        },
         async *watch(cursor, signal) {
           for await (const item of watch(cursor, signal, reach)) {
             if (item.kind === 'connection') last = item.endpoint
@@ -80,11 +87,15 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
 }
 
 /** What was compacted before it was recorded, or else what the watch left out, or what it would cost etcd too much to tell. */
-async function missedAfter(recorded: bigint, leftOut: bigint, options: Reach): Promise<WholeState | null> {
+async function missedAfter(
+  recorded: bigint,
+  skipped: { readonly through: bigint; readonly reason: string },
+  options: Reach,
+): Promise<WholeState | null> {
   const { connection } = await reachMember(options)
   try {
     const compacted = await findCompactRevision(connection)
-    const lost = compacted > recorded ? compacted : leftOut
+    const lost = compacted > recorded && (recorded > 0n || compacted > skipped.through) ? compacted : skipped.through
     const after = lost > recorded ? lost : recorded
     const tooLarge = await historyTooLarge(connection, options.settings, { after, compacted })
     const revision = tooLarge?.through ?? lost
@@ -96,7 +107,7 @@ async function missedAfter(recorded: bigint, leftOut: bigint, options: Reach): P
         const size = `${(tooLarge.bytes / 1024 ** 3).toFixed(1)} GiB`
         return `not asked for, since etcd would have taken up to ${size} of history into its memory`
       }
-      if (lost !== compacted) return 'left out by every watch, though later ones came'
+      if (lost === skipped.through) return skipped.reason
       return recorded === 0n ? 'compacted before this record began' : 'compacted before the collector reconnected'
     }
   } finally {
@@ -126,7 +137,7 @@ async function* watch(
   // The first write of an etcd is revision 2, so an empty one is recorded whole.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
   const left = new AbortController()
-  yield* watchKeyspace({
+  yield* watchReadable({
     settings,
     endpoints: () => membership.endpoints.toSorted((a, b) => Number(b === first) - Number(a === first)),
     isReplacedBy: async (clusterId) => (await identifyCluster(options, signal)).clusterId === clusterId,

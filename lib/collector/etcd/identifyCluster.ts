@@ -1,14 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { ScopeError } from '../../core/errors'
-import {
-  foreignCluster,
-  linearizableRead,
-  type MemberConnection,
-  mostSpecific,
-  wholeKeyspace,
-  withMember,
-} from '../../etcd'
+import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, withMember } from '../../etcd'
 import type { ClusterRef, RecordWriter } from '../../store'
 import { type Candidate, chooseCluster } from './chooseCluster'
 import type { Membership } from './membership'
@@ -92,7 +85,7 @@ function unknownIfDenied(error: unknown): number {
 
 /** Clients may fill a wiped member with the same keys, but not with the same values at the same revisions. */
 async function containsRecordedData(connection: MemberConnection, epoch: number, { writer, cluster }: IdentifyContext) {
-  const { kvs } = await connection.range({ ...wholeKeyspace, limit: sampledKeys })
+  const { kvs } = await connection.range({ ...connection.ranges[0], limit: sampledKeys })
   const recorded = await writer.newest(
     cluster,
     epoch,

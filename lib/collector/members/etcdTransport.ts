@@ -6,6 +6,7 @@ import {
   hasFix,
   linearizableRead,
   type MemberConnection,
+  probeOf,
   readServerVersion,
   type StatusResponse,
   scrapeMetrics,
@@ -57,10 +58,11 @@ class EtcdSource implements MemberSource {
   }
 
   async header(deadlineMs: number): Promise<HeaderAnswer> {
-    const oneKey = { key: new Uint8Array(1), rangeEnd: new Uint8Array(0), countOnly: true, serializable: true }
     // A gRPC proxy answers such reads from its cache, long after etcd is gone, unless they ask for the newest this way.
-    const fresh = { ...oneKey, revision: -1n }
-    return await this.#answeredAlone(async (connection) => (await connection.range(fresh, { deadlineMs })).header)
+    const fresh = { serializable: true, revision: -1n }
+    return await this.#answeredAlone(
+      async (connection) => (await connection.range({ ...probeOf(connection), ...fresh }, { deadlineMs })).header,
+    )
   }
 
   async memberList(clusterId: string) {

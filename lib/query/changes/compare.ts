@@ -6,6 +6,7 @@ import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { coveredMoment } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { recordedIn } from '../common/recordedScope'
 import { clusterOf, type Scope } from '../common/scope'
 import { thinnedAt } from '../common/thinned'
 import { isOfApp } from '../restore/recordedObject'
@@ -33,10 +34,13 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
     limit: input.limit,
     fromKey: cursor ? new Uint8Array(Buffer.from(cursor[4], 'base64url')) : null,
   })
+  const { from, to } = between
+  const isRecorded = recordedIn(scope, cluster, [from.epoch, to.epoch])
   const items: CompareItem[] = []
   // One after the other: each may reconstruct two values, and no more than two need be in memory.
-  for (const row of rows) if (await isAsked(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
-  const { from, to } = between
+  for (const row of rows.filter(({ before, after }) => isRecorded((after ?? before)?.key ?? new Uint8Array(0)))) {
+    if (await isAsked(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
+  }
   const [fromMs, toMs] = await Promise.all(
     [from, to].map((moment) => scope.reader.timeOf(cluster, moment.epoch, moment.revision)),
   )

@@ -7,6 +7,7 @@ import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { coveredMoment } from '../common/moment'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { recordedIn } from '../common/recordedScope'
 import { clusterOf, type Scope } from '../common/scope'
 import { thinnedAt } from '../common/thinned'
 import { isOfApp, recordedObject } from '../restore/recordedObject'
@@ -46,6 +47,7 @@ export async function compareClusters(
     return { cluster, moment }
   }
   const [from, to] = [await momentOf(here, 'from', 0), await momentOf(there, 'to', 2)]
+  const inScope = [from, to].map(({ cluster, moment }) => recordedIn(scope, cluster, [moment.epoch]))
   const items: CompareItem[] = []
   const only = input.namespace === undefined ? {} : { namespaces: [input.namespace] }
   let afterKey: Uint8Array | null = cursor === null ? null : Buffer.from(cursor[4], 'base64url')
@@ -61,7 +63,8 @@ export async function compareClusters(
         ended = false
         break
       }
-      const item = await itemOf(scope, [from, to], pair, input.app)
+      const isRecorded = inScope.every((records) => records(pair.key))
+      const item = isRecorded ? await itemOf(scope, [from, to], pair, input.app) : null
       if (item !== null) items.push(item)
       afterKey = pair.key
       looked++

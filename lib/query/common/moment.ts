@@ -4,6 +4,7 @@ import type { ClusterRow, EpochRow } from '../../store/store'
 import { type StateStretch, stateCoverage, withGapsOf } from './coverage'
 import { parseInstant, timeOrNull } from './instant'
 import type { KeyRange } from './keyBytes'
+import { outOfScope } from './recordedScope'
 import { snapshotOf } from './recordedSnapshot'
 import type { Scope } from './scope'
 
@@ -36,6 +37,13 @@ export async function findMoment(
   at: string,
   options: MomentOptions = {},
 ): Promise<Moment> {
+  const moment = await locate(scope, cluster, at, options)
+  const outside = options.range && outOfScope(scope, cluster, moment.epoch, options.range)
+  if (outside) throw outside
+  return moment
+}
+
+async function locate(scope: Scope, cluster: ClusterRow, at: string, options: MomentOptions): Promise<Moment> {
   const parameter = options.parameter ?? 'at'
   const row = options.range === undefined ? cluster : withGapsOf(cluster, options.range)
   const epoch = epochOf(row, options.epoch)

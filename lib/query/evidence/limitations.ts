@@ -1,6 +1,7 @@
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
+import { scopeSentence } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { thinnedSince } from '../common/thinned'
@@ -42,6 +43,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       .slice(1)
       .filter(({ startedMs }) => startedMs >= fromMs && startedMs <= toMs)
       .map(({ epoch, startedMs, reason }) => `Epoch ${epoch} started at ${timeOf(startedMs)}: ${reason}.`),
+    ...cluster.epochs.map(({ epoch }) => scopeSentence(cluster, epoch)),
     ...(await thinnedSince(scope, cluster, filter)).map(
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),

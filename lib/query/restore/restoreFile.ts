@@ -4,6 +4,7 @@ import { isFleeting, restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { KeyAtRow, ValueRow } from '../../store/store'
 import { comment, restorePart, unknownPart } from '../changes/exportLines'
 import { timeOf } from '../common/instant'
+import { recordedIn, scopeSentence } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 import { thinnedAt } from '../common/thinned'
 import { isMeant, membersOf } from './appMembers'
@@ -64,12 +65,13 @@ async function* newcomers(scope: Scope, then: Then): AsyncGenerator<string> {
   if (present === null) return
   const isSameEpoch = present.moment.epoch === then.moment.epoch
   if (isSameEpoch && present.moment.revision <= then.moment.revision) return
+  const wasRecorded = recordedIn(scope, then.cluster, [then.moment.epoch])
   let named = 0
   for (const place of then.places) {
     for await (const key of rowsIn(scope, present, place)) {
       // An apiserver does not tell of every object when it was created: that is 0.
       const isOld = isSameEpoch && key.createRevision > 0n && key.createRevision <= then.moment.revision
-      if (isFleeting(key.key) || isOld) continue
+      if (isFleeting(key.key) || isOld || !wasRecorded(key.key)) continue
       const before = await scope.reader.valueAt(then.cluster, then.moment.epoch, key.key, then.moment.revision)
       if (before !== null && before.op !== 'delete') continue
       const row = await readRow(scope, present, key)
@@ -107,12 +109,14 @@ async function headOf(scope: Scope, then: Then): Promise<string> {
   const { cluster, moment } = then
   const writtenMs = await scope.reader.timeOf(cluster, moment.epoch, moment.revision)
   const thinned = await thinnedAt(scope, cluster, [moment])
+  const partial = scopeSentence(cluster, moment.epoch)
   const missing = thinned.map((each) => `${each.class} up to revision ${each.revision}`).join(', ')
   return [
     `# etcdscope ${scope.version} rollback manifest: review it before use`,
     `# cluster ${cluster.name}, epoch ${moment.epoch}, revision ${moment.revision}`,
     `# time ${writtenMs === null ? 'unknown' : timeOf(writtenMs)}`,
     ...(missing === '' ? [] : [`# keys may be missing because retention removed changes: ${missing}`]),
+    ...(partial === null ? [] : [comment(partial).trimEnd()]),
     ...(then.app === null
       ? []
       : [comment(`includes only the app ${then.app} and the objects it references`).trimEnd()]),

@@ -44,7 +44,13 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     storedRevision: epoch && epoch.storedRevision > 0n ? String(epoch.storedRevision) : null,
     lagMs: silence === null ? (known?.lagMs ?? null) : null,
     firstTime: timeOrNull(epoch?.firstMs ?? null),
-    epochs: row.epochs.map(({ epoch, startedMs, reason }) => ({ epoch, startedAt: timeOf(startedMs), reason })),
+    epochs: row.epochs.map(({ epoch, startedMs, reason, scope }) => ({
+      epoch,
+      startedAt: timeOf(startedMs),
+      reason,
+      ...(scope && { scope }),
+    })),
+    ...(epoch?.scope && { scope: epoch.scope }),
     coverage: changeCoverage(row).map((s) => ({
       epoch: s.epoch,
       fromRevision: String(s.fromRevision),

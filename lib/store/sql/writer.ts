@@ -216,8 +216,22 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
         if (ended.resyncOpen) dropDrafts(writeParts(), ended)
         const next = ended.epoch + 1
         insertEpoch(cluster, next, epoch.etcdClusterId, epoch.atMs, epoch.reason)
+        if (ended.scope !== null) epochs.setScope(cluster.id, ended.scope, null)
         pulses.bump(cluster.id, 'changes', `${next}:0`)
         return cursorOf(epochs.newest(cluster.id))
+      }),
+
+    changeScope: async (cluster, ownership, { scope, reason, atMs }) =>
+      write(() => {
+        owners.check(cluster.id, ownership)
+        const ended = epochs.newest(cluster.id)
+        if (ended.resyncOpen) dropDrafts(writeParts(), ended)
+        const isEmpty = ended.cursor === 0n
+        if (!isEmpty) insertEpoch(cluster, ended.epoch + 1, ended.etcdClusterId, atMs, reason)
+        epochs.setScope(cluster.id, scope, isEmpty ? ended.resumesAfter : ended.cursor)
+        const cursor = cursorOf(epochs.newest(cluster.id))
+        pulses.bump(cluster.id, 'changes', `${cursor.epoch}:0`)
+        return cursor
       }),
 
     append: async (batch) => write(() => appendInTransaction(writeParts(), batch), batch.cluster),

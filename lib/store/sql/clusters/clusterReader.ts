@@ -3,17 +3,23 @@ import { isLeaderTransition } from '../../../contract/leaderTransition'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, RecordReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { scopeColumn } from './epochs'
 
 /** The clusters with their epochs, gaps and what the collector last said of them: every question begins with these. */
 export type ClusterReader = Pick<RecordReader, 'clusters' | 'cluster' | 'leaderChanges'>
 
 const textsShape = z.array(z.string())
 
-const epochColumns = {
+const epochFields = {
   ...ofTable('e', { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }),
   ...ofTable('e', { firstRevision: int64.orNull, firstMs: int.orNull, lastMs: int.orNull }),
   storedRevision: int64('e.cursor_revision'),
+  scope: scopeColumn('e.scope'),
 }
+const epochColumns = mapped(
+  epochFields,
+  ({ scope, ...epoch }): EpochRow => (scope === null ? epoch : { ...epoch, scope }),
+)
 
 /** A gap `g`, with the times of the changes around it. */
 export const gapWithTimes = {

@@ -1,7 +1,11 @@
+import { recordingScope } from '@/lib/contract/cluster'
 import { ScopeError } from '@/lib/core/errors'
+import type { RecordingScope } from '@/lib/core/recordingScope'
 import type { Cursor } from '../../store'
-import { flag, int, int64, type RowOf, text } from '../engine/columns'
+import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
+
+export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => recordingScope.parse(scope)))
 
 /** The row that a write moves: where the record of the present epoch stands. */
 const stateColumns = {
@@ -12,6 +16,8 @@ const stateColumns = {
   firstMs: int.orNull,
   lastMs: int.orNull,
   resyncOpen: flag,
+  scope: scopeColumn('scope'),
+  resumesAfter: int64.orNull,
 }
 export type EpochState = Readonly<RowOf<typeof stateColumns>>
 
@@ -24,6 +30,8 @@ export interface EpochTable {
   query(clusterId: number): Query<EpochState>
   moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
   setResyncOpen(id: number, open: boolean): void
+  /** Sets the scope of the newest epoch. */
+  setScope(clusterId: number, scope: RecordingScope | null, resumesAfter: bigint | null): void
 }
 
 export function createEpochTable(statements: Statements): EpochTable {
@@ -49,6 +57,11 @@ export function createEpochTable(statements: Statements): EpochTable {
     },
     moveCursor: (id, to, first, lastMs) => void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),
     setResyncOpen: (id, open) => void setOpen.run(open ? 1 : 0, id),
+    setScope(clusterId, scope, resumesAfter) {
+      statements
+        .run('UPDATE epoch SET scope = ?, resumes_after = ? WHERE id = ?')
+        .run(scope && JSON.stringify(scope), resumesAfter, newest(clusterId).id)
+    },
   }
 }
 
@@ -58,5 +71,7 @@ export function cursorOf(state: EpochState): Cursor {
     revision: state.cursor,
     etcdClusterId: state.etcdClusterId,
     lastAtMs: state.lastMs,
+    ...(state.scope !== null && { scope: state.scope }),
+    ...(state.resumesAfter !== null && { resumesAfter: state.resumesAfter }),
   }
 }

@@ -1,0 +1,28 @@
+import type { SessionItem } from './recorder'
+import type { RecordSource } from './recordSource'
+import type { KeyspacePage } from './resync'
+
+/** Drops the keys outside the scope before anything decodes them. The revisions still move the cursor. */
+export function scopedSource(source: RecordSource, isRecorded: (key: Uint8Array) => boolean): RecordSource {
+  const keep = ({ key }: { readonly key: Uint8Array }) => isRecorded(key)
+  async function* pagesOf(pages: AsyncIterable<KeyspacePage>): AsyncGenerator<KeyspacePage> {
+    for await (const page of pages) yield { ...page, kvs: page.kvs.filter(keep) }
+  }
+  return {
+    async contact(signal) {
+      const contact = await source.contact(signal)
+      return {
+        ...contact,
+        async missed(cursor) {
+          const state = await contact.missed(cursor)
+          return state && { ...state, pages: pagesOf(state.pages) }
+        },
+        async *watch(cursor, until): AsyncGenerator<SessionItem> {
+          for await (const item of contact.watch(cursor, until)) {
+            yield 'events' in item ? { ...item, events: item.events.filter(keep) } : item
+          }
+        },
+      }
+    },
+  }
+}

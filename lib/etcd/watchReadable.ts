@@ -1,0 +1,36 @@
+import { ScopeError } from '../core/errors'
+import { rangesOf, wholeKeyspace } from './keyRanges'
+import { withMember } from './memberConnection'
+import { mergeWatches } from './mergeWatches'
+import type { WatchItem } from './watchItem'
+import { type WatchKeyspaceOptions, watchKeyspace } from './watchSession'
+
+/**
+ * Watches the whole keyspace whenever the user may, because only then does a lost event show as a missing revision.
+ * Otherwise watches each included prefix.
+ */
+export async function* watchReadable(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {
+  const ranges = rangesOf(options.settings)
+  if (ranges[0] === wholeKeyspace || (await mayReadAll(options))) return yield* watchKeyspace(options)
+  const ended = new AbortController()
+  const signal = AbortSignal.any([options.signal, ended.signal])
+  const watches = ranges.map((range) => watchKeyspace({ ...options, range, signal }))
+  try {
+    yield* mergeWatches(watches, options.afterRevision)
+  } finally {
+    ended.abort()
+    await Promise.allSettled(watches.map((watch) => watch.return()))
+  }
+}
+
+async function mayReadAll({ settings, endpoints, clock, signal }: WatchKeyspaceOptions): Promise<boolean> {
+  const [endpoint = ''] = endpoints?.() ?? settings.endpoints
+  const request = { ...wholeKeyspace, limit: 1n, keysOnly: true }
+  try {
+    await withMember(endpoint, settings, clock, (connection) => connection.range(request, { signal }))
+    return true
+  } catch (error) {
+    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return false
+    throw error
+  }
+}

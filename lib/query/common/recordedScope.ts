@@ -1,0 +1,35 @@
+import { ScopeError } from '../../core/errors'
+import { mayRecordUnder, scopeText } from '../../core/recordingScope'
+import { scopeFilter } from '../../kubernetes'
+import type { ClusterRow } from '../../store/store'
+import { type KeyRange, textOfBytes } from './keyBytes'
+import type { Scope } from './scope'
+
+const scopeOfEpoch = (cluster: ClusterRow, epoch: number) =>
+  cluster.epochs.find((one) => one.epoch === epoch)?.scope ?? null
+
+/** Tests whether all of these epochs record a key. Outside its scope, an epoch says nothing about whether a key exists. */
+export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly number[]): (key: Uint8Array) => boolean {
+  const prefixes = scope.redacted?.[cluster.name]?.kubernetesPrefixes ?? []
+  const filters = epochs.map((epoch) => scopeFilter(scopeOfEpoch(cluster, epoch), prefixes))
+  return (key) => filters.every((isRecorded) => isRecorded(key))
+}
+
+/** The error for a key or prefix that is entirely outside the scope of an epoch, or null. */
+export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, range: KeyRange): ScopeError | null {
+  const recorded = scopeOfEpoch(cluster, epoch)
+  const isOneKey = range.to.length === range.from.length + 1
+  const isRecorded = isOneKey
+    ? recordedIn(scope, cluster, [epoch])(range.from)
+    : mayRecordUnder(recorded, textOfBytes(range.from) ?? '')
+  if (isRecorded) return null
+  const subject = isOneKey ? 'key' : 'prefix'
+  const sentence = `This ${subject} is outside the recorded scope, which is ${scopeText(recorded)}.`
+  return new ScopeError('NOT_COVERED', sentence, { subject, detail: { nearest: null } })
+}
+
+/** A sentence for exported files. Null if the epoch records the whole cluster. */
+export function scopeSentence(cluster: ClusterRow, epoch: number): string | null {
+  const recorded = scopeOfEpoch(cluster, epoch)
+  return recorded && `Epoch ${epoch} records only ${scopeText(recorded)}.`
+}
