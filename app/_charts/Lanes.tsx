@@ -84,7 +84,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
               <p key={id}>
                 <Swatch {...look} />
                 <span>{name}</span>
-                <b>{held === undefined ? 'no data' : laneWords(held.state)}</b>
+                <b>{held === undefined ? 'no data' : (held.holder ?? laneWords(held.state))}</b>
               </p>
             )
           })
@@ -112,8 +112,13 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
       </PlotArea>
       <div className="lanes-ends">
         {lanes.map((lane) => (
-          <div key={lane.id} className="lane-end" data-state={order.includes(lane.id) ? lane.now : undefined}>
-            {order.length > 0 && !order.includes(lane.id) ? 'removed' : laneWords(lane.now)}
+          <div
+            key={lane.id}
+            className="lane-end"
+            title={lane.holder}
+            data-state={order.includes(lane.id) ? lane.now : undefined}
+          >
+            {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneWords(lane.now))}
           </div>
         ))}
       </div>
@@ -123,7 +128,7 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
 
 const statesTable = (states: readonly LaneState[]): ChartTable => ({
   heads: ['member', 'state', 'term', 'from', 'to'],
-  rows: states.map(({ name, state, term, from, to }) => [name, laneWords(state), term, from, to]),
+  rows: states.map(({ name, state, holder, term, from, to }) => [name, holder ?? laneWords(state), term, from, to]),
 })
 
 /** Mean width of a letter in a bar, and the room at its ends. */
@@ -132,7 +137,7 @@ const ENDS_PX = 16
 
 /** All the words where they fit, else the first of them ("leader"), else none: never cut in the middle. */
 function Words({ words, widthPx }: { words: string; widthPx: number }) {
-  const fitting = [words, words.split(' ')[0] ?? ''].find((some) => some.length * CHAR_PX + ENDS_PX <= widthPx)
+  const fitting = [words, words.split(/,? /)[0] ?? ''].find((some) => some.length * CHAR_PX + ENDS_PX <= widthPx)
   return fitting === undefined || fitting === '' ? null : <em>{fitting}</em>
 }
 

@@ -7,7 +7,9 @@ import type { XScale } from './xScale'
 
 /** An observed member state, or the interval within which the cluster lost and regained its leader. */
 export interface LaneState extends Omit<MemberState, 'state'> {
-  readonly state: MemberState['state'] | 'leaderless-bound'
+  readonly state: MemberState['state'] | 'leaderless-bound' | 'free'
+  /** In the lane of an application: who leads. */
+  readonly holder?: string
 }
 
 export interface LaneSegment {
@@ -27,6 +29,7 @@ export interface Lane {
   readonly segments: readonly LaneSegment[]
   /** The newest state, or null when nothing was observed. */
   readonly now: LaneState['state'] | null
+  readonly holder?: string
 }
 
 const words: Readonly<Record<LaneState['state'], string>> = {
@@ -36,6 +39,7 @@ const words: Readonly<Record<LaneState['state'], string>> = {
   'no-leader': 'no leader',
   'leaderless-bound': 'no leader (upper bound)',
   down: 'down',
+  free: 'free',
 }
 
 export const laneWords = (state: LaneState['state'] | null) => (state === null ? 'unknown' : words[state])
@@ -52,6 +56,7 @@ export function prepareLanes(states: readonly LaneState[], order: readonly strin
       look: seriesLook(index),
       segments: joined(own).flatMap((state) => segmentOf(state, scale)),
       now: newest?.state ?? null,
+      ...(newest?.holder !== undefined && { holder: newest.holder }),
     }
   })
 }
@@ -62,7 +67,7 @@ function joined(states: readonly LaneState[]): readonly LaneState[] {
   for (const state of states) {
     const last = result[result.length - 1]
     const touches = last !== undefined && Date.parse(state.from) - Date.parse(last.to) <= 0
-    const sameTerm = last?.state !== 'leader' || last.term === state.term
+    const sameTerm = last?.state !== 'leader' || (last.term === state.term && last.holder === state.holder)
     if (last !== undefined && touches && last.state === state.state && sameTerm) {
       result[result.length - 1] = { ...last, to: state.to }
     } else result.push(state)
@@ -83,8 +88,8 @@ function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
       from,
       width: to - from,
       state: state.state,
-      label: `${state.name}: ${words[state.state]} for ${length}${term}`,
-      words: state.state === 'leader' ? `leader ${length}` : '',
+      label: `${state.name}: ${state.holder ?? words[state.state]} for ${length}${term}`,
+      words: state.state === 'leader' ? `${state.holder ?? 'leader'} ${length}` : '',
     },
   ]
 }

@@ -17,6 +17,7 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
   members: async () => (await import('./members/MembersScreen')).MembersScreen,
   'members/incidents/*': async () => (await import('./members/incidents/IncidentScreen')).IncidentScreen,
   'members/leases': async () => (await import('./members/leases/LeasesScreen')).LeasesScreen,
+  'members/leases/*/*': async () => (await import('./applications/TakeoverScreen')).TakeoverScreen,
   revisions: async () => (await import('./revisions/RevisionsScreen')).RevisionsScreen,
   workloads: async () => (await import('./workloads/WorkloadsScreen')).WorkloadsScreen,
   'workloads/configuration': async () =>

@@ -11,6 +11,7 @@ const ofOneCluster = [
   'members',
   'members/incidents/*',
   'members/leases',
+  'members/leases/*/*',
   'revisions',
   'workloads',
   'workloads/configuration',

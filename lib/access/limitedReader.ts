@@ -110,6 +110,11 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     history: (cluster, key, page) => changesOfTheirs(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>
       ofCluster(reader.keysAt)(cluster, epoch, revision, range, inTheirs(page)),
+    namedKeys: async (cluster, resources, options) => {
+      const found = await ofCluster(reader.namedKeys)(cluster, resources, options)
+      // Which resources exist is no secret, but their keys can be.
+      return namespaces === null ? found : found.map(({ resource }) => ({ resource, key: new Uint8Array(0) }))
+    },
     findKeys: (cluster, terms, options) => ofCluster(reader.findKeys)(cluster, terms, { ...options, ...inNamespaces }),
     treeAt: (cluster, epoch, revision, prefix, delimiter, page) =>
       ofCluster(reader.treeAt)(cluster, epoch, revision, prefix, delimiter, { ...page, ...inNamespaces }),

@@ -1,3 +1,4 @@
+import { createDescriber } from '../applications'
 import { createCollectorStatus, createEtcdSource, otherPast, snapshotOf, superviseRecording } from '../collector'
 import type { ClusterSettings } from '../config/settings'
 import { clusterSnapshot } from '../contract'
@@ -6,7 +7,6 @@ import { ScopeError } from '../core/errors'
 import { ownerName } from '../core/ownerName'
 import { Troubles } from '../core/troubles'
 import { connectMember, linearizableRead, RevisionCompactedError } from '../etcd'
-import { createDescriber } from '../kubernetes'
 import type { ClusterRef, Ownership, RecordReader, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 import { type RestoredEtcd, startRestored } from './restoredEtcd'
@@ -148,6 +148,7 @@ async function record(
     const describer = createDescriber({
       prefixes: settings.kubernetesPrefixes,
       redact: settings.redact,
+      profiles: settings.profiles,
       fingerprintKey: options.fingerprintKey,
     })
     await superviseRecording(createEtcdSource({ settings, cluster, writer, clock, headRevision: () => lastRevision }), {

@@ -1,3 +1,4 @@
+import type { Describer } from '../applications'
 import { clusterDefaults } from '../config/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
 import type { ClusterSnapshot } from '../contract'
@@ -5,7 +6,7 @@ import type { Clock } from '../core/clock'
 import { ScopeError, sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import type { Troubles } from '../core/troubles'
-import { type Describer, scopeFilter } from '../kubernetes'
+import { scopeFilter } from '../kubernetes'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 import { createApiSource } from './apiserver/apiSource'
@@ -87,6 +88,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     ...snapshotOf(members.view(), status, members.headRevision()),
     membership: membership.toStored(),
     labels: settings.labels ?? {},
+    ...(settings.profiles && { profiles: settings.profiles }),
   }))
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
   const members =

@@ -1,6 +1,8 @@
+import type { Describer } from '../applications'
 import { byteText } from '../core/byteText'
+import { isKubernetesObject } from '../core/resourceLabel'
 import type { KeyEvent } from '../etcd'
-import type { Described, Describer } from '../kubernetes'
+import type { Described } from '../kubernetes'
 import type { ChangeInput, ClusterRef, RecordWriter } from '../store'
 import { type Bounds, boundTimes, observedTime } from './writeTimes'
 
@@ -12,7 +14,7 @@ import { type Bounds, boundTimes, observedTime } from './writeTimes'
 interface Previous {
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
-  readonly isLeased: boolean
+  readonly leaseId: bigint
 }
 
 export interface EventTiming extends Bounds {
@@ -45,13 +47,13 @@ export async function describeEvents(
     if (described.length > 0) await new Promise(setImmediate)
     await readPrevious(step, previous, context)
     for (const one of step)
-      described.push(describeOne(one, previous, context.describer, catchingUp ? null : receivedAt(one.event)))
+      described.push(describeOne(one, previous, context, catchingUp ? null : receivedAt(one.event)))
   }
 
   const times = catchingUp
     ? boundTimes(
         read.map((event, i) => ({ revision: event.modRevision, written: described[i]?.written ?? null })),
-        { ...timing, tellsTimes: timing.tellsTimes === true || described.some(isOfKubernetes) },
+        { ...timing, tellsTimes: timing.tellsTimes === true || described.some(isKubernetesObject) },
       )
     : null
 
@@ -94,11 +96,6 @@ function onceARevision(events: readonly KeyEvent[]): readonly KeyEvent[] {
     seen.set(key, i)
   }
   return replaced.size === 0 ? events : events.filter((_, i) => !replaced.has(i))
-}
-
-/** Objects of Kubernetes carry times, but for a few: what is redacted, or was deleted unseen. */
-export function isOfKubernetes({ name }: { readonly name: string | null }): boolean {
-  return name !== null
 }
 
 export function changeOf(
@@ -169,7 +166,7 @@ async function readPrevious(
 function describeOne(
   { event, id }: Named,
   previous: Map<string, Previous | null>,
-  describer: Describer,
+  { describer, epoch }: { describer: Describer; epoch: number },
   observedMs: number | null,
 ): Described {
   const before = previous.get(id)
@@ -181,10 +178,11 @@ function describeOne(
     leaseId: event.leaseId,
     previous: before?.value ?? null,
     previousFingerprint: before?.fingerprint ?? null,
-    wasLeased: before?.isLeased ?? false,
+    previousLeaseId: before?.leaseId ?? 0n,
+    position: { epoch, revision: event.modRevision },
     observedMs,
   })
   if (event.type === 'delete') previous.set(id, null)
-  else previous.set(id, { value: described.value, fingerprint: described.fingerprint, isLeased: event.leaseId !== 0n })
+  else previous.set(id, { value: described.value, fingerprint: described.fingerprint, leaseId: event.leaseId })
   return described
 }

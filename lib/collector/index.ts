@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events'
+import { createDescriber } from '../applications'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/ownerName'
 import { Troubles } from '../core/troubles'
-import { createDescriber } from '../kubernetes'
 import type { RecordWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
@@ -55,6 +55,7 @@ export function startCollector(options: CollectorOptions): Collector {
     const describer = createDescriber({
       prefixes: settings.kubernetesPrefixes,
       redact: settings.redact,
+      profiles: settings.profiles,
       fingerprintKey: options.fingerprintKey,
     })
     const troubles = new Troubles((message, level) => log(`${settings.name}: ${message}`, level))

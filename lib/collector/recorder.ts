@@ -1,9 +1,10 @@
+import type { Describer } from '../applications'
+import { isKubernetesObject } from '../core/resourceLabel'
 import { traced } from '../core/tracing'
 import type { KeyEvent, WatchItem } from '../etcd'
 import { decodedEventBytes } from '../etcd/limits'
-import type { Describer } from '../kubernetes'
 import type { ClusterRef, Cursor, GapInput, Ownership, RecordWriter } from '../store'
-import { describeEvents, type EventTiming, isOfKubernetes } from './describeEvents'
+import { describeEvents, type EventTiming } from './describeEvents'
 import { batchLimits, catchUpGatherMs, type Delivery, joined, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
@@ -194,7 +195,7 @@ async function write(
       })
     // It can fail before the caller waits for it.
     stored.catch(() => undefined)
-    const tellsTimes = told.tellsTimes || changes.some(isOfKubernetes)
+    const tellsTimes = told.tellsTimes || changes.some(isKubernetesObject)
     return { told: { lastAtMs: changes.at(-1)?.atMs ?? told.lastAtMs, tellsTimes }, stored }
   })
 }

@@ -1,7 +1,7 @@
+import type { Describer } from '../applications'
 import { byteText } from '../core/byteText'
 import type { KeyEvent } from '../etcd'
-import type { Describer } from '../kubernetes'
-import type { ChangeInput, ClusterRef, Cursor, Ownership, RecordWriter } from '../store'
+import type { ChangeInput, ClusterRef, Cursor, KeyVersion, Ownership, RecordWriter } from '../store'
 import { changeOf } from './describeEvents'
 import { contradictionLater } from './pastEvidence'
 import { believableMs } from './writeTimes'
@@ -33,6 +33,8 @@ export interface ResyncContext {
 }
 
 const EMPTY = new Uint8Array(0)
+/** Bounds the values in memory when a whole application has vanished. */
+const maxPreviousOfDeleted = 200
 
 /**
  * Stores the keyspace as it is at `pinned` and moves the cursor there, declaring `cursor.revision + 1 … pinned` a gap
@@ -106,17 +108,17 @@ async function pageChanges(
   const previous = await context.writer.newest(
     context.cluster,
     epoch,
-    fresh.filter((kv) => byKey.has(byteText(kv.key))).map((kv) => kv.key),
+    [
+      ...fresh.filter((kv) => byKey.has(byteText(kv.key))),
+      ...vanished.filter(({ key }) => context.describer.isPlain(key)).slice(0, maxPreviousOfDeleted),
+    ].map(({ key }) => key),
   )
   const previousByKey = new Map(previous.map((p) => [byteText(p.key), p]))
   const nowMs = context.nowMs()
   // Within this page: the store counts on from what earlier pages had of a revision.
   const ordinals = new Map<bigint, number>()
 
-  const describe = (
-    event: KeyEvent,
-    before: { value: Uint8Array | null; fingerprint: Uint8Array | null } | undefined,
-  ) => {
+  const describe = (event: KeyEvent, before: KeyVersion | undefined) => {
     const described = context.describer.describe({
       op: event.type,
       key: event.key,
@@ -125,6 +127,7 @@ async function pageChanges(
       leaseId: event.leaseId,
       previous: before?.value ?? null,
       previousFingerprint: before?.fingerprint ?? null,
+      previousLeaseId: before?.leaseId ?? 0n,
     })
     const ordinal = ordinals.get(event.modRevision) ?? 0
     ordinals.set(event.modRevision, ordinal + 1)
@@ -141,7 +144,7 @@ async function pageChanges(
   const deletes = vanished.map((k) =>
     describe(
       { type: 'delete', key: k.key, value: EMPTY, modRevision: pinned, createRevision: 0n, version: 0n, leaseId: 0n },
-      undefined,
+      previousByKey.get(byteText(k.key)),
     ),
   )
   return [...puts, ...deletes].sort((a, b) =>

@@ -39,8 +39,8 @@ export function configClusters(config: ReadConfig, around: Surroundings): Cluste
     }
     names.add(cluster.name)
     const settings = configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), common, around)
-    const healthRules = config.content.health
-    return healthRules === undefined ? settings : { ...settings, healthRules }
+    const { health: healthRules, profiles } = config.content
+    return { ...settings, ...(healthRules && { healthRules }), ...(profiles && { profiles }) }
   })
 }
 

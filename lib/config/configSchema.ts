@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { alertRuleInput, channelInput, quietHours } from '../contract'
+import { alertRuleInput, channelInput, keyRule, profile, quietHours } from '../contract'
 import { healthWords } from '../core/healthRule'
 import { access, accessKeys } from './accessSchema'
 import { clusterKeys, configCluster, retention } from './clusterSchema'
@@ -79,6 +79,10 @@ export const configFile = z.strictObject({
   clusters: z.array(configCluster).min(1).describe('Clusters to watch.'),
   alerts: may(alerts, 'Alert rules and notification channels.'),
   health: may(z.array(healthRule).max(500), 'Health rules for custom resources.'),
+  profiles: may(
+    z.array(profile).max(50),
+    '[Application profiles](../guides/applications.md#writing-a-profile) in addition to the built-in ones.',
+  ),
   access: may(access, 'Authentication and authorization.'),
   externalUrl: may(
     list,
@@ -123,6 +127,8 @@ export const knownKeys: Readonly<Record<string, readonly string[]>> = {
   ...clusterKeys,
   ...accessKeys,
   alerts: Object.keys(alerts.shape),
+  profiles: Object.keys(profile.shape),
+  keys: Object.keys(keyRule.shape),
   rules: Object.keys(alertRuleInput.shape),
   channels: Object.keys(channelInput.shape),
   quietHours: Object.keys(quietHours.shape),

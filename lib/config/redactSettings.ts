@@ -44,7 +44,7 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
   }
 }
 
-export type ClusterRedaction = Pick<ClusterSettings, 'redact' | 'kubernetesPrefixes'>
+export type ClusterRedaction = Pick<ClusterSettings, 'redact' | 'kubernetesPrefixes' | 'profiles'>
 
 /** The origin of an imported or retired cluster is not known, so it gets the rules of all configured clusters. */
 export function redactionOfCluster(clusters: readonly ClusterSettings[], name: string | null): ClusterRedaction {
@@ -57,6 +57,7 @@ export function redactionOfCluster(clusters: readonly ClusterSettings[], name: s
         credentialConfigMaps: clusters.some(({ redact }) => redact?.credentialConfigMaps),
         disabledDefaults: redactionDefaultNames.filter(isDisabled),
       },
+      profiles: [...new Set(clusters.flatMap(({ profiles = [] }) => profiles))],
       kubernetesPrefixes: [...clusterDefaults.kubernetesPrefixes, ...clusters.flatMap((one) => one.kubernetesPrefixes)],
     }
   )

@@ -1,4 +1,4 @@
-import type { AlertRuleInput, ChannelInput } from '../contract'
+import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
 import type { HealthRule } from '../core/healthRule'
 import type { RecordingScope } from '../core/recordingScope'
 import type { RedactionDefault, RedactionRule } from '../core/redactionRule'
@@ -78,6 +78,8 @@ export interface ClusterSettings {
   readonly retention?: RetentionSettings | undefined
   readonly audit?: AuditSettings | undefined
   readonly healthRules?: readonly HealthRule[] | undefined
+  /** Application profiles in addition to the built-in ones. */
+  readonly profiles?: readonly ProfileInput[] | undefined
   readonly demo: boolean
 }
 

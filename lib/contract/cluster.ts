@@ -103,6 +103,15 @@ export const cluster = z.object({
     .default([])
     .describe('Oldest first. A restore, a replacement or a change of scope starts a new epoch.'),
   scope: recordingScope.optional(),
+  contents: z
+    .object({
+      kubernetes: z
+        .boolean()
+        .nullable()
+        .describe('Whether Kubernetes objects are recorded. Null before the first read.'),
+      applications: z.boolean().describe('Whether there are leaders, locks or instances outside Kubernetes.'),
+    })
+    .default({ kubernetes: null, applications: false }),
   coverage: z.array(coverage),
   gaps: z.array(gap),
   dbSizeBytes: z.number().nullable(),

@@ -82,10 +82,11 @@ export const exportQuery = z.object({
   at: atParam.default('now'),
   epoch: epochParam,
   format: z
-    .enum(['yaml', 'ndjson'])
+    .enum(['yaml', 'ndjson', 'txn', 'txn-script'])
     .default('yaml')
     .describe(
       'yaml: a rollback manifest for kubectl, with instructions in its header. ndjson: every key as recorded, ' +
-        'one per line (application/x-ndjson).',
+        'one per line (application/x-ndjson). txn: a rollback of plain keys for etcdctl txn. txn-script: the same as a ' +
+        'shell script, for more than one transaction (both text/plain).',
     ),
 })

@@ -33,6 +33,7 @@ import {
   searchClustersAnswer,
   searchClustersQuery,
 } from './allClusters'
+import { applicationsAnswer } from './application'
 import {
   auditEventsAnswer,
   auditEventsQuery,
@@ -234,6 +235,15 @@ export const endpoints = {
       'List leader election Leases and their holder changes',
       z.object(range),
       leaseHoldersAnswer,
+    ),
+    place: 'costly',
+  },
+  applications: {
+    ...atCluster(
+      routes.applications,
+      'List applications with their leaders, locks, instances and desired state',
+      z.object({ ...range, prefix: z.string().max(2000).optional().describe('Only applications under this prefix.') }),
+      applicationsAnswer,
     ),
     place: 'costly',
   },

@@ -74,6 +74,15 @@ export function incidentHref(cluster: string, term: string, shared = ''): string
   return screenHref(cluster, `members/incidents/${encodeURIComponent(term)}`, {}, shared)
 }
 
+/** The page of one leader change of an application. */
+export function takeoverHref(
+  cluster: string,
+  prefix: string,
+  { epoch, revision }: { readonly epoch: number; readonly revision: string },
+): string {
+  return screenHref(cluster, `members/leases/${epoch}/${revision}`, { prefix })
+}
+
 export type AlertsTab = 'firing' | 'rules' | 'silences' | 'channels' | 'history'
 
 export function alertsHref(cluster: string, tab: AlertsTab, shared = ''): string {
@@ -109,7 +118,8 @@ export function causeHref(
   cluster: string,
   alert: Pick<Alert, 'labels'>,
 ): { readonly href: string; readonly words: string } | null {
-  const { kind, namespace, name, prefix, resource, member } = alert.labels
+  const { kind, namespace, name, prefix, resource, member, application } = alert.labels
+  if (application !== undefined) return { href: screenHref(cluster, 'members/leases'), words: 'Leaders' }
   if (kind !== undefined && name !== undefined) {
     return {
       href: screenHref(cluster, workloadScreen({ kind, namespace: namespace ?? null, name })),

@@ -39,6 +39,7 @@ export const routes = {
   leaderChanges: { path: '/api/v1/clusters/{cluster}/leader-changes', ...viewerOfAll },
   leases: { path: '/api/v1/clusters/{cluster}/leases', ...viewerOfAll },
   leaseHolders: { path: '/api/v1/clusters/{cluster}/lease-holders', ...viewerOfAll },
+  applications: { path: '/api/v1/clusters/{cluster}/applications', ...viewerOfAll },
   etcdUsers: { path: '/api/v1/clusters/{cluster}/etcd-users', ...adminOfAll },
   kinds: { path: '/api/v1/clusters/{cluster}/kinds', ...viewerOfAll },
   metrics: { path: '/api/v1/clusters/{cluster}/metrics', ...viewerOfAll },

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, restriction } from './cluster'
 import { int64, time } from './common'
 import { member } from './member'
+import { profile } from './profile'
 
 const urls = z.array(z.string()).readonly()
 
@@ -40,6 +41,8 @@ export const clusterSnapshot = z.object({
   // Snapshots of earlier versions are without it.
   restrictions: z.array(restriction).default([]),
   membership: storedMembership.optional(),
+  /** The user's profiles, so that every reader interprets the keys as the collector did. */
+  profiles: z.array(profile).readonly().optional(),
   labels: clusterLabels.default({}),
 })
 export type ClusterSnapshot = z.infer<typeof clusterSnapshot>

@@ -18,6 +18,11 @@ export const alertStates = [
   'leader-changes', // changes of leader within the window; labels: none
   'unplanned-leader-changes', // of these the ones that nobody asked for and no member restart explains
   'recent-leader-changes', // the same over a fixed 15 minutes, with an equivalent in PromQL
+  'application-leader-changes', // labels: application, root
+  'unplanned-application-leader-changes', // labels: application, root
+  'application-failovers', // labels: application, root
+  'application-no-primary-seconds', // labels: application, root
+  'application-unconverged-seconds', // labels: application, root
   'voting-members', // current voting members
   'members-down', // voting members that are down or have no leader
   'quorum-lost', // 1 while quorum is lost
@@ -73,3 +78,7 @@ export const recommendedRetention = {
   configurationMs: null,
   maxDatabaseBytes: null,
 }
+
+/** A restriction that the overview also shows, because it limits what the history contains. */
+export const v2InUse =
+  'Clients write through the v2 API, whose keys are not recorded. For Patroni, use etcd3 instead of etcd'

@@ -3,5 +3,4 @@
 export { presentValue, printValue } from './decode/presentValue'
 export { scopeFilter } from './decode/scopeFilter'
 export { recordedResource, storagePrefix } from './decode/storagePrefix'
-export { createDescriber, type Describer } from './describe/describeChange'
 export type { Described } from './describe/described'

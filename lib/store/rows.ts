@@ -12,8 +12,8 @@ export interface KeyVersion {
   readonly version: bigint
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
-  /** It lives only as long as its lease. */
-  readonly isLeased: boolean
+  /** 0n without a lease. */
+  readonly leaseId: bigint
 }
 
 /** A key that was looked for by words. */

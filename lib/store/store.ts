@@ -306,6 +306,16 @@ export interface RecordReader
     options: { namespaces?: readonly string[] },
   ): Promise<FoundKey[]>
 
+  /**
+   * Keys of these resources that have a name, up to `limit` of each resource. With `liveAt`, only
+   * those that exist then, out of the newest 20,000 of each resource.
+   */
+  namedKeys(
+    cluster: ClusterRef,
+    resources: readonly string[],
+    options: { limit: number; liveAt?: RevisionAt },
+  ): Promise<{ key: Uint8Array; resource: string | null }[]>
+
   /** Live keys and their bytes at two revisions of an epoch, by label: each label that has any at either. */
   growth(
     cluster: ClusterRef,

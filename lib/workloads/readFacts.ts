@@ -14,6 +14,8 @@ export function readFacts(
   before: ObjectFacts | null,
   rules: readonly HealthRule[],
 ): ObjectFacts | null {
+  // The objects of another tenant have a path as their name.
+  if (row.name?.includes('/')) return null
   const decoded = row.value === null ? null : decodeValue(row.value)
   if (decoded?.object == null) {
     const why = decoded?.failure ?? 'its value is not stored in a form that can be read'

@@ -4,7 +4,8 @@
  *
  *   npm run bench decode
  */
-import { createDescriber, type Described } from '../../lib/kubernetes'
+import { createDescriber } from '../../lib/applications'
+import type { Described } from '../../lib/kubernetes'
 import { decodeObject, isKubernetesProtobuf } from '../../lib/kubernetes/decode/decodeObject'
 import { type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
 import { report } from './measure'

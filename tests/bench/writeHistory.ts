@@ -1,6 +1,6 @@
+import { createDescriber } from '../../lib/applications'
 import { describeEvents } from '../../lib/collector/describeEvents'
 import { systemClock } from '../../lib/core/clock'
-import { createDescriber } from '../../lib/kubernetes'
 import { openWriter } from '../../lib/store'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { replicate } from './replicatedHistory'

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { createDescriber, presentValue, printValue } from '../../lib/kubernetes'
+import { createDescriber } from '../../lib/applications'
+import { presentValue, printValue } from '../../lib/kubernetes'
 import { byRun } from '../support/longRun'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { seededRandom } from '../support/seededRandom'

@@ -134,6 +134,8 @@ export function fakeReader(record: FakeRecord, clock: Clock = systemClock): Reco
           .filter((row) => !page.afterKey || compare(row.key, page.afterKey) > 0)
           .slice(0, page.limit),
       ),
+    namedKeys: (_c, resources) =>
+      read(() => record.rows.filter(({ resource, name }) => name !== null && resources.includes(resource))),
     findKeys: (_c, terms) =>
       read(() => {
         const newest = new Map(record.rows.map((row) => [Buffer.from(row.key).toString('utf8'), row]))

@@ -54,6 +54,8 @@ const finders = {
   'kube-controller-manager': () => findAll('kube-controller-manager')[0],
   // Older versions of Kustomize do not support components.
   kubectl: () => withVersion(findAll('kubectl'), /Kustomize Version: v[5-9]/, ['version', '--client']),
+  patroni: () => findAll('patroni')[0],
+  patronictl: () => findAll('patronictl')[0],
   helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
   pgbouncer: () => findAll('pgbouncer')[0],

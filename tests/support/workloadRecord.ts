@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createDescriber } from '../../lib/applications'
 import { systemClock } from '../../lib/core/clock'
-import { createDescriber, type Described } from '../../lib/kubernetes'
+import type { Described } from '../../lib/kubernetes'
 import {
   type ChangeInput,
   type ClusterRef,

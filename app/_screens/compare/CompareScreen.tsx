@@ -1,8 +1,10 @@
 'use client'
 
 import { useCluster } from '@/app/_client/queries'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import { EmptyState, LoadingState } from '@/app/_ui/States'
+import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { momentAt, momentLabel } from '../keys/prepareMoment'
 import { useMoment } from '../keys/useMoment'
 import { CompareEnds } from './CompareEnds'
@@ -17,6 +19,7 @@ import './compare.css'
 
 /** What differs under a prefix between two moments of the record: one row a key, each leading to its diff. */
 export function CompareScreen({ cluster }: { cluster: string }) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const known = useCluster(cluster)
   const first = useFirstMoments(cluster)
   const hasFrom = useUrlParam('from')[0] !== null || first !== null
@@ -71,12 +74,23 @@ export function CompareScreen({ cluster }: { cluster: string }) {
             hidden={comparison.items.length - comparison.shown.length}
             hasNamespace={namespace !== null}
           >
-            <CompareScope cluster={cluster} namespace={namespace} app={app} onNamespace={setNamespace} onApp={setApp} />
+            {hasKubernetes && (
+              <CompareScope
+                cluster={cluster}
+                namespace={namespace}
+                app={app}
+                onNamespace={setNamespace}
+                onApp={setApp}
+              />
+            )}
             {other === null && (namespace !== null || (prefix ?? '') !== '') && (
               <RollBack
                 cluster={cluster}
                 scope={namespace === null ? { prefix: prefix ?? '' } : { namespace, app: app ?? undefined }}
                 at={from.at}
+                isPlain={
+                  namespace === null && !comparison.items.some(isKubernetesObject) && !prefix?.startsWith('/registry')
+                }
                 when={momentLabel(from.moment, Date.now()).toLowerCase()}
               />
             )}

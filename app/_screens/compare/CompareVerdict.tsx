@@ -37,7 +37,7 @@ export function CompareVerdict({ cluster, other, comparison: { query, shown, mor
           <State state={first.to} />.
           {other === null &&
             first.from.epoch !== first.to.epoch &&
-            ` The cluster was restored or replaced in between: epoch ${first.from.epoch} against ${first.to.epoch}.`}
+            ` The cluster was restored, replaced or given another scope in between: epoch ${first.from.epoch} against ${first.to.epoch}.`}
         </>
       }
     />

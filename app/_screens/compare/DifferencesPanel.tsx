@@ -103,9 +103,10 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
 
 /** Why there is no answer, and for a moment that is not recorded the way to the nearest that is. */
 function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelProps) {
-  const epoch = useCluster(cluster).data?.epoch ?? null
+  const { epoch = null, storedRevision } = useCluster(cluster).data ?? {}
   const { error } = query
   if (!query.isError) return null
+  if (epoch === 1 && storedRevision === '1') return <EmptyState title="Connected, no keys yet" />
   if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') {
     return (
       <FailedState title="The two times could not be compared" error={error} onRetry={() => void query.refetch()} />

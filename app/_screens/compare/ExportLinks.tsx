@@ -1,6 +1,7 @@
 'use client'
 
 import { endpointHref } from '@/app/_client/api'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { Icon } from '@/app/_ui/Icon'
 import type { KeyName } from '@/lib/contract'
 import './compare.css'
@@ -17,14 +18,17 @@ interface ExportLinksProps {
 
 /** The state at a moment as files. Plain links: the browser shows how far the download is, and can cancel it. */
 export function ExportLinks({ cluster, what, at, epoch, when }: ExportLinksProps) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const href = (format: 'yaml' | 'ndjson') => endpointHref('export', { cluster, ...what, at, epoch, format })
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
     <span className="export-links" role="group" aria-label="Export">
-      <a className="btn" href={href('yaml')} download title="For kubectl, without server-managed fields">
-        <Icon name="download" size={14} />
-        YAML{when !== undefined && ` ${when}`}
-      </a>
+      {hasKubernetes && (
+        <a className="btn" href={href('yaml')} download title="For kubectl, without server-managed fields">
+          <Icon name="download" size={14} />
+          YAML{when !== undefined && ` ${when}`}
+        </a>
+      )}
       <a className="btn" href={href('ndjson')} download title="Every key as recorded, one per line">
         <Icon name="download" size={14} />
         NDJSON

@@ -1,28 +1,39 @@
 'use client'
 
+import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useMemo } from 'react'
-import { ask, endpointHref } from '@/app/_client/api'
+import { endpointHref } from '@/app/_client/api'
+import { ApiProblem } from '@/app/_client/apiProblem'
 import { useCluster, useDiff } from '@/app/_client/queries'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { download, saveFile } from '@/app/_ui/SaveButton'
-import { FailedState, LoadingState } from '@/app/_ui/States'
+import { FailedState, LoadingState, queryState } from '@/app/_ui/States'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
 import { shellQuote } from '@/lib/words/shellQuote'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import '../history/object/object.css'
 
+const LEFT_OUT_SHOWN = 20
+
 type Scope = { readonly prefix?: string; readonly namespace?: string; readonly app?: string | undefined }
 
 export type RollBackTarget = { readonly cluster: string; readonly at: string; readonly epoch?: number | undefined } & (
   | { readonly named: KeyName; readonly fileName: string; readonly time: string }
-  | { readonly scope: Scope }
+  | { readonly scope: Scope; readonly isPlain?: boolean }
 )
 
 export function RollBackSteps(target: RollBackTarget) {
   if ('named' in target) return <KeySteps {...target} />
   const { cluster, scope, at, epoch } = target
+  if (target.isPlain) {
+    return (
+      <TransactionSteps cluster={cluster} what={scope} at={at} epoch={epoch} file="rollback">
+        <p>The differences are listed on the page behind this dialog. Keys that were created later are deleted.</p>
+      </TransactionSteps>
+    )
+  }
   const href = endpointHref('export', { cluster, ...scope, at, epoch, format: 'yaml' })
   return (
     <Steps
@@ -47,24 +58,67 @@ function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBac
   if (data === undefined && !query.isError) return <LoadingState />
 
   const isObject = data === undefined ? named.key?.startsWith('/registry/') === true : data.language === 'yaml'
-  const file = `${fileName}.${isObject ? 'yaml' : 'value'}`
-  const saveValue = async () => {
-    const { base64 = '' } = await ask('value', { cluster, ...key, at, epoch, raw: 'true' })
-    saveFile(file, new Blob([Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))]))
+  const differences =
+    data === undefined ? (
+      <FailedState title="The current value is unknown" error={query.error} onRetry={() => void query.refetch()} />
+    ) : (
+      <div className="diff-body">
+        <DiffTable rows={rows} language={data.language} split={false} foldUnimportant alone={false} cut={false} />
+      </div>
+    )
+  if (!isObject) {
+    return (
+      <TransactionSteps cluster={cluster} what={key} at={at} epoch={epoch} file={fileName}>
+        {differences}
+      </TransactionSteps>
+    )
   }
-  const saveManifest = () => download(endpointHref('export', { cluster, ...key, at, epoch, format: 'yaml' }), file)
-  const command = isObject
-    ? `kubectl ${data?.from.exists === false ? 'create' : 'replace'} -f ${shellQuote(file)}`
-    : `etcdctl put -- ${named.key === undefined ? 'KEY' : shellQuote(named.key)} < ${shellQuote(file)}`
+  const file = `${fileName}.yaml`
   return (
-    <Steps onDownload={isObject ? saveManifest : () => void saveValue()} command={command}>
-      {data === undefined ? (
-        <FailedState title="The current value is unknown" error={query.error} onRetry={() => void query.refetch()} />
-      ) : (
-        <div className="diff-body">
-          <DiffTable rows={rows} language={data.language} split={false} foldUnimportant alone={false} cut={false} />
-        </div>
-      )}
+    <Steps
+      onDownload={() => download(endpointHref('export', { cluster, ...key, at, epoch, format: 'yaml' }), file)}
+      command={`kubectl ${data?.from.exists === false ? 'create' : 'replace'} -f ${shellQuote(file)}`}
+    >
+      {differences}
+    </Steps>
+  )
+}
+
+interface TransactionProps {
+  readonly cluster: string
+  readonly what: Scope | KeyName
+  readonly at: string
+  readonly epoch: number | undefined
+  readonly file: string
+  readonly children: ReactNode
+}
+
+/** Loads the file first, so that the dialog can say what it leaves out and whether one transaction is enough. */
+function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
+  const query = useQuery({
+    queryKey: ['moment', cluster, 'rollback', what, at, epoch],
+    gcTime: 0,
+    queryFn: async ({ signal }) => {
+      const load = (format: 'txn' | 'txn-script') =>
+        fetch(endpointHref('export', { cluster, ...what, at, epoch, format }), { signal })
+      const single = await load('txn')
+      const response = single.status === 400 ? await load('txn-script') : single
+      if (!response.ok) throw new ApiProblem(await response.json())
+      return { isScript: response !== single, text: await response.text() }
+    },
+  })
+  if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
+  const { isScript, text } = query.data
+  const name = `${file}.${isScript ? 'sh' : 'txn'}`
+  const notes = text.match(/(?<=^# )(left out: |keys restored ).*/gm) ?? []
+  return (
+    <Steps
+      onDownload={() => saveFile(name, new Blob([text]))}
+      command={`${isScript ? 'sh' : 'etcdctl txn <'} ${shellQuote(name)}`}
+    >
+      {children}
+      <pre>{[...notes.slice(0, -1).slice(0, LEFT_OUT_SHOWN), ...notes.slice(-1)].join('\n')}</pre>
+      <p>The transaction fails if one of its keys has changed since this dialog opened.</p>
     </Steps>
   )
 }

@@ -4,6 +4,7 @@ import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { useLedger } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import {
   closedValues,
@@ -26,6 +27,7 @@ const offered: readonly FilterName[] = [
   'prefix',
   'key',
 ]
+const ofKubernetes: readonly FilterName[] = ['namespace', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
 /** These are worked out over the whole range by the ledger, busiest first. */
 type Counted = 'resource' | 'namespace' | 'manager'
@@ -33,6 +35,7 @@ const isCounted = (name: ListFilter): name is Counted => name !== 'op' && name !
 
 /** Narrows the change log, with the values of the range offered. Null: all clusters, whose values nobody counts. */
 export function AddFilter({ cluster, actions }: { cluster: string | null; actions: FilterActions }) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const body = (name: FilterName, done: () => void) => {
     if (!isList(name)) return <TextValue name={name} actions={actions} onDone={done} />
     if (isCounted(name)) {
@@ -46,7 +49,9 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
   }
   return (
     <FilterMenu
-      dimensions={offered.map((name) => ({ id: name, words: filterWords[name], body: (done) => body(name, done) }))}
+      dimensions={offered
+        .filter((name) => hasKubernetes || !ofKubernetes.includes(name))
+        .map((name) => ({ id: name, words: filterWords[name], body: (done) => body(name, done) }))}
     />
   )
 }

@@ -13,12 +13,13 @@ import { FailedState, LoadingState, UnknownState } from '@/app/_ui/States'
 import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { Change } from '@/lib/contract'
 import { keyParams, objectHref } from '@/lib/contract/plain'
+import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, managerUnknown, OpMark } from './ChangeParts'
 import { type ChangeId, changeIdText, isNamed, parseChangeId } from './changeId'
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
-import { objectTitle, objectWords } from './objectWords'
+import { objectTitle, objectWords, typeWord } from './objectWords'
 
 interface ChangePanelProps {
   readonly cluster: string
@@ -140,9 +141,9 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
           )}
         </dd>
         <AuthorRows cluster={cluster} change={change} />
-        {change.name !== null && <GitopsRows cluster={cluster} change={change} />}
+        {isKubernetesObject(change) && <GitopsRows cluster={cluster} change={change} />}
         <dt>Significance</dt>
-        <dd>{change.significance}</dd>
+        <dd>{typeWord(change)}</dd>
         {change.op !== 'delete' && (
           <>
             <dt>Size</dt>

@@ -2,6 +2,7 @@ import { exactMoment } from '@/app/_client/format'
 import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
+import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
 import { objectWords } from './objectWords'
 
@@ -82,7 +83,5 @@ export function Writer({ change }: { change: Change }) {
 
 export function managerUnknown(change: Change): string {
   if (change.op === 'delete') return 'etcd does not store who deleted a key'
-  return change.resource === null || change.name === null
-    ? 'etcd does not store who wrote a key'
-    : 'The object has no field manager'
+  return !isKubernetesObject(change) ? 'etcd does not store who wrote a key' : 'The object has no field manager'
 }

@@ -8,6 +8,7 @@ import { formatCount } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
@@ -38,11 +39,13 @@ interface ChangesPanelProps {
 
 /** Without an audit log the manager is all that is known; with one it says less than the person. */
 const withoutWho = changeColumns.filter(({ id }) => id !== 'by')
+const ofPlainKeys = withoutWho.filter(({ id }) => id !== 'manager')
 const withWho = changeColumns.map((column) => (column.id === 'manager' ? { ...column, optional: true } : column))
 
 /** The log: how many and when, then each change, with leader changes and gaps of the record between them. */
 export function ChangesPanel(props: ChangesPanelProps) {
   const { cluster, actions, log, selected, newestEpoch, onOpen } = props
+  const hasKubernetes = useHasKubernetes(cluster)
   const { census, hiddenNoise, stepMs } = props.census
   const { query, readOlder, olderFailed } = log
   const search = useSharedSearch()
@@ -78,7 +81,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           id="changes"
           label="Changes, newest first"
           rows={rows}
-          columns={isWhoKnown ? withWho : withoutWho}
+          columns={isWhoKnown ? withWho : hasKubernetes ? withoutWho : ofPlainKeys}
           rowKey={(row) => row.id}
           selectedKey={selectedKey}
           onOpen={(row) => {

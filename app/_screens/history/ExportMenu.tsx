@@ -1,6 +1,7 @@
 'use client'
 
 import { endpointHref, type Query } from '@/app/_client/api'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { Button } from '@/app/_ui/Button'
 import { Menu, MenuItem, MenuLabel } from '@/app/_ui/Menu'
 import { download } from '@/app/_ui/SaveButton'
@@ -8,6 +9,7 @@ import { presetNames, presets } from '@/lib/contract/plain'
 
 /** The server streams the file, so it has every matching change and not only the rows on screen. */
 export function ExportMenu({ cluster, params }: { cluster: string; params: Query<'changes'> }) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const save = (query: Query<'exportChanges'>) => download(endpointHref('exportChanges', { cluster, ...query }))
   return (
     <Menu label="Export" trigger={<Button icon="download">Export</Button>}>
@@ -15,11 +17,12 @@ export function ExportMenu({ cluster, params }: { cluster: string; params: Query
       <MenuItem onSelect={() => save({ ...params, format: 'csv' })}>Download CSV</MenuItem>
       <MenuItem onSelect={() => save({ ...params, format: 'ndjson' })}>Download NDJSON</MenuItem>
       <MenuLabel>Last 7 days, as CSV</MenuLabel>
-      {presetNames.map((preset) => (
-        <MenuItem key={preset} onSelect={() => save({ preset, from: '-7d' })}>
-          {presets[preset].label}
-        </MenuItem>
-      ))}
+      {hasKubernetes &&
+        presetNames.map((preset) => (
+          <MenuItem key={preset} onSelect={() => save({ preset, from: '-7d' })}>
+            {presets[preset].label}
+          </MenuItem>
+        ))}
     </Menu>
   )
 }

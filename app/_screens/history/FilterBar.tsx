@@ -2,6 +2,7 @@
 
 import type { ReactNode } from 'react'
 import { formatCount } from '@/app/_client/format'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { Chips, FilterChip, ToggleChip } from '@/app/_ui/Chip'
@@ -25,6 +26,7 @@ export function FilterBar({
   hiddenNoise: number | null
   children?: ReactNode
 }) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const { filters } = actions
   const active = activeFilters(filters)
   const shared = useSharedSearch()
@@ -50,13 +52,15 @@ export function FilterBar({
         />
       ))}
       <AddFilter cluster={cluster} actions={actions} />
-      <Menu label="Presets" align="start" trigger={<Button>Presets</Button>}>
-        {presetNames.map((name) => (
-          <MenuItem key={name} onSelect={() => actions.setList('resource', presets[name].resources)}>
-            {presets[name].label}
-          </MenuItem>
-        ))}
-      </Menu>
+      {hasKubernetes && (
+        <Menu label="Presets" align="start" trigger={<Button>Presets</Button>}>
+          {presetNames.map((name) => (
+            <MenuItem key={name} onSelect={() => actions.setList('resource', presets[name].resources)}>
+              {presets[name].label}
+            </MenuItem>
+          ))}
+        </Menu>
+      )}
       {children}
       {cluster !== null && (named.key !== undefined || named.keyBase64 !== undefined) && (
         <LinkButton href={objectHref(cluster, named, {}, shared)} icon="split">

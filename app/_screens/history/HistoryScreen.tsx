@@ -7,6 +7,7 @@ import { useOwnRange, useRange } from '@/app/_client/range'
 import { type Range, widerRange } from '@/app/_client/urlState'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
+import { RecordingNotes } from '../RecordingNotes'
 import { ChangesPanel } from './ChangesPanel'
 import { changeIdText } from './changeId'
 import { ExportMenu } from './ExportMenu'
@@ -35,6 +36,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   const newestEpoch = known?.epoch ?? 1
   return (
     <div className="stack history">
+      <RecordingNotes cluster={known} />
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={census.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>

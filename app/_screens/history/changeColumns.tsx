@@ -4,7 +4,7 @@ import { Bytes, Revision } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { authorOf } from '@/lib/words/author'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from './ChangeParts'
-import { objectTitle } from './objectWords'
+import { objectTitle, typeWord } from './objectWords'
 import type { LogRow } from './prepareRows'
 
 /** Cells exist for changes only: leader changes and gaps span the row. */
@@ -75,7 +75,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     width: '84px',
     cell: (change) => (
       <span className="significance" data-significance={change.significance}>
-        {change.significance}
+        {typeWord(change)}
       </span>
     ),
     text: (change) => change.significance,

@@ -1,5 +1,6 @@
 import { keyText, showLine } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
+import { isKubernetesObject } from '@/lib/core/resourceLabel'
 
 /** How an object is named to people: Deployment checkout shop. Plain keys are their own name. Pure. */
 
@@ -79,3 +80,9 @@ export function objectTitle(change: Named): string {
   const { kind, name, where } = objectWords(change)
   return kind === null ? name : `${kind} ${where === null ? '' : `${where}/`}${name}`
 }
+
+const plainTypes: Partial<Record<Change['significance'], string>> = { spec: 'config', metadata: 'event' }
+
+/** Only Kubernetes objects have a spec and metadata. */
+export const typeWord = (change: Pick<Change, 'resource' | 'name' | 'significance'>): string =>
+  (isKubernetesObject(change) ? null : plainTypes[change.significance]) ?? change.significance

@@ -9,6 +9,10 @@ import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { LoadingState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
 import { overviewVerdict } from '@/lib/words/overviewVerdict'
+import { takeoversOf } from '../applications/prepareApplications'
+import { TakeoversPanel } from '../applications/TakeoversPanel'
+import { useApplications } from '../applications/useApplications'
+import { RecordingNotes } from '../RecordingNotes'
 import { FiringNow } from './FiringNow'
 import { KeyFigures } from './KeyFigures'
 import { LatelyChanged } from './LatelyChanged'
@@ -22,6 +26,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const { nowMs } = useRange()
   const factsOf = useClusterFacts()
   const seesGrowth = useRefusal('growth') === null
+  const applications = useApplications(name).data?.items
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence, reasons } =
     cluster.state === 'archived'
@@ -32,9 +37,11 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
     <>
       {cluster.demo && <DemoBanner cluster={name} />}
       <Verdict keepsLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
-      <KeyFigures cluster={cluster} facts={facts} />
+      <RecordingNotes cluster={cluster} />
+      <KeyFigures cluster={cluster} facts={facts} applications={applications} />
       <OverviewCharts cluster={name} hasMembers={cluster.source === 'etcd' && cluster.state !== 'archived'} />
       <Below>
+        <TakeoversPanel cluster={name} takeovers={takeoversOf(applications ?? [])} limit={5} />
         <div className="grid-12">
           <div className="stack col-span-12 lg:col-span-4">
             <FiringNow clusters={[cluster]} />

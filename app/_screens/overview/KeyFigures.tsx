@@ -4,18 +4,26 @@ import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { Cluster } from '@/lib/contract'
+import type { Application, Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import type { ClusterFacts } from '@/lib/words/overviewVerdict'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
-export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
+export function KeyFigures({
+  cluster,
+  facts,
+  applications,
+}: {
+  cluster: Cluster
+  facts: ClusterFacts
+  applications: readonly Application[] | undefined
+}) {
   const { nowMs } = useRange()
   const search = useSharedSearch()
   const seesMembers = useRefusal('members') === null
   return (
     <section className="key-figures" aria-label="Key figures">
-      {prepareKeyFigures(cluster, facts, nowMs)
+      {prepareKeyFigures(cluster, facts, nowMs, applications)
         .filter(({ screen }) => seesMembers || screen !== 'members')
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>

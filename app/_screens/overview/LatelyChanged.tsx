@@ -11,10 +11,10 @@ import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { Summary } from '@/app/_ui/Summary'
 import { useHeld } from '@/app/_ui/useHeld'
-import type { Cluster } from '@/lib/contract'
+import type { Change, Cluster } from '@/lib/contract'
 import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
 import { Writer } from '../history/ChangeParts'
-import { type LatelyChange, latelyChanged, withoutDerived } from './latelyChanged'
+import { type LatelyChange, latelyChanged, sortOut, withoutDerived } from './latelyChanged'
 
 const SHOWN = 8
 /** Read more than shown: each key stands once, and data and counters are left out afterwards. */
@@ -35,29 +35,37 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
   // Without a range of the reader's own the newest are shown, however old they are.
   const asked = isChosen ? params : {}
   const names = isWhole ? undefined : clusters.map(({ name }) => name)
-  const list = useQuery({
+  const queryOf = (op: Change['op'][]) => ({
     ...allChangesQuery({
       cluster: names,
       significance: ['spec', 'metadata'],
       resource: withoutDerived,
+      op,
       ...asked,
       limit: READ,
     }),
     enabled: clusters.length > 0,
     meta: { everyMs: REFRESH_MS },
   })
-  const items = list.data?.items ?? []
+  // Updates are read separately, so that a program that keeps creating keys cannot push them out.
+  const list = useQuery(queryOf(['update']))
+  const others = useQuery(queryOf(['create', 'delete']))
+  const items = [...(list.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>
+    Number(b.epoch - a.epoch || BigInt(b.revision) - BigInt(a.revision)),
+  )
   const pages = clusters.map(({ name }) => ({
     cluster: name,
     changes: items.filter(({ cluster }) => cluster === name),
   }))
   const changes = latelyChanged(pages, SHOWN)
+  const data = pages.reduce((sum, page) => sum + sortOut(page.changes).data, 0)
   // Nothing moves under the pointer: what is new waits until it is asked for, or until the reader has gone.
   const held = useHeld(changes, rowId, true)
   const [first] = clusters
   const shared = useSharedSearch()
   const [label] = useUrlParam('label')
   const several = clusters.length > 1
+  const hasAuthors = clusters.some(({ contents }) => contents.kubernetes !== false)
   return (
     <Panel
       title="Recent configuration changes"
@@ -82,16 +90,23 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
       foot={
         <span>
           {noise === null ? 'Heartbeat' : `${formatCount(noise)} heartbeat`} and status writes hidden in this range
+          {data > 0 && `. ${formatCount(data)} recent writes of data keys and counters are listed only in History`}
         </span>
       }
     >
       {changes.length > 0 ? (
         <div {...held.watch}>
-          <ChangeList changes={held.shown} several={several} />
+          <ChangeList changes={held.shown} several={several} hasAuthors={hasAuthors} />
         </div>
       ) : (
-        (queryState(list, { failed: 'The change log could not be loaded' }) ?? (
-          <EmptyState title="No configuration change in this range">Try a longer time range.</EmptyState>
+        (queryState(others.isSuccess ? list : others, { failed: 'The change log could not be loaded' }) ?? (
+          <EmptyState
+            title={
+              items.length > 0 ? 'No configuration among the newest changes' : 'No configuration change in this range'
+            }
+          >
+            {items.length > 0 ? 'History lists all changes.' : 'Try a longer time range.'}
+          </EmptyState>
         ))
       )}
     </Panel>
@@ -101,7 +116,15 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
 const rowId = ({ cluster, change }: Pick<LatelyChange, 'cluster' | 'change'>) =>
   `${cluster} ${change.epoch} ${change.revision} ${change.ordinal}`
 
-function ChangeList({ changes, several }: { changes: readonly LatelyChange[]; several: boolean }) {
+function ChangeList({
+  changes,
+  several,
+  hasAuthors,
+}: {
+  changes: readonly LatelyChange[]
+  several: boolean
+  hasAuthors: boolean
+}) {
   return (
     <div className="overflow-x-auto">
       <table className="plain-table lately">
@@ -110,7 +133,7 @@ function ChangeList({ changes, several }: { changes: readonly LatelyChange[]; se
             <th>Time</th>
             <th>Object</th>
             <th>Change</th>
-            <th>Author</th>
+            {hasAuthors && <th>Author</th>}
             <th className="num">Revision</th>
           </tr>
         </thead>
@@ -126,9 +149,11 @@ function ChangeList({ changes, several }: { changes: readonly LatelyChange[]; se
               <td>
                 <Summary text={change.summary === '' ? change.op : change.summary} />
               </td>
-              <td className="mid">
-                <Writer change={change} />
-              </td>
+              {hasAuthors && (
+                <td className="mid">
+                  <Writer change={change} />
+                </td>
+              )}
               <td className="num">
                 <Revision value={change.revision} />
               </td>

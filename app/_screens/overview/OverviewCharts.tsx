@@ -11,10 +11,14 @@ import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries }
 import { useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
 import { type Span, urlStateParams } from '@/app/_client/urlState'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { incidentHref, revisionsMetric, screenHref } from '@/lib/contract/plain'
+import { HolderLanes } from '../applications/HolderLanes'
+import { byChurn, leads } from '../applications/prepareApplications'
+import { useApplications } from '../applications/useApplications'
 import { inOrder } from '../members/memberNames'
 import { bridged, isUnmeasured, median, ratePerSecond } from '../members/prepareMemberSeries'
 import { withLeaderless } from '../members/prepareStates'
@@ -26,6 +30,7 @@ interface OfCluster {
 }
 
 const CHART_PX = 130
+const LEADERS_SHOWN = 6
 
 /** Revisions, leaders and replicas on one time axis. A click opens the screen that explains that time. */
 export const OverviewCharts = memo(function OverviewCharts({
@@ -33,6 +38,7 @@ export const OverviewCharts = memo(function OverviewCharts({
   hasMembers,
 }: OfCluster & { hasMembers: boolean }) {
   const seesMembers = useRefusal('members') === null
+  const hasKubernetes = useHasKubernetes(cluster)
   return (
     <section className="panel overview-charts" aria-label="Charts">
       <div className="panel-body">
@@ -47,7 +53,8 @@ export const OverviewCharts = memo(function OverviewCharts({
               )}
             </div>
           )}
-          <Replicas cluster={cluster} />
+          <ApplicationLeaders cluster={cluster} />
+          {hasKubernetes && <Replicas cluster={cluster} />}
         </Tracks>
       </div>
     </section>
@@ -126,6 +133,24 @@ function Leaders({ cluster }: OfCluster) {
         />
       </ChartScope>
     )
+  )
+}
+
+/** Kubernetes has many Leases, so only those that changed hands are drawn. */
+function ApplicationLeaders({ cluster }: OfCluster) {
+  const all = useApplications(cluster).data?.items
+  const items = useMemo(
+    () =>
+      byChurn(all ?? [])
+        .filter((item) => leads(item) && (item.leadership?.kind !== 'lease' || item.leadership.changes.length > 0))
+        .slice(0, LEADERS_SHOWN),
+    [all],
+  )
+  if (items.length === 0) return null
+  return (
+    <div className="overview-applications">
+      <HolderLanes cluster={cluster} title="Applications" items={items} />
+    </div>
   )
 }
 

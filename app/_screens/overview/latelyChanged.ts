@@ -1,4 +1,5 @@
 import type { Change } from '@/lib/contract'
+import { isApplicationResource } from '@/lib/core/resourceLabel'
 
 /** Which changes of all clusters are configuration that somebody made. Pure. */
 
@@ -26,12 +27,13 @@ const derived = new Set(derivedResources)
 /** For a question that leaves them out. */
 export const withoutDerived = derivedResources.map((resource) => `-${resource}`)
 
-function isDerived(change: Change): boolean {
-  const resource = change.resource?.split('/').pop() ?? ''
-  return derived.has(resource) || derived.has(resource.split('.')[0] ?? '')
+function isDerived({ resource, significance }: Change): boolean {
+  // Leaders and members of applications have their own panels.
+  if (isApplicationResource(resource)) return significance !== 'spec'
+  return derived.has(resource?.split('.')[0] ?? '')
 }
 
-/** A plain key that is written so often is a counter, or a program that saves the same settings over and over. */
+/** A plain key whose number changes so often is a counter. */
 const COUNTER_TIMES = 10
 /** So many new plain keys beside each other are what a program stores, not how it is configured. */
 const DATA_KEYS = 5
@@ -49,21 +51,31 @@ export function latelyChanged(
   count: number,
 ): readonly LatelyChange[] {
   return pages
-    .flatMap(({ cluster, changes }) => {
-      const made = changes.filter(({ name, op }) => name === null && op === 'create').map(branchOf)
-      const isData = (change: Change) =>
-        change.name === null && made.filter((branch) => branch === branchOf(change)).length >= DATA_KEYS
-      const leased = new Set(changes.filter((change) => change.leaseId !== null && change.leaseId !== '0').map(keyOf))
-      return oncePerKey(
-        cluster,
-        changes.filter((change) => !isDerived(change) && !isData(change) && !leased.has(keyOf(change))),
-      ).filter(({ change, times }) => change.name !== null || times < COUNTER_TIMES)
-    })
+    .flatMap(({ cluster, changes }) => oncePerKey(cluster, sortOut(changes).configuration))
     .sort(
       (a, b) =>
         Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
     )
     .slice(0, count)
+}
+
+/** Separates configuration from the data and counters that programs keep in plain keys. */
+export function sortOut(changes: readonly Change[]): { configuration: readonly Change[]; data: number } {
+  const tally = (names: readonly string[]) =>
+    names.reduce((counts, name) => counts.set(name, (counts.get(name) ?? 0) + 1), new Map<string, number>())
+  const plain = changes.filter(({ name }) => name === null)
+  const created = tally(plain.filter(({ op }) => op === 'create').map(branchOf))
+  const counted = tally(plain.filter(({ summary }) => /^\d+ → \d+$/.test(summary)).map(keyOf))
+  const isData = (change: Change) =>
+    change.name === null &&
+    ((change.op !== 'update' && (created.get(branchOf(change)) ?? 0) >= DATA_KEYS) ||
+      (counted.get(keyOf(change)) ?? 0) >= COUNTER_TIMES)
+  const leased = new Set(changes.filter(({ leaseId }) => leaseId !== null && leaseId !== '0').map(keyOf))
+  const isLeased = (change: Change) =>
+    leased.has(keyOf(change)) || (change.name === null && change.significance === 'metadata')
+  const written = changes.filter((change) => !isDerived(change) && !isLeased(change))
+  const configuration = written.filter((change) => !isData(change))
+  return { configuration, data: written.length - configuration.length }
 }
 
 /** Takes changes newest first. */

@@ -1,11 +1,12 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatBytes, formatCount, formatMoment, plural } from '@/app/_client/format'
-import type { Cluster } from '@/lib/contract'
+import type { Application, Cluster } from '@/lib/contract'
 import { clusterHealth } from '@/lib/words/clusterHealth'
 import { quotaWords, workloadWords } from '@/lib/words/clusterWords'
 import type { ClusterFacts } from '@/lib/words/overviewVerdict'
 import { gravest, severityTone } from '@/lib/words/severity'
 import type { StatusTone } from '@/lib/words/statusTone'
+import { convergence } from '../applications/prepareApplications'
 
 interface Figure {
   readonly tone: StatusTone
@@ -17,12 +18,19 @@ const loading: Figure = { tone: 'unknown', value: '…', detail: '' }
 const unknown = (detail: string): Figure => ({ tone: 'unknown', value: 'Unknown', detail })
 
 /** The figures at the top of a cluster's overview, each with the screen that explains it. */
-export function prepareKeyFigures(cluster: Cluster, facts: ClusterFacts, nowMs: number) {
+export function prepareKeyFigures(
+  cluster: Cluster,
+  facts: ClusterFacts,
+  nowMs: number,
+  applications?: readonly Application[],
+) {
   const { tone, words, detail } = clusterHealth(cluster, nowMs)
   return [
     { title: 'etcd health', screen: 'members', tone, value: words, detail },
     { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
-    { title: 'Workloads', screen: 'workloads', ...workloads(cluster, facts) },
+    cluster.contents.kubernetes === false
+      ? { title: 'Applications', screen: 'workloads', ...converged(cluster, applications) }
+      : { title: 'Workloads', screen: 'workloads', ...workloads(cluster, facts) },
     { title: 'Database size', screen: 'members', ...database(cluster, nowMs) },
     { title: 'Alerts', screen: 'alerts', ...alerts(facts) },
   ]
@@ -58,6 +66,13 @@ function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
   return state === 'live'
     ? { tone, value: words, detail }
     : { tone: 'unknown', value: words, detail: 'Last recorded state' }
+}
+
+function converged({ state }: Cluster, applications: readonly Application[] | undefined): Figure {
+  if (applications === undefined) return loading
+  if (applications.length === 0) return { tone: 'unknown', value: 'None', detail: 'No application was recognized' }
+  const figure = convergence(applications)
+  return state === 'live' ? figure : { ...figure, tone: 'unknown', detail: 'Last recorded state' }
 }
 
 function database(cluster: Cluster, nowMs: number): Figure {

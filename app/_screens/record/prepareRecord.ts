@@ -2,6 +2,7 @@ import { exactNumber, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Cluster, VerifyAnswer } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
+import { scopeText } from '@/lib/core/recordingScope'
 
 /** What the record holds of a cluster, in words. Pure. */
 
@@ -11,11 +12,14 @@ export interface Sentence {
 }
 
 /** Complete means: every revision between the first and the last is stored. It is no proof that nobody altered it. */
-export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs'>): Sentence {
+export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): Sentence {
   if (cluster.coverage.length === 0) return { tone: 'unknown', sentence: 'Nothing recorded yet' }
   const gaps = gapsWithin(cluster).length
   return gaps === 0
-    ? { tone: 'ok', sentence: 'Complete: no gap between the first and the last recorded revision' }
+    ? {
+        tone: 'ok',
+        sentence: `Complete${cluster.scope ? ` for ${scopeText(cluster.scope)}` : ''}: no gap between the first and the last recorded revision`,
+      }
     : { tone: 'warn', sentence: `${plural(gaps, 'gap')}, each declared with its reason` }
 }
 

@@ -5,6 +5,7 @@ import { Chart } from '@/app/_charts/Chart'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
@@ -14,6 +15,7 @@ import { byOptions, metricOptions, topOptions, useActivityChoice } from './useAc
 
 /** Writes over time, stacked by whoever or whatever one asks for, with the values under the cursor beside it. */
 export function ActivityPanel({ cluster }: { cluster: string }) {
+  const hasKubernetes = useHasKubernetes(cluster)
   const { params, span, nowMs } = useRange()
   const { by, metric, top, setBy, setMetric, setTop } = useActivityChoice()
   const stepMs = stepForSpan(span.toMs - span.fromMs, 240)
@@ -24,7 +26,14 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
     <section className="panel" aria-label="Writes over time">
       <div className="activity-controls">
         <Segmented label="Measure" value={metric} options={metricOptions} onChange={setMetric} />
-        <Segmented label="Group by" value={by} options={byOptions} onChange={setBy} />
+        <Segmented
+          label="Group by"
+          value={by}
+          options={byOptions.filter(
+            ({ value }) => hasKubernetes || value === by || (value !== 'namespace' && value !== 'manager'),
+          )}
+          onChange={setBy}
+        />
         <span className="activity-shown">
           {shownWords(series, query.data)}
           <Select label="Number of series" value={top} options={topOptions} onChange={setTop} />

@@ -30,7 +30,11 @@ export function KeysHeatPanel({ cluster }: { cluster: string }) {
   return (
     <Panel
       title="Busiest keys"
-      note={`changes per ${formatSpan(query.data?.stepMs ?? stepMs)}, the busiest ${rows.length}${query.data?.total === undefined ? '' : ` of ${query.data.total}`}`}
+      note={
+        rows.length === 0
+          ? undefined
+          : `changes per ${formatSpan(query.data?.stepMs ?? stepMs)}, the busiest ${rows.length}${query.data?.total === undefined ? '' : ` of ${query.data.total}`}`
+      }
       actions={<HeatScale rows={rows} />}
     >
       {queryState(query, {

@@ -3,8 +3,10 @@
 import { useMemo } from 'react'
 import { formatMoment } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useHasApplications, useHasKubernetes } from '@/app/_client/useContents'
 import { useWorkloads } from '@/app/_client/workloadQueries'
 import { Verdict } from '@/app/_ui/Verdict'
+import { ApplicationPanels } from '../applications/ApplicationPanels'
 import { DeletionsPanel } from './DeletionsPanel'
 import { isNotCovered } from './NotCovered'
 import { listVerdict } from './prepareList'
@@ -16,8 +18,19 @@ import { WorkloadsPanel } from './WorkloadsPanel'
 import { narrows, requestParams, viewOf } from './workloadFilters'
 import './workloads.css'
 
-/** What is not as it should be, since when; every workload, desired against actual, at any moment of the record. */
+/** Desired and actual state of workloads and applications at any recorded time. */
 export function WorkloadsScreen({ cluster }: { cluster: string }) {
+  const hasKubernetes = useHasKubernetes(cluster)
+  if (hasKubernetes) return <KubernetesWorkloads cluster={cluster} />
+  return (
+    <div className="stack">
+      <ApplicationPanels cluster={cluster} isAlone />
+    </div>
+  )
+}
+
+function KubernetesWorkloads({ cluster }: { cluster: string }) {
+  const hasApplications = useHasApplications(cluster)
   const range = useRange()
   const { at, endMs, live, known } = useEnd()
   const actions = useWorkloadFilters()
@@ -61,6 +74,7 @@ export function WorkloadsScreen({ cluster }: { cluster: string }) {
         {!uncovered && !query.isPending && <SummaryPanel cluster={cluster} actions={actions} />}
       </div>
       {live && !query.isPending && <DeletionsPanel cluster={cluster} />}
+      {hasApplications && !query.isPending && <ApplicationPanels cluster={cluster} isAlone={false} />}
     </div>
   )
 }

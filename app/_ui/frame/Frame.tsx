@@ -11,6 +11,7 @@ import { followLinks } from '@/app/_client/navigation'
 import { useLeaderChanges, useOfClusters, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useRefusal } from '@/app/_client/session'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
 import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
@@ -19,7 +20,7 @@ import { CommandPalette } from './CommandPalette'
 import { ContactNote } from './ContactNote'
 import { Header } from './Header'
 import { PlaceTabs } from './PlaceTabs'
-import { hasRange, type Place, placeOf } from './places'
+import { fitted, hasRange, type Place, placeOf } from './places'
 import { Rail } from './Rail'
 import { Tour } from './Tour'
 
@@ -39,7 +40,11 @@ export function Frame() {
     [pathname, landing],
   )
   const cluster = found?.cluster ?? null
-  const place = placeOf(found)
+  const hasKubernetes = useHasKubernetes(cluster)
+  const place = useMemo(() => {
+    const own = placeOf(found)
+    return own && fitted(own, hasKubernetes)
+  }, [found, hasKubernetes])
   const { asOfMs } = useContact()
   const [finding, setFinding] = useState(false)
   useEffect(() => {

@@ -2,11 +2,12 @@
 
 import { useAlertRules, useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
 import { useRefusal, useSession } from '@/app/_client/session'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { refusalOf, routes, screenHref } from '@/lib/contract/plain'
 import { Tabs } from '../Tabs'
-import type { Place } from './places'
+import { needsKubernetes, type Place } from './places'
 
 interface PlaceTabsProps {
   readonly cluster: string
@@ -33,7 +34,10 @@ function AlertTabs(props: PlaceTabsProps) {
 function TabRow({ cluster, place, path, counts }: PlaceTabsProps & { counts: Record<string, number | undefined> }) {
   const search = useSharedSearch()
   const user = useSession().data?.user
-  const tabs = (place.tabs ?? []).filter(([, , asks]) => user == null || refusalOf(routes[asks], user) === null)
+  const hasKubernetes = useHasKubernetes(cluster)
+  const tabs = (place.tabs ?? [])
+    .filter(([screen]) => hasKubernetes || !needsKubernetes(screen))
+    .filter(([, , asks]) => user == null || refusalOf(routes[asks], user) === null)
   if (tabs.length < 2) return null
   const chosen = tabs.findLast(([screen]) => `${path}/`.startsWith(`${screen}/`))
   return (

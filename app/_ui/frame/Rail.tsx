@@ -4,6 +4,7 @@ import { useContact } from '@/app/_client/live/contact'
 import { goTo } from '@/app/_client/navigation'
 import { useOfClusters } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import type { Cluster } from '@/lib/contract'
 import { Icon } from '../Icon'
@@ -23,11 +24,12 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
   const who = useSession().data?.user
   // From the overview a place of one cluster is that of the only one, or asks which.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
+  const hasKubernetes = useHasKubernetes(target)
   return (
     <>
       <ClusterSwitcher cluster={cluster} place={place} />
       <div className="rail-places">
-        {placesOf(who).map((one) => {
+        {placesOf(who, hasKubernetes).map((one) => {
           const inside = (
             <>
               <Icon name={one.icon} />
@@ -78,7 +80,7 @@ export function Rail({ cluster, place, onGo }: { cluster: string | null; place: 
             <a
               key={one.id}
               href={`${placePath(one, target)}${search}`}
-              aria-current={one === place ? 'page' : undefined}
+              aria-current={one.id === place?.id ? 'page' : undefined}
               title={one.title}
               {...(onGo !== undefined && { onClick: onGo })}
             >

@@ -1,7 +1,7 @@
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { type Grant, type RouteName, refusalOf, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
-import { placePath, placesOf } from './places'
+import { needsKubernetes, placePath, placesOf } from './places'
 
 /** What the palette finds of the product itself: screens, and the parts of screens by the words people look for. Pure. */
 
@@ -50,7 +50,7 @@ const parts: readonly Part[] = [
     asks: 'podConfig',
   },
   {
-    title: 'Leases and access',
+    title: 'Leaders and leases',
     icon: 'members',
     screen: 'members/leases',
     words: 'lock election holder failover controller ttl users roles permissions',
@@ -130,11 +130,12 @@ export function findPages(given: {
   readonly clusters: readonly string[]
   /** Whose screens are meant. */
   readonly cluster: string | null
+  readonly hasKubernetes?: boolean
 }): readonly FoundPage[] {
-  const { text, who, clusters, cluster } = given
+  const { text, who, clusters, cluster, hasKubernetes = true } = given
   const words = text.split(/\s+/).filter((word) => word !== '')
   const fits = (said: string) => words.every((word) => said.toLowerCase().includes(word))
-  const places = placesOf(who)
+  const places = placesOf(who, hasKubernetes)
     .filter(({ id, title }) => (id === 'overview' || cluster !== null) && fits(title))
     .map((place) => ({
       title: place.title,
@@ -146,6 +147,7 @@ export function findPages(given: {
     .filter((name) => words.length > 0 && fits(name))
     .map((name) => ({ title: name, note: 'cluster', icon: 'members' as const, href: screenHref(name, 'overview') }))
   const found = parts
+    .filter(({ screen }) => hasKubernetes || !needsKubernetes(screen))
     .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && fits(`${part.title} ${part.words}`))
     .map(({ title, icon, screen, params }) => ({

@@ -23,7 +23,7 @@ export const places: readonly Place[] = [
     asks: 'members',
     tabs: [
       ['members', 'Members', 'members'],
-      ['members/leases', 'Leases and access', 'leases'],
+      ['members/leases', 'Leaders and leases', 'leases'],
     ],
   },
   { id: 'metrics', title: 'Metrics', icon: 'metrics', asks: 'series' },
@@ -74,9 +74,17 @@ export const places: readonly Place[] = [
 export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)
 
 /** `who`: undefined or null while nobody is known to look. */
-export function placesOf(who: Grant | null | undefined): readonly Place[] {
-  return places.filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
+export function placesOf(who: Grant | null | undefined, hasKubernetes = true): readonly Place[] {
+  return places
+    .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
+    .map((place) => fitted(place, hasKubernetes))
 }
+
+export const fitted = (place: Place, hasKubernetes: boolean): Place =>
+  place.id === 'workloads' && !hasKubernetes ? { ...place, title: 'Applications' } : place
+
+/** Screens that show nothing for a cluster without Kubernetes. */
+export const needsKubernetes = (screen: string): boolean => /^(workloads\/|history\/requests)/.test(screen)
 
 /** The address of a place, without parameters. A place of one cluster needs one. */
 export function placePath(place: Place, cluster: string | null): string {

@@ -2,6 +2,7 @@
 
 import { useAlertRules, useClusters, useSearch } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
 import { foundGroups, type Item, type ItemGroup } from './foundItems'
@@ -24,9 +25,16 @@ export function useFound(
   const found = useSearch(given, rested, { enabled: asks })
   const isLooking = text !== rested || (asks && found.isPending)
   const rules = useAlertRules(first, { enabled: open }).data ?? []
+  const hasKubernetes = useHasKubernetes(first)
   const words = text.toLowerCase()
 
-  const pages = findPages({ text: words, who, clusters: clusters.map(({ name }) => name), cluster: first }).map(
+  const pages = findPages({
+    text: words,
+    who,
+    clusters: clusters.map(({ name }) => name),
+    cluster: first,
+    hasKubernetes,
+  }).map(
     ({ title, note, icon, href }): Item => ({
       id: `page ${href}`,
       icon,

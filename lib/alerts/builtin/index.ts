@@ -1,4 +1,5 @@
 import type { AlertRuleInput, Runbook } from '../../contract'
+import { applicationRules } from './applicationRules'
 import { auditRules } from './auditRules'
 import type { BuiltInRule } from './build'
 import { certificateRules } from './certificateRules'
@@ -17,6 +18,7 @@ export const builtInTopics: Readonly<Record<string, readonly BuiltInRule[]>> = {
   Database: databaseRules,
   Certificates: certificateRules,
   Recording: recordingRules,
+  Applications: applicationRules,
   'Kubernetes workloads': kubernetesRules,
   'Configuration and security': auditRules,
 }

@@ -1,5 +1,6 @@
 import type { ChangeSelector } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { isApplicationResource, isPathLabel } from '../../core/resourceLabel'
 import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
@@ -119,9 +120,12 @@ export function selectorTest(where: ChangeSelector): (change: ChangeRow) => bool
   const within = (list: readonly string[] | undefined, value: string | null) =>
     list === undefined || (value !== null && list.includes(value))
   const prefix = where.prefix === undefined ? null : Buffer.from(where.prefix)
+  const paths = where.resources?.filter(isPathLabel) ?? []
+  const isUnderPath = ({ key, resource }: ChangeRow) =>
+    isApplicationResource(resource) && paths.some((path) => textDecoder.decode(key).startsWith(`${path}/`))
   const text = where.text?.toLowerCase()
   return (change) =>
-    within(where.resources, change.resource) &&
+    (within(where.resources, change.resource) || isUnderPath(change)) &&
     within(where.namespaces, change.namespace) &&
     within(where.managers, change.manager) &&
     !(change.manager !== null && where.notManagers?.includes(change.manager)) &&

@@ -12,7 +12,10 @@ export function defaultSummary(
   unit: string,
 ): string {
   const series = Object.entries(labels)
-    .filter(([label, text]) => text !== '' && !(label === 'member_id' && labels.member))
+    .filter(
+      ([label, text]) =>
+        text !== '' && !(label === 'member_id' && labels.member) && !(label === 'root' && labels.application),
+    )
     .map(([label, text]) => `${label} ${text}`)
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
@@ -27,6 +30,6 @@ export function defaultSummary(
 function countedEvent(measure: AlertMeasure): string | null {
   if (measure.kind === 'changes') return 'change'
   if (measure.kind !== 'state') return null
-  if (measure.state === 'leader-changes') return 'leader change'
-  return measure.state === 'unplanned-leader-changes' ? 'unplanned leader change' : null
+  if (/^(application-)?leader-changes$/.test(measure.state)) return 'leader change'
+  return /^unplanned-.*leader-changes$/.test(measure.state) ? 'unplanned leader change' : null
 }

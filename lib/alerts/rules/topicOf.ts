@@ -4,6 +4,7 @@ import { expressionOf } from './expressionOf'
 
 /** Patterns for the names of the states and metrics that a measure reads. The first match applies. */
 const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
+  ['keys', /application-/],
   ['leadership', /leader.changes/],
   ['database', /quota|db_total_size|alarm|backup/],
   ['recording', /recording.lag|source.reachable|gap-revisions/],

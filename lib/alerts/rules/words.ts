@@ -68,6 +68,11 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'unplanned-leader-changes': 'unplanned leader changes',
   'recent-leader-changes':
     "unplanned leader changes in the last 15 minutes (all leader changes where only etcd's metrics are available)",
+  'application-leader-changes': 'leader changes of an application, election or Kubernetes Lease',
+  'unplanned-application-leader-changes': 'leader changes of an application that are not known to be planned',
+  'application-failovers': 'failovers of an application that nobody requested',
+  'application-no-primary-seconds': 'seconds for which a Patroni cluster has had no running primary',
+  'application-unconverged-seconds': 'seconds for which an application has differed from its desired state',
   'voting-members': 'current voting members',
   'members-down': 'voting members that are down or have no leader',
   'quorum-lost': '1 while quorum is lost',
@@ -100,6 +105,9 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
 export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'leader-changes',
   'unplanned-leader-changes',
+  'application-leader-changes',
+  'unplanned-application-leader-changes',
+  'application-failovers',
   'writer-share',
   'gap-revisions',
   'writers-fight',

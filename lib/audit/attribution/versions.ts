@@ -1,3 +1,4 @@
+import { isApplicationResource } from '../../core/resourceLabel'
 import { askedToGo } from '../../kubernetes/describe/phrases'
 import type { ChangeRow } from '../../store'
 import type { Interval } from './interval'
@@ -49,7 +50,7 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     while ((changes[later]?.atMs ?? Number.POSITIVE_INFINITY) <= atMs) later++
     // An author is stored per revision. The API server writes one object per revision, but a re-list can share one.
     const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
-    if (change.name === null || isShared) continue
+    if (change.name === null || isApplicationResource(change.resource) || isShared) continue
 
     // The summary of a redacted value repeats the phrase for as long as the object is terminating.
     const object = objectOf(change)

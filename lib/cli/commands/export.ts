@@ -6,7 +6,7 @@ import { typedMoment } from '../typedMoment'
 export const exportKeys = asking(
   {
     name: 'export',
-    summary: 'export a namespace, application or prefix as YAML or NDJSON',
+    summary: 'export a namespace, application or prefix, for a rollback or as NDJSON',
     about:
       'Writes to standard output. The YAML is a rollback manifest, and its header lists the kubectl commands ' +
       'that apply it. etcdscope never writes to a cluster.',
@@ -20,6 +20,7 @@ export const exportKeys = asking(
     },
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      key: { value: 'KEY', help: 'export exactly this key instead of a prefix' },
       namespace: {
         short: 'n',
         value: 'NAME',
@@ -32,8 +33,8 @@ export const exportKeys = asking(
       owned: { help: 'include finished Jobs and Pods, and objects that their owner would re-create' },
       format: {
         value: 'FORMAT',
-        choices: ['yaml', 'ndjson'],
-        help: 'yaml (default) for kubectl, or ndjson for one recorded key per line',
+        choices: ['yaml', 'ndjson', 'txn', 'txn-script'],
+        help: 'yaml (default) for kubectl, ndjson for one recorded key per line, txn for etcdctl txn, or txn-script for several transactions',
       },
       ...clusterOption,
     },
@@ -46,11 +47,15 @@ export const exportKeys = asking(
         line: 'etcdscope export -n shop --at 1h > shop.yaml',
         does: 'export a namespace as it was an hour ago, even if it has been deleted',
       },
+      {
+        line: 'etcdscope export /apisix/routes/ --at 1h --format txn > routes.txn',
+        does: 'export a rollback of plain keys for etcdctl txn',
+      },
     ],
   },
-  async ({ prefix, at, format, namespace, app, owned, cluster }, { source, terminal, abort }) => {
+  async ({ prefix, key, at, format, namespace, app, owned, cluster }, { source, terminal, abort }) => {
     const { name } = await chosenCluster(source, cluster)
-    const asked = { prefix, namespace, app, owned: owned ? ('true' as const) : undefined, format }
+    const asked = { prefix, key, namespace, app, owned: owned ? ('true' as const) : undefined, format }
     const pieces = source.download('export', { cluster: name, ...asked, at: typedMoment(at, 'at') })
     await writeDownload(pieces, terminal, abort.signal)
   },

@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import type { ClusterSettings } from '../../config/settings'
 import type { Restriction } from '../../contract'
+import { v2InUse } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { Troubles } from '../../core/troubles'
@@ -396,6 +397,7 @@ function restrictionsOf({ refusing, census }: PollResult, vitals: VitalSigns): R
       'The leader, Raft indexes and database sizes are unknown. Status requires the root role, and the client URLs do not serve /metrics. Set metricsUrls'
     found.push({ what, remedy: null })
   }
+  if (census.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUse, remedy: null })
   const hidden = census.members.filter(({ sight }) => sight === 'unobserved')
   if (hidden.length > 0) {
     const names = hidden.map(({ id, name }) => name || id).join(', ')

@@ -19,6 +19,8 @@ export interface Vitals {
   readonly dbSizeBytes: number | null
   readonly dbSizeInUseBytes: number | null
   readonly isDefragmenting: boolean
+  /** It has received writes through the v2 API since it started. */
+  readonly hasV2Writes: boolean
   /** Other members by id: whether this one is connected with them. */
   readonly peers: ReadonlyMap<string, boolean>
 }
@@ -27,8 +29,10 @@ const versionMetric = 'etcd_server_version'
 const defragmentingMetric = 'etcd_disk_defrag_inflight'
 const peersMetric = 'etcd_network_active_peers'
 const idMetric = 'etcd_server_id'
+/** It counts only requests to `/v2/keys`, while the v2 store's own counter includes membership changes. */
+const v2Metric = 'etcd_http_received_total'
 /** Families that are read here, beside those that are kept as series. */
-export const vitalFamilies: readonly string[] = [versionMetric, defragmentingMetric, peersMetric, idMetric]
+export const vitalFamilies: readonly string[] = [versionMetric, defragmentingMetric, peersMetric, idMetric, v2Metric]
 
 /** A member whose metrics do not come within this time is no better known by them. */
 const scrapeLimitMs = 700
@@ -146,6 +150,11 @@ export function vitalsOf(families: readonly ScrapedFamily[], atMs: number): Vita
     dbSizeBytes: numberIn('etcd_mvcc_db_total_size_in_bytes'),
     dbSizeInUseBytes: numberIn('etcd_mvcc_db_total_size_in_use_in_bytes'),
     isDefragmenting: (numberIn(defragmentingMetric) ?? 0) > 0,
+    hasV2Writes: families.some(
+      ({ name, series }) =>
+        name === v2Metric &&
+        series.some(({ labels, value }) => value > 0 && /^(PUT|POST|DELETE)$/.test(labels.method ?? '')),
+    ),
     peers: new Map(connections.map(({ labels, value }) => [labels.Remote ?? '', value > 0])),
   }
 }

@@ -11,7 +11,7 @@ import { entriesSummary } from '../redact/secretEntries'
 import type { ChangeToDescribe, Described } from './described'
 import { latestManager } from './managedFields'
 import { askedToGo, isGoing } from './phrases'
-import { sizeText } from './plainSummary'
+import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
 export function describeRedacted(

@@ -14,8 +14,10 @@ export interface ChangeToDescribe {
   /** The stored version before; null when unknown or redacted. */
   readonly previous: Uint8Array | null
   readonly previousFingerprint: Uint8Array | null
-  /** The version before lived on a lease: a deletion tells of none. */
-  readonly wasLeased?: boolean
+  /** The lease of the previous version, because a deletion names none. */
+  readonly previousLeaseId?: bigint
+  /** Absent if the change did not come from a watch. */
+  readonly position?: { readonly epoch: number; readonly revision: bigint }
   /** When the change was seen live, epoch ms; null or absent when it was back-filled. */
   readonly observedMs?: number | null
 }
@@ -35,4 +37,10 @@ export interface Described {
   readonly fingerprint: Uint8Array | null
   /** When this version was written, as far as the object itself tells; deletes tell nothing. */
   readonly written: WriteTime | null
+}
+
+export const rewritten = 'rewritten without a change'
+
+export function opOf(change: ChangeToDescribe): ChangeOp {
+  return change.op === 'delete' ? 'delete' : change.created ? 'create' : 'update'
 }

@@ -1,6 +1,6 @@
 /**
  * The difference between two stored values of a key in one line, whatever number of writes lies between them, and how
- * much it matters. For one write the record has a line of its own (describeChange.ts); this is its net counterpart.
+ * much it matters. For one write the record has a line of its own (describeObject.ts); this is its net counterpart.
  */
 import type { Significance } from '../../contract/change'
 import { decodeValue } from '../decode/decodedObjects'
@@ -10,7 +10,6 @@ import { compareFingerprints, type ReadFingerprint, readFingerprint } from '../r
 import { entriesSummary } from '../redact/secretEntries'
 import { changeOfObject } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
-import { plainCreateSummary, plainUpdateSummary } from './plainSummary'
 import { isHeartbeat, significanceOfLife, significanceOfUpdate } from './significance'
 
 /** One side. Neither value nor fingerprint: the key does not exist there. */
@@ -31,25 +30,28 @@ export interface NetDescription {
   readonly significance: Significance
 }
 
-export function describeNet(place: NetPlace, before: NetSide, after: NetSide): NetDescription {
+/** `describePlain` handles values that are not readable as Kubernetes objects. */
+export function describeNet(
+  place: NetPlace,
+  before: NetSide,
+  after: NetSide,
+  describePlain: (before: Uint8Array | null, after: Uint8Array | null) => NetDescription,
+): NetDescription {
   if (before.fingerprint !== null || after.fingerprint !== null)
     return describeRedacted(place.resource === 'secrets' ? 'Secret' : 'redacted value', before, after)
   const old = before.value === null ? null : decodeValue(before.value).object
   const now = after.value === null ? null : decodeValue(after.value).object
+  const [resource, name] = [place.resource ?? '', place.name ?? '']
   if (before.value !== null && after.value !== null) {
     if (old !== null && now !== null) return describeObjects(place, old, now)
     const encrypted = reencryption(formOf(before.value), formOf(after.value))
     if (encrypted !== null) return describeReencryption(encrypted)
-    const noise = isHeartbeat(place.resource ?? '', place.name ?? '')
-    const summary = plainUpdateSummary(place.key, before.value, after.value)
-    return { summary, significance: noise ? 'heartbeat' : 'spec' }
+  } else if (now !== null || old !== null) {
+    const summary = now === null ? deleteSummary(old) : createSummary(kindOf(now), now)
+    return { summary, significance: significanceOfLife(resource, name, now ?? old, null) }
   }
-  const significance = significanceOfLife(place.resource ?? '', place.name ?? '', now ?? old, null)
-  return { summary: after.value === null ? deleteSummary(old) : createdText(after.value, now), significance }
-}
-
-function createdText(value: Uint8Array, object: JsonObject | null): string {
-  return object === null ? plainCreateSummary(value) : createSummary(kindOf(object), object)
+  const described = describePlain(before.value, after.value)
+  return isHeartbeat(resource, name) ? { ...described, significance: 'heartbeat' } : described
 }
 
 function describeObjects({ resource, name }: NetPlace, old: JsonObject, now: JsonObject): NetDescription {

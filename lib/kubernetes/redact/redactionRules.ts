@@ -9,7 +9,7 @@ import { keyPrefixes } from '../decode/parseKey'
 import { meansResource, meansType } from '../decode/typedResource'
 import { podTemplateCopies, statusCopies } from './copies'
 import { mayQuote } from './credentials'
-import { defaultRules } from './defaultRules'
+import { type DefaultRule, defaultRules } from './defaultRules'
 import { type Words, wordsOf, wordsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { Subject } from './subject'
@@ -43,11 +43,17 @@ export interface CompiledRules {
 type Covers = (subject: Subject) => boolean
 
 /** `prefixes`: of keys with Kubernetes' layout, as keyPrefixes returns them. */
-export function compileRules(settings: RedactionRules, prefixes: readonly string[]): CompiledRules {
+export function compileRules(
+  settings: RedactionRules,
+  prefixes: readonly string[],
+  ofApplications: readonly DefaultRule[],
+): CompiledRules {
   const { rules, credentialConfigMaps, disabledDefaults = [] } = settings
   const whole = rules.filter(({ path }) => path === null).map((rule) => coverOf(rule, prefixes))
   const parts = rules.flatMap((rule) => pathRulesOf(rule, prefixes))
-  const defaults = defaultRules.filter(({ name }) => !disabledDefaults.includes(name))
+  const defaults = [...defaultRules, ...ofApplications].filter(
+    ({ name }) => name === undefined || !disabledDefaults.includes(name),
+  )
   const specific = defaults.filter(({ applies }) => applies !== undefined)
   const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
   const general: Plan = { paths: [], fields: [], patterns }
@@ -62,7 +68,10 @@ export function compileRules(settings: RedactionRules, prefixes: readonly string
       if (own.length + parts.length === 0) return general
       if (own.some((rule) => rule.whole)) return 'whole'
       return {
-        paths: parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
+        paths: [
+          ...parts.filter(({ covers }) => covers(subject)).map(({ path }) => path),
+          ...own.flatMap(({ paths = [] }) => paths.map(wordsOfName)),
+        ],
         fields: own.flatMap(({ fields = [] }) => fields.map(wordsOfName)),
         patterns: [...patterns, ...own.flatMap(({ text }) => text ?? [])],
       }

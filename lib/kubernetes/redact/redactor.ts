@@ -11,6 +11,7 @@ import {
 } from '../decode/parseKey'
 import { plainText } from '../decode/plainText'
 import { parseContainer, recogniseValue } from '../decode/recogniseValue'
+import type { DefaultRule } from './defaultRules'
 import { holdsSecret } from './holdsSecret'
 import { isPlaceholder, placeholderOf } from './placeholder'
 import { compileRules, noRules, type Plan, type RedactionRules } from './redactionRules'
@@ -51,9 +52,13 @@ export interface Redactor {
   redactText(text: string): string
 }
 
-export function createRedactor({ fingerprintKey, ...options }: RedactorOptions): Redactor {
+/** Use `createRedactor` of `lib/applications`, which supplies the rules of the profiles. */
+export function redactorOf(
+  { fingerprintKey, ...options }: RedactorOptions,
+  ofApplications: readonly DefaultRule[],
+): Redactor {
   const prefixes = keyPrefixes(options.prefixes)
-  const rules = compileRules(options.redact ?? noRules, prefixes)
+  const rules = compileRules(options.redact ?? noRules, prefixes, ofApplications)
   return {
     subjectOf(key, value) {
       const printable = textOfKey(key)

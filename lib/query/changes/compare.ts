@@ -1,7 +1,9 @@
 import { z } from 'zod'
+import { describeDifference } from '../../applications/describeDifference'
 import type { AnswerOf, CompareItem, InputOf } from '../../contract'
-import { describeNet, type NetSide } from '../../kubernetes/describe/netSummary'
+import type { NetSide } from '../../kubernetes/describe/netSummary'
 import type { ChangeRow, ClusterRow, DifferenceRow, RevisionAt } from '../../store/store'
+import { profilesOf } from '../applications/profilesOf'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { coveredMoment } from '../common/moment'
@@ -127,7 +129,13 @@ async function describe(
   }
   const { key, resource, name } = row.after ?? row.before ?? { key: new Uint8Array(0), resource: null, name: null }
   const [before, after] = [await sideOf(scope, cluster, row.before), await sideOf(scope, cluster, row.after)]
-  return describeNet({ key: textOfBytes(key) ?? '', resource, name }, before, after)
+  const leaseId = (alive(row.after) ?? row.before)?.leaseId ?? 0n
+  return describeDifference(
+    profilesOf(cluster),
+    { key: textOfBytes(key) ?? '', resource, name, leaseId },
+    before,
+    after,
+  )
 }
 
 /** Of what is kept nearest: where heartbeats are gone, what is left of the key is mostly one. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { describeBetween } from '../../applications/betweenClusters'
 import type { AnswerOf, CompareItem, InputOf } from '../../contract'
-import { describeBetween } from '../../kubernetes/describe/betweenClusters'
 import { isFleeting } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'

@@ -1,12 +1,15 @@
 import type { InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
-import { keyIfGiven, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
+import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { coveredMoment } from '../common/moment'
+import { scopeSentence } from '../common/recordedScope'
 import { clusterOf, type Scope } from '../common/scope'
 import { isMeant, type Members, membersOf } from '../restore/appMembers'
+import { planRollback } from '../restore/plainRollback'
 import { restoreFile } from '../restore/restoreFile'
 import { type Place, placeOfNamespace, readRow, rowsIn, type Then } from '../restore/rowsThen'
+import { txnFile, txnScript } from '../restore/txnFile'
 import { versionAt } from '../values/value'
 import { ndjsonLine, unknownLine } from './exportLines'
 
@@ -29,6 +32,7 @@ interface Source extends Then {
  */
 export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promise<Export> {
   const cluster = await clusterOf(scope, input.cluster)
+  if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)
   const source = await sourceOf(scope, cluster, input)
   const isYaml = input.format === 'yaml'
   return {
@@ -38,11 +42,42 @@ export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promis
   }
 }
 
-async function sourceOf(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Source> {
+async function exportTransaction(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Export> {
+  if (cluster.source !== 'etcd' || input.namespace !== undefined || input.app !== undefined) {
+    throw wrong('The txn formats are for plain keys. Use yaml for Kubernetes objects.', 'format')
+  }
+  const key = onlyKey(input)
+  const range = key === null ? prefixRange(prefixOf(input)) : keyRange(key)
+  const moment = await coveredMoment(scope, cluster, input.at, { epoch: input.epoch, range })
+  // Both ends must be known, or keys that are not recorded yet would count as absent.
+  await coveredMoment(scope, cluster, 'now', { range })
+  const plan = await planRollback(scope, cluster, { range, to: moment, isOneKey: key !== null })
+  const heading = [
+    `etcdscope ${scope.version} rollback of cluster ${cluster.name}: review it before use`,
+    ...[scopeSentence(cluster, moment.epoch) ?? []].flat(),
+  ]
+  const isScript = input.format === 'txn-script'
+  const text = (isScript ? txnScript : txnFile)(plan, heading)
+  return {
+    fileName: `${fileStem(cluster.name, { what: nameOf(range.from), moment })}.${isScript ? 'sh' : 'txn'}`,
+    mediaType: 'text/plain; charset=utf-8',
+    pieces: (async function* () {
+      yield text
+    })(),
+  }
+}
+
+const hasPrefixIn = (input: InputOf<'export'>) => input.prefix !== undefined || input.prefixBase64 !== undefined
+
+function onlyKey(input: InputOf<'export'>): Uint8Array | null {
   const key = keyIfGiven(input)
-  const hasPrefix = input.prefix !== undefined || input.prefixBase64 !== undefined
-  if (key !== null && hasPrefix) throw wrong('Specify either key or prefix, not both.', 'prefix')
-  if (input.namespace !== undefined && (key !== null || hasPrefix)) {
+  if (key !== null && hasPrefixIn(input)) throw wrong('Specify either key or prefix, not both.', 'prefix')
+  return key
+}
+
+async function sourceOf(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Source> {
+  const key = onlyKey(input)
+  if (input.namespace !== undefined && (key !== null || hasPrefixIn(input))) {
     throw wrong('namespace cannot be combined with key or prefix.', 'namespace')
   }
   if (input.app !== undefined && input.namespace === undefined) {
@@ -88,7 +123,7 @@ function nameOf(bytes: Uint8Array): string {
 }
 
 /** Letters that every file system and shell takes: `prod-registry-configmaps-shop-r1234`. */
-function fileStem(cluster: string, { what, moment }: Source): string {
+function fileStem(cluster: string, { what, moment }: Pick<Source, 'what' | 'moment'>): string {
   const plain = what.replace(/[^A-Za-z0-9._]+/g, '-').replace(/^[-.]+|[-.]+$/g, '')
   const named = plain === '' ? 'all-keys' : plain.slice(0, 120)
   return `${cluster}-${named}-${moment.epoch === 1 ? '' : `e${moment.epoch}`}r${moment.revision}`

@@ -59,7 +59,12 @@ export function restorePart(
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
     const what = shown.encoding === 'encrypted' ? 'encrypted' : 'not a Kubernetes object'
-    return { kind: 'other', text: comment(`${keyText(row.key)}, ${at}: ${what}, use ndjson`) }
+    return {
+      kind: 'other',
+      text: comment(
+        `${keyText(row.key)}, ${at}: ${what}, use ${shown.encoding === 'encrypted' ? 'ndjson' : 'txn or ndjson'}`,
+      ),
+    }
   }
   const { object, leftOut } = restorable
   if (leftOut !== null && !owned) {

@@ -1,5 +1,6 @@
 import type { AnswerOf, Fight, InputOf } from '../../contract'
 import { stringifyExactJson } from '../../core/exactJson'
+import { isKubernetesObject } from '../../core/resourceLabel'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
@@ -60,7 +61,7 @@ export async function contestsWithin(reader: Reader, cluster: ClusterRef, range:
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
     for (const row of rows) {
       // A lease that changes hands is an election.
-      if (row.name === null || row.resource === 'leases') continue
+      if (row.name === null || !isKubernetesObject(row) || row.resource === 'leases') continue
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const known = byKey.get(id) ?? []
       byKey.set(id, known)

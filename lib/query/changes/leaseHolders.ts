@@ -3,7 +3,7 @@ import type { AnswerOf, InputOf, LeaseHolder, LeaseHoldersAnswer } from '../../c
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
-import type { ClusterRow, ValueRow } from '../../store/store'
+import type { ClusterRow, RevisionAt, ValueRow } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { keyFieldsOf, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -21,7 +21,8 @@ const ofNodes = 'kube-node-lease'
 export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>): Promise<AnswerOf<'leaseHolders'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const items = await electedLeases(scope, cluster)
+  const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
+  const items = await electedLeases(scope, cluster, { epoch, revision })
   const namespaces = [...new Set(items.map(({ namespace }) => namespace))]
   const filter = { resources: ['leases'], namespaces, text: 'holder ', ...range }
   const rows =
@@ -46,10 +47,12 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
   return { items, changes, thinned: await thinnedSince(scope, cluster, range) }
 }
 
-async function electedLeases(scope: Scope, cluster: ClusterRow): Promise<LeaseHolder[]> {
-  const newest = cluster.epochs.at(-1)
-  if (newest === undefined || newest.storedRevision < 1n) return []
-  const { epoch, storedRevision } = newest
+/** The Leases that controllers compete for, after a revision. */
+export async function electedLeases(
+  scope: Scope,
+  cluster: ClusterRow,
+  { epoch, revision }: RevisionAt,
+): Promise<LeaseHolder[]> {
   const prefixes = scope.redacted?.[cluster.name]?.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes
   const found: LeaseHolder[] = []
   for (const prefix of prefixes) {
@@ -59,15 +62,14 @@ async function electedLeases(scope: Scope, cluster: ClusterRow): Promise<LeaseHo
       { from: all.from, to: nodes.from },
       { from: nodes.to, to: all.to },
     ]) {
-      const keys = await scope.reader.keysAt(cluster, epoch, storedRevision, range, {
+      const keys = await scope.reader.keysAt(cluster, epoch, revision, range, {
         limit: leasesLimit,
         afterKey: null,
       })
-      for (const { key } of keys) {
-        scope.signal?.throwIfAborted()
-        const holder = holderOf(await scope.reader.valueAt(cluster, epoch, key, storedRevision))
-        if (holder !== null) found.push(holder)
-      }
+      const rows = await Promise.all(
+        keys.map(({ key, modRevision }) => scope.reader.valueAt(cluster, epoch, key, modRevision)),
+      )
+      found.push(...rows.flatMap((row) => holderOf(row) ?? []))
     }
   }
   return found

@@ -1,8 +1,7 @@
+import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/redactSettings'
 import { ScopeError } from '../../core/errors'
-import { createDescriber } from '../../kubernetes'
 import { outsideWords } from '../../kubernetes/describe/outsideWrite'
-import { createRedactor } from '../../kubernetes/redact/redactor'
 import type { ClusterRef, RecordReader, Replacement, StoredChange } from '../../store'
 
 /** Works out what would have been stored of a change under today's rules. Reads show that, and a purge stores it. */
@@ -19,10 +18,10 @@ export interface Masker {
 export function createMasker(
   reader: Pick<RecordReader, 'valueAt'>,
   cluster: ClusterRef,
-  { redact, kubernetesPrefixes }: ClusterRedaction,
+  { redact, kubernetesPrefixes, profiles }: ClusterRedaction,
   fingerprintKey: Uint8Array,
 ): Masker {
-  const options = { prefixes: kubernetesPrefixes, redact, fingerprintKey }
+  const options = { prefixes: kubernetesPrefixes, redact, profiles, fingerprintKey }
   const [redactor, describer] = [createRedactor(options), createDescriber(options)]
   const redacted = (key: Uint8Array, value: Uint8Array | null) =>
     value && redactor.redact(redactor.subjectOf(key, value), value)

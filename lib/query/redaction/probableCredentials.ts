@@ -1,4 +1,5 @@
 import type { AnswerOf, InputOf } from '../../contract'
+import { isKubernetesObject } from '../../core/resourceLabel'
 import { findProbableCredentials } from '../../kubernetes/redact/findProbable'
 import type { ChangeRow } from '../../store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'
@@ -47,7 +48,7 @@ const isKubernetesKey = /^\/(registry|kubernetes\.io)\//
 /** A field is redacted for a resource or a folder of keys. A whole value is redacted only for its own key. */
 function targetOf({ name, resource }: ChangeRow, key: string, path: string | null) {
   if (path === null) return { resource: null, keyPrefix: key, path }
-  if (name !== null && resource !== null) return { resource, keyPrefix: null, path }
+  if (resource !== null && isKubernetesObject({ resource, name })) return { resource, keyPrefix: null, path }
   const end = key.lastIndexOf('/')
   return { resource: null, keyPrefix: end > 0 ? key.slice(0, end + 1) : key, path }
 }

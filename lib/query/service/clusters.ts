@@ -1,5 +1,6 @@
 import { type AnswerOf, type Cluster, type InputOf, type Member, quorumOf } from '../../contract'
 import type { ClusterRow, EpochRow } from '../../store/store'
+import { contentsOf } from '../applications/contents'
 import { changeCoverage } from '../common/coverage'
 import { timeOf, timeOrNull } from '../common/instant'
 import { type RecordedSnapshot, silenceOf, snapshotOf } from '../common/recordedSnapshot'
@@ -51,6 +52,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
       ...(scope && { scope }),
     })),
     ...(epoch?.scope && { scope: epoch.scope }),
+    contents: await contentsOf(scope.reader, row, scope.nowMs),
     coverage: changeCoverage(row).map((s) => ({
       epoch: s.epoch,
       fromRevision: String(s.fromRevision),

@@ -2,6 +2,7 @@ import type { AnswerOf, InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
+import { withoutNoise } from '../applications/withoutNoise'
 import { timeOf } from '../common/instant'
 import { keyOf, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -38,7 +39,8 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
   const before = sideOf(old.row, other !== null)
   const after = sideOf(now.row, other !== null)
   const name = textOfBytes(key) ?? Buffer.from(key).toString('base64')
-  const changes = stepsOf(before, after)
+  const steps = stepsOf(before, after)
+  const changes = withoutNoise(cluster, [now.row, old.row], steps)
   return {
     from: before.end,
     to: after.end,
@@ -47,7 +49,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
     after: after.text,
     language: languageOf(before, after),
     changes,
-    truncated: changes.length >= stepLimit || [before, after].some(({ text }) => text.length >= shownBytesLimit),
+    truncated: steps.length >= stepLimit || [before, after].some(({ text }) => text.length >= shownBytesLimit),
   }
 }
 

@@ -1,10 +1,11 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { alertRuleInput } from '@/lib/contract'
 import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
 import { changeRow, clusterRow } from '../../support/fakeReader'
+import { eventsOf, recordPlain } from '../../support/plainHistory'
 import { AlertRecord, atMinute, cluster, gib, memberLabels, minuteOf, start } from './alertRecord'
 
 /** Trouble begins at this minute: the sample of that moment is the first bad one, of increases the next one. */
@@ -64,6 +65,23 @@ function roles(record: AlertRecord, verbs: string[], manager = 'kubectl') {
     changeRow(key, 1, { ...of, atMs: atMinute(1), op: 'create', value: role(['get', 'list']) }),
     changeRow(key, 2, { ...of, atMs: atMinute(bad + 0.4), value: role(verbs) }),
   )
+}
+
+const running = { conn_url: 'postgres://db', state: 'running' }
+const takeover = (at: number, to: string) => [
+  [at, 'leader', null],
+  [at, 'leader', to, 1],
+]
+const switchover = (at: number, to: string) => [[at, 'failover', { member: to }], ...takeover(at, to)]
+
+/** Records a Patroni cluster that `a` leads, and then these writes at their minutes. */
+async function patroni(later) {
+  const writes = [[1, 'members/a', running, 1], [1, 'members/b', running, 1], [1, 'leader', 'a', 1], ...later]
+  const events = eventsOf(writes.map(([, key, ...rest]) => [`/service/db/${key}`, ...rest]))
+  const timed = events.map((event, at) => ({ ...event, at: new Date(atMinute(writes[at][0])).toISOString() }))
+  const recorded = await recordPlain(timed, { nowMs: atMinute(120) })
+  onTestFinished(() => recorded.dispose())
+  return recorded
 }
 
 const kubeSystem = { resource: 'configmaps', namespace: 'kube-system', name: 'coredns', manager: 'kubectl' }
@@ -388,6 +406,34 @@ const cases: Readonly<Record<string, Case>> = {
         [bad + 6, 'gone'],
       ]),
   },
+  ApplicationLeaderChurn: {
+    fires: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, turn) => takeover(at, turn % 2 ? 'a' : 'b'))),
+    at: ['warning 34'],
+    silent: () => patroni([30.1, 31.1, 32.1, 33.1].flatMap((at, turn) => switchover(at, turn % 2 ? 'a' : 'b'))),
+  },
+  ApplicationFailover: {
+    fires: () => patroni(takeover(30.1, 'b')),
+    at: ['warning 31'],
+    silent: () => patroni(switchover(30.1, 'b')),
+  },
+  ApplicationNoPrimary: {
+    fires: () => patroni([[30.1, 'leader', null]]),
+    at: ['critical 32'],
+    silent: () =>
+      patroni([
+        [30.9, 'leader', null],
+        [31.5, 'leader', 'b', 1],
+      ]),
+  },
+  ApplicationNotConverged: {
+    fires: () => patroni([[30.1, 'members/b', { ...running, pending_restart: true }, 1]]),
+    at: ['warning 47'],
+    silent: () =>
+      patroni([
+        [30.1, 'members/b', { ...running, pending_restart: true }, 1],
+        [40, 'members/b', running, 1],
+      ]),
+  },
   ConfigurationChanged: {
     fires: (r) =>
       r.record.rows.push(
@@ -517,10 +563,10 @@ async function firingsOf(name: string, fill: (record: AlertRecord) => void, pend
   const thresholds = found.thresholds.map((threshold) => ({ ...threshold, forMs: 0 }))
   const rule = pending ? { ...found, thresholds } : found
   const record = new AlertRecord()
-  fill(record)
+  const recorded = await fill(record)
   const answer = await backtest({
-    reader: record.reader(),
-    cluster,
+    reader: recorded?.scope?.reader ?? record.reader(),
+    cluster: recorded?.cluster ?? cluster,
     rule,
     fromMs: start,
     toMs: atMinute(120),

@@ -303,7 +303,7 @@ describe('a YAML export', () => {
   })
   it('tells of keys that are no objects in comments that no key can end', async () => {
     const { text } = await yamlOf({ prefix: 'app/', at: '12' })
-    expect(text).toContain('# "app/x", revision 11: not a Kubernetes object, use ndjson\n')
+    expect(text).toContain('# "app/x", revision 11: not a Kubernetes object, use txn or ndjson\n')
     expect(text).toMatch(/# end: objects 0, redacted values withheld 0, other keys 4\n$/)
   })
 })

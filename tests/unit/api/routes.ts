@@ -15,6 +15,7 @@ import * as channel from '@/app/api/v1/channels/[id]/route'
 import * as testChannel from '@/app/api/v1/channels/[id]/test/route'
 import * as channels from '@/app/api/v1/channels/route'
 import * as activity from '@/app/api/v1/clusters/[cluster]/activity/route'
+import * as applications from '@/app/api/v1/clusters/[cluster]/applications/route'
 import * as sendAuditEvents from '@/app/api/v1/clusters/[cluster]/audit-events/route'
 import * as author from '@/app/api/v1/clusters/[cluster]/author/route'
 import * as blame from '@/app/api/v1/clusters/[cluster]/blame/route'
@@ -97,6 +98,7 @@ const routes = {
   memberStates,
   leaderChanges,
   leaseHolders,
+  applications,
   leases,
   etcdUsers,
   checkConnection,

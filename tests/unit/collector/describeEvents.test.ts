@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
-import { createDescriber } from '@/lib/kubernetes'
 import { testRecord } from '../store/recordFixture'
 
 const dayMs = 86_400_000

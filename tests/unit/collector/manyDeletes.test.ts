@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
-import { createDescriber } from '@/lib/kubernetes'
 import { bytes, change, testRecord } from '../store/recordFixture'
 
 it('a revision that deletes many keys reads what they were a few at a time, and knows it of each', async () => {
@@ -25,7 +25,8 @@ it('a revision that deletes many keys reads what they were a few at a time, and 
     },
   )
   expect(asked).toEqual([200, 200, 200, 200, 200, 1])
+  // After 20 leased keys, the directory counts as busy.
   expect(changes.map(({ ordinal, significance }) => [ordinal, significance])).toEqual(
-    keys.map((_, at) => [at, at % 2 === 1 ? 'heartbeat' : 'spec']),
+    keys.map((_, at) => [at, at % 2 === 0 ? 'spec' : at < 40 ? 'metadata' : 'heartbeat']),
   )
 })

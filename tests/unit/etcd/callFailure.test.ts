@@ -22,7 +22,7 @@ describe('what a member answers becomes one sentence', () => {
       'etcdserver: permission denied',
       'Range',
       'PERMISSION_DENIED',
-      "User ann lacks permission to read all keys on 10.0.4.13:2379. To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read '' --from-key",
+      "User ann lacks permission to read all keys on 10.0.4.13:2379. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read '' --from-key",
     ],
     [
       status.PERMISSION_DENIED,

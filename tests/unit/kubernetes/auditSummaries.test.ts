@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { createDescriber } from '@/lib/kubernetes'
+import { createDescriber } from '@/lib/applications'
 import { readFingerprint } from '@/lib/kubernetes/redact/fingerprint'
 
 function describeWrite(key: string, before: string | null, after: string | null, previousFingerprint = null) {

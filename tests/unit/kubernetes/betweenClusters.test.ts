@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeBetween } from '@/lib/kubernetes/describe/betweenClusters'
+import { describeBetween } from '@/lib/applications/betweenClusters'
 
 const plain = (text: string, rest = {}) => ({
   value: Buffer.from(text),

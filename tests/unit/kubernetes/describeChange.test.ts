@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createDescriber } from '@/lib/kubernetes'
+import { createDescriber } from '@/lib/applications'
 
 const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32) })
 
@@ -23,7 +23,7 @@ function describeChange({ key, before = null, after = null, leaseId = 0n, wasLea
     value: bytes(after) ?? Buffer.alloc(0),
     created: before === null && !unknown,
     leaseId,
-    wasLeased,
+    previousLeaseId: wasLeased ? 5n : 0n,
     previous: bytes(before),
     previousFingerprint: null,
   })
@@ -471,8 +471,9 @@ describe('plain keys', () => {
     ],
     ['a credential by its key', { key: '/app/db/password', before: 'a', after: 'b' }, 'spec', 'changed, 1 B'],
     ['the same', { key, before: 'a', after: 'a' }, 'none', 'rewritten without a change'],
-    ['whose lease has ended', { key, before: 'a', wasLeased: true }, 'heartbeat', 'deleted'],
-    ['on a lease', { key, before: 'a', after: 'b', leaseId: 5n }, 'heartbeat', 'a → b'],
+    ['whose lease has ended', { key, before: 'a', wasLeased: true }, 'metadata', 'deleted'],
+    ['on a lease', { key, before: 'a', after: 'b', leaseId: 5n }, 'metadata', 'a → b'],
+    ['a counter on a lease', { key, before: '1', after: '2', leaseId: 5n }, 'heartbeat', '1 → 2'],
     ['unknown before', { key, after: 'abc', unknown: true }, 'spec', 'changed, 3 B; the value before is not known'],
   ])('%s', (_name, given, significance, summary) => {
     expect(describeChange(given)).toMatchObject({

@@ -1,6 +1,6 @@
 import { createCipheriv, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { createDescriber } from '@/lib/kubernetes'
+import { createDescriber } from '@/lib/applications'
 
 /** As Kubernetes' own transformers write them (apiserver/pkg/storage/value/encrypt). */
 const writers = {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { describeNet, type NetSide } from '@/lib/kubernetes/describe/netSummary'
+import { describeDifference } from '@/lib/applications/describeDifference'
+import { builtInProfiles } from '@/lib/applications/profiles'
+import type { NetSide } from '@/lib/kubernetes/describe/netSummary'
 import { writeEntries } from '@/lib/kubernetes/redact/secretEntries'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -71,7 +73,7 @@ describe('the net difference between two values in one line', () => {
     ['noise by nature', lease, plain('1'), plain('2'), '1 → 2', 'heartbeat'],
     ['bytes', key, plain('\u0000\u0001'), plain('\u0000\u0002\u0003'), '2 B → 3 B', 'spec'],
   ] as const)('%s', (_what, place, before, after, summary, significance) => {
-    const found = describeNet(place, before, after)
+    const found = describeDifference(builtInProfiles, { ...place, leaseId: 0n }, before, after)
     expect(found.significance).toBe(significance)
     expect(found.summary).toContain(summary)
   })

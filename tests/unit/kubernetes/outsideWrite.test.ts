@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createDescriber } from '@/lib/kubernetes'
+import { createDescriber } from '@/lib/applications'
 import { readRecordedHistory } from '../../support/recordedHistory'
 
 /** Who writes to etcd past the apiserver is told from who writes through it, and nobody else is accused. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'
-import { createDescriber } from '@/lib/kubernetes'
 import { readRecordedHistory, readRecordedTimeline } from '../../support/recordedHistory'
 
 /** The recorded driver says what it did and as whom: the description of the same revision must say so too. */

@@ -344,7 +344,7 @@ it('what controllers derive is not what changed lately', () => {
     [
       {
         cluster: 'a',
-        changes: [change('pods', now), change('apps/replicasets', now), change('deployments', now - 2000)],
+        changes: [change('pods', now), change('replicasets.apps', now), change('deployments', now - 2000)],
       },
       {
         cluster: 'b',

@@ -9,7 +9,7 @@ import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
 import { stateWords } from './measureWords'
-import { countsLeaderChanges, kindConditions, stateCondition } from './templates'
+import { churnOf, churnStates, kindConditions, stateCondition } from './templates'
 
 const kinds = [
   { value: 'state', label: 'Cluster state' },
@@ -117,29 +117,40 @@ function MetricFields({
 
 /** The checkbox chooses between the two leader states, so the list offers only one of them. */
 const stateOptions = alertStates
-  .filter((state) => state !== 'unplanned-leader-changes')
+  .filter((state) => !Object.values(churnStates).some(({ unplanned }) => state === unplanned))
   .map((value) => ({ value, label: stateWords[value] }))
 
 function StateFields({ measure, change }: { measure: Of<'state'>; change: FieldProps['change'] }) {
   const set = (part: Partial<Of<'state'>>) => change({ measure: { ...measure, ...part } })
-  const isLeaderChurn = countsLeaderChanges(measure)
+  const churn = churnOf(measure)
   return (
     <>
       <Select
         label="State"
-        value={isLeaderChurn ? 'leader-changes' : measure.state}
+        value={churn?.all ?? measure.state}
         options={stateOptions}
         onChange={(state) => change(stateCondition(state))}
       />
       {measure.windowMs !== undefined && (
         <OverWindow valueMs={measure.windowMs} onChange={(windowMs) => set({ windowMs })} />
       )}
-      {isLeaderChurn && (
-        <label className="form-check" title="Planned changes are move-leader requests and handovers at shutdown.">
+      {churn !== undefined && (
+        <Select
+          label="Leader of"
+          value={churn.all}
+          options={[
+            { value: churnStates.etcd.all, label: 'of etcd' },
+            { value: churnStates.applications.all, label: 'of each application' },
+          ]}
+          onChange={(state) => set({ state })}
+        />
+      )}
+      {churn !== undefined && (
+        <label className="form-check" title="Planned changes are requested switchovers and handovers at shutdown.">
           <input
             type="checkbox"
-            checked={measure.state === 'leader-changes'}
-            onChange={({ target }) => set({ state: target.checked ? 'leader-changes' : 'unplanned-leader-changes' })}
+            checked={measure.state === churn.all}
+            onChange={({ target }) => set({ state: target.checked ? churn.all : churn.unplanned })}
           />
           Count planned changes
         </label>

@@ -51,7 +51,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const [channelId, setChannelId] = useState<string | null>(null)
   return (
     <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} />} wide>
-      {rule === null && !readOnly && <TemplatePicker {...fieldProps} />}
+      {rule === null && !readOnly && <TemplatePicker {...fieldProps} cluster={cluster} />}
       <Panel
         title="Condition"
         note={readOnly ? (refusal ?? 'Defined in the configuration file') : undefined}

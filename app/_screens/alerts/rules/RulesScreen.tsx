@@ -5,6 +5,7 @@ import { endpointHref } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useAlertRules } from '@/app/_client/queries'
 import { useRefusal } from '@/app/_client/session'
+import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -16,6 +17,7 @@ import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { ImportRules } from './ImportRules'
 import { ruleColumns } from './ruleColumns'
+import { needsKubernetes } from './templates'
 import '../alerts.css'
 
 const none: readonly AlertRule[] = []
@@ -26,9 +28,16 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   const mayAdd = useRefusal('createAlertRule') === null
   const mayImport = useRefusal('importAlertRules') === null
   const rules = query.data ?? none
+  const hasKubernetes = useHasKubernetes(cluster)
   const shown = useMemo(
-    () => rules.filter((rule) => holds(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
-    [rules, text],
+    () =>
+      rules
+        .filter(
+          (rule) =>
+            holds(rule, text ?? '') && (hasKubernetes || rule.group === 'Custom' || !needsKubernetes(rule.measure)),
+        )
+        .sort((a, b) => a.group.localeCompare(b.group)),
+    [rules, text, hasKubernetes],
   )
   const columns = useMemo(() => ruleColumns(cluster), [cluster])
   const blocked = queryState(query, {

@@ -1,5 +1,5 @@
 import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
-import { metricCondition, templates } from './templates'
+import { churnStates, metricCondition, stateCondition, templates } from './templates'
 
 /** A rule while it is written. Pure. */
 
@@ -27,6 +27,8 @@ export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInpu
     const name = search.get('name')
     return { ...newRule, ...condition, thresholds, name: name === null || name === metric ? '' : name }
   }
+  if (search.get('for') === churnStates.applications.all)
+    return { ...newRule, ...stateCondition(churnStates.applications.all) }
   return { ...newRule, ...templates.find(({ id }) => id === search.get('for'))?.condition }
 }
 

@@ -23,6 +23,11 @@ const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = 
   'leader-changes': { value: 3, windowMs: HOUR_MS },
   'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },
   'recent-leader-changes': { value: 3 },
+  'application-leader-changes': { value: 3, windowMs: HOUR_MS },
+  'unplanned-application-leader-changes': { value: 3, windowMs: HOUR_MS },
+  'application-failovers': { windowMs: 5 * MINUTE_MS },
+  'application-no-primary-seconds': { value: 60 },
+  'application-unconverged-seconds': { value: 600 },
   'failures-tolerated': { comparison: '<', value: 1, forMs: 10 * MINUTE_MS },
   'voting-members': { comparison: '<', value: 3, forMs: 10 * MINUTE_MS },
   'members-down': { forMs: 10 * MINUTE_MS },
@@ -104,7 +109,7 @@ export const templates = [
   {
     id: 'leader-changes',
     title: 'Leader churn',
-    hint: 'The leader changes too often.',
+    hint: 'The leader of etcd or of an application changes too often.',
     condition: kindConditions.state,
   },
   { id: 'slow-disk', title: 'Slow disk', hint: 'WAL fsync latency is high.', condition: kindConditions.metric },
@@ -134,11 +139,27 @@ export const templates = [
   },
 ] as const
 
-export const countsLeaderChanges = (measure: AlertMeasure): boolean =>
-  measure.kind === 'state' && (measure.state === 'leader-changes' || measure.state === 'unplanned-leader-changes')
+/** The states of the leader churn template: for etcd and for applications, with and without planned changes. */
+export const churnStates = {
+  etcd: { all: 'leader-changes', unplanned: 'unplanned-leader-changes' },
+  applications: { all: 'application-leader-changes', unplanned: 'unplanned-application-leader-changes' },
+} as const
+
+export const churnOf = (measure: AlertMeasure) =>
+  Object.values(churnStates).find(
+    ({ all, unplanned }) => measure.kind === 'state' && (measure.state === all || measure.state === unplanned),
+  )
+
+const kubernetesStates = /^(workload|rollout|deletion|writers?|node|secrets?|outside|rbac|requests|sessions)-/
+
+/** Whether a measure can have a value only in a Kubernetes cluster. */
+export const needsKubernetes = (measure: AlertMeasure): boolean =>
+  measure.kind === 'state'
+    ? kubernetesStates.test(measure.state)
+    : measure.kind === 'changes' && measure.where.resources?.join() === 'configmaps'
 
 function subjectOf(measure: AlertMeasure): string | undefined {
-  if (measure.kind === 'state') return countsLeaderChanges(measure) ? 'leader-changes' : measure.state
+  if (measure.kind === 'state') return churnOf(measure) ? 'leader-changes' : measure.state
   if (measure.kind === 'changes') return measure.where.resources?.join()
   return measure.kind === 'metric' ? measure.metric : undefined
 }

@@ -1,67 +1,80 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { MomentStrip } from '@/app/_charts/MomentStrip'
-import { ask } from '@/app/_client/api'
-import { formatDuration } from '@/app/_client/format'
-import { useCluster, useLeaderChanges } from '@/app/_client/queries'
-import { useRange } from '@/app/_client/range'
+import { Fragment, useMemo } from 'react'
+import { Tracks } from '@/app/_charts/Tracks'
+import { useCluster } from '@/app/_client/queries'
 import { useRefusal } from '@/app/_client/session'
-import { useSharedSearch } from '@/app/_client/useUrlState'
-import { leaderChangeMarks, leaderChangeWords } from '@/app/_screens/overview/LeaderStrip'
+import { HolderLanes } from '@/app/_screens/applications/HolderLanes'
+import { byChurn, isLock, leadersSentence, leads, takeoversOf } from '@/app/_screens/applications/prepareApplications'
+import { TakeoversPanel } from '@/app/_screens/applications/TakeoversPanel'
+import { useApplications } from '@/app/_screens/applications/useApplications'
 import { ThinnedNote } from '@/app/_screens/ThinnedNote'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Verdict } from '@/app/_ui/Verdict'
-import { screenHref } from '@/lib/contract/plain'
+import type { Application } from '@/lib/contract'
 import { EtcdUsersPanel } from './EtcdUsersPanel'
 import { LeasesPanel } from './LeasesPanel'
-import { failoverSentence, holderRows } from './prepareHolders'
 import './leases.css'
 
-/** Who leads, etcd and controllers on one time axis; what ends by itself; and who may do what in etcd. */
+/** The leaders and locks of applications, etcd's leases, and its users. */
 export function LeasesScreen({ cluster }: { cluster: string }) {
-  const { params, span, following } = useRange()
-  const shared = useSharedSearch()
   const isEtcd = useCluster(cluster).data?.source === 'etcd'
-  const leaders = useLeaderChanges(cluster, params)
-  const holders = useQuery({
-    queryKey: ['changes', cluster, 'lease-holders', params],
-    queryFn: ({ signal }) => ask('leaseHolders', { cluster, ...params }, signal),
-    meta: { everyMs: 15_000 },
-  })
+  const query = useApplications(cluster)
   const mayAskUsers = useRefusal('etcdUsers') === null
-  const blocked = queryState(holders, { failed: 'The Leases could not be loaded' })
-  const etcd = {
-    id: 'etcd',
-    name: 'etcd',
-    href: screenHref(cluster, 'members', {}, shared),
-    marks: leaderChangeMarks(leaders.data ?? []),
-    words: leaderChangeWords(leaders.data),
-  }
-  const rangeWords = formatDuration(span.toMs - span.fromMs)
+  const items = useMemo(() => byChurn(query.data?.items ?? []), [query.data])
+  const [leaders, locks] = useMemo(() => [items.filter(leads), items.filter(isLock)], [items])
+  const blocked = queryState(query, {
+    failed: 'The leaders could not be loaded',
+    isEmpty: leaders.length === 0,
+    empty: { title: 'No elections, leader keys or Kubernetes Leases in this range' },
+  })
+  const noteOf = (shown: readonly Application[]) =>
+    query.data?.truncated || shown.some(({ truncated }) => truncated) ? 'only the newest are shown' : undefined
   return (
     <div className="stack">
-      <Verdict
-        sentence={holders.data === undefined ? 'Leases and access' : failoverSentence(holders.data, rangeWords)}
-      />
+      <Verdict sentence={query.data === undefined ? 'Leaders and leases' : leadersSentence(items)} />
       <Panel
-        title="Controller leaders"
-        note="each mark is a change of holder"
-        className="leaders"
+        title="Application leaders"
+        note={noteOf(leaders)}
+        className="holders"
         foot={<ThinnedNote cluster={cluster} />}
       >
         {blocked ?? (
-          <MomentStrip
-            rows={[...(isEtcd ? [etcd] : []), ...(holders.data ? holderRows(cluster, holders.data, shared) : [])]}
-            span={span}
-            isLive={following}
-          />
+          <Tracks>
+            <HolderLanes cluster={cluster} title="Leaders" items={leaders} />
+          </Tracks>
         )}
       </Panel>
+      <TakeoversPanel cluster={cluster} takeovers={takeoversOf(items)} limit={100} />
+      {locks.length > 0 && (
+        <Panel title="Locks" note={noteOf(locks)} className="holders">
+          <Tracks>
+            <HolderLanes cluster={cluster} title="Holders" items={locks} />
+          </Tracks>
+        </Panel>
+      )}
+      <Waiters items={items} />
       {isEtcd && mayAskUsers && <EtcdUsersPanel cluster={cluster} />}
-      {/* Last, since nobody knows how long it is until it has come. */}
+      {/* It comes last, because its length is unknown until it has loaded. */}
       {isEtcd && <LeasesPanel cluster={cluster} />}
     </div>
+  )
+}
+
+function Waiters({ items }: { items: readonly Application[] }) {
+  const contended = items.filter(({ leadership }) => (leadership?.waiters.length ?? 0) > 0)
+  if (contended.length === 0) return null
+  return (
+    <Panel title="Waiting" note="in order, at the end of the range">
+      <dl className="kv">
+        {contended.map(({ prefix, name, leadership }) => (
+          <Fragment key={prefix}>
+            <dt>{name}</dt>
+            <dd>{leadership?.waiters.join(', ')}</dd>
+          </Fragment>
+        ))}
+      </dl>
+    </Panel>
   )
 }

@@ -1,3 +1,10 @@
+import {
+  applicationFailovers,
+  applicationLeaderChanges,
+  applicationNoPrimarySeconds,
+  applicationUnconvergedSeconds,
+  unplannedApplicationLeaderChanges,
+} from './applicationStates'
 import { requestsOf } from './auditStates'
 import { backupAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
@@ -28,6 +35,11 @@ export const stateTable: StateTable = {
   'leader-changes': leaderChanges,
   'unplanned-leader-changes': unplannedLeaderChanges,
   'recent-leader-changes': unplannedLeaderChanges,
+  'application-leader-changes': applicationLeaderChanges,
+  'unplanned-application-leader-changes': unplannedApplicationLeaderChanges,
+  'application-failovers': applicationFailovers,
+  'application-no-primary-seconds': applicationNoPrimarySeconds,
+  'application-unconverged-seconds': applicationUnconvergedSeconds,
   'voting-members': votingMembers,
   'members-down': membersDown,
   'quorum-lost': quorumLost,

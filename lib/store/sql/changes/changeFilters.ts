@@ -1,3 +1,4 @@
+import { isPathLabel } from '@/lib/core/resourceLabel'
 import { codeOf, opCodes, significanceCodes } from '../../codes'
 import type { ChangeFilter, ChangeRow } from '../../store'
 import { whoHolds } from '../audit/pages'
@@ -25,6 +26,8 @@ export interface Condition {
 
 const meant: readonly string[] = ['spec', 'metadata']
 
+const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
+
 export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFilter, labels: LabelReader): FilterSql {
   const key = conditions(dialect)
   const change = conditions(dialect)
@@ -49,6 +52,13 @@ export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFil
     const isObject = '(k.name_tail IS NOT NULL OR k.name IS NOT NULL)'
     const unnamed = `c.manager_id IS NULL AND c.op = ${codeOf(opCodes, 'update')} AND ${isObject}`
     change.add(`(k.resource_id ${dialect.inLiterals(ids)} OR (${unnamed}))`)
+  } else if (filter.resources?.some(isPathLabel)) {
+    const paths = filter.resources.filter(isPathLabel)
+    const under = paths.map(() => `(${dialect.keyAtLeast} AND ${dialect.keyBelow} AND ${isOfApplication})`)
+    key.add(
+      `(k.resource_id ${dialect.inLiterals(labels.idsOf(filter.resources))} OR ${under.join(' OR ')})`,
+      ...paths.flatMap((path) => [Buffer.from(`${path}/`), Buffer.from(`${path}0`)]),
+    )
   } else labelled(key, 'k.resource_id', filter.resources)
   const without = labels.idsOf(filter.notResources ?? [])
   if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)

@@ -12,7 +12,7 @@ import { byKey, justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEn
 import { describeKey, keyColumns } from './keys'
 
 /** The keyspace at a revision: for each key one seek to its newest change at or below it. */
-export type KeysReader = Pick<RecordReader, 'findKeys' | 'growth' | 'keysAt' | 'treeAt'>
+export type KeysReader = Pick<RecordReader, 'findKeys' | 'growth' | 'keysAt' | 'namedKeys' | 'treeAt'>
 
 type TreeItem = Awaited<ReturnType<RecordReader['treeAt']>>[number]
 
@@ -132,6 +132,20 @@ export function createKeysReader(parts: {
         for (const row of rows) found.push({ ...describeKey(row, labels), isLive: row.isLive })
       }
       return found
+    },
+
+    async namedKeys(cluster, resources, { limit, liveAt }) {
+      const at = liveAt && boundsOf(cluster, liveAt.epoch, liveAt.revision)
+      if (at === null) return []
+      const named = 'cluster_id = ? AND resource_id = ? AND (name_tail IS NOT NULL OR name IS NOT NULL)'
+      // Every acquisition of a lock leaves a key behind. Keys of applications have no namespace.
+      const live = `(SELECT id, key, resource_id FROM key WHERE ${named} AND namespace_id IS NULL
+        ORDER BY id DESC LIMIT 20000) AS newest WHERE ${sizeSql} IS NOT NULL`
+      const select = statements
+        .select({ key: blob, resource: labels.column('resource_id') })
+        .from(`${at ? live : `key WHERE ${named}`} LIMIT ?`)
+      const moment = at ? [at.bounds.id, at.revision] : []
+      return statements.each(labels.idsOf(resources), (id) => [select, cluster.id, id, ...moment, limit]).flat()
     },
 
     async growth(cluster, { by, epoch, from, to }) {

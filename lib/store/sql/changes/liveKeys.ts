@@ -99,7 +99,7 @@ export function newestVersions(
     if (keyId === null || row === undefined || row.op === OP_DELETE) continue
     const { revision, version, valueId, fingerprint, leaseId } = row
     const value = valueId === null ? null : values.newestOfKey(keyId, valueId).raw
-    newest.push({ key: item.key, modRevision: revision, version, value, fingerprint, isLeased: leaseId !== null })
+    newest.push({ key: item.key, modRevision: revision, version, value, fingerprint, leaseId: leaseId ?? 0n })
   }
   return newest
 }

@@ -2,13 +2,13 @@
  * The difference between what two clusters have under one key, in one line. Unlike two versions of one object
  * (netSummary.ts), two objects of one name were never the same: only what people write into them is compared. Pure.
  */
-import type { JsonObject } from '../decode/decodeObject'
-import { compareFingerprints, readFingerprint } from '../redact/fingerprint'
-import { entriesSummary } from '../redact/secretEntries'
-import type { NetDescription } from './netSummary'
-import { changeOfObject } from './objectChange'
-import { updateSummary } from './objectSummary'
-import { plainUpdateSummary } from './plainSummary'
+import type { JsonObject } from '../kubernetes/decode/decodeObject'
+import type { NetDescription } from '../kubernetes/describe/netSummary'
+import { changeOfObject } from '../kubernetes/describe/objectChange'
+import { updateSummary } from '../kubernetes/describe/objectSummary'
+import { compareFingerprints, readFingerprint } from '../kubernetes/redact/fingerprint'
+import { entriesSummary } from '../kubernetes/redact/secretEntries'
+import { plainUpdate } from './plainSummary'
 
 export interface ClusterSide {
   /** Null where only a fingerprint is kept. */
@@ -56,7 +56,7 @@ function differenceOf(
     return { summary: `made by its owner in ${made}, written by people in ${written}`, significance: 'spec' }
   }
   if (before.value === null || after.value === null || Buffer.compare(before.value, after.value) === 0) return null
-  return { summary: plainUpdateSummary(key, before.value, after.value), significance: 'spec' }
+  return { summary: plainUpdate(key, before.value, after.value).summary, significance: 'spec' }
 }
 
 function betweenObjects(before: JsonObject, after: JsonObject): NetDescription | null {

@@ -1,121 +1,27 @@
-/**
- * What is kept of a change beside its bytes: which object, how much it matters, who made it, and one line about it.
- * Secrets are redacted here, before anything else sees the value: of theirs only a keyed fingerprint and the size go
- * on. Pure but for a bounded cache of decoded objects; never throws, whatever the bytes.
- */
+/** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
 import type { ChangeOp, Significance } from '../../contract/change'
 import { createBoundedCache } from '../../core/boundedCache'
 import { DecodedObjects, type DecodedValue } from '../decode/decodedObjects'
-import { bufferOf, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
+import { bufferOf, type JsonObject } from '../decode/decodeObject'
 import { describeReencryption, encryptionOf, formOf, reencryption } from '../decode/encryptionAtRest'
 import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'
-import { fingerprintOf, readFingerprint } from '../redact/fingerprint'
-import { createRedactor, type KeySubject, type RedactorOptions } from '../redact/redactor'
-import type { ChangeToDescribe, Described } from './described'
-import { describeRedacted } from './describeRedacted'
+import { type ChangeToDescribe, type Described, opOf, rewritten } from './described'
 import { writerOf } from './managedFields'
 import { changeOfObject, withUndecoded } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
 import { longAfterMs, outsideWords, proofOfOutsideWrite, type Seen } from './outsideWrite'
 import { askedToGo, isGoing } from './phrases'
-import { plainCreateSummary, plainUpdateSummary, sizeText } from './plainSummary'
 import { isBeatOf, isHeartbeat, significanceOfLife, significanceOfUpdate } from './significance'
+import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
-export interface Describer {
-  describe(change: ChangeToDescribe): Described
-}
-
-export function createDescriber(options: RedactorOptions): Describer {
-  const { fingerprintKey } = options
-  const redactor = createRedactor(options)
-  const objects = new DecodedObjects()
-  const lately = new LatelySeen()
-
-  return {
-    describe: (change) => {
-      // A deletion has no value. What it removes was of the same type.
-      const typed = change.op === 'delete' ? (change.previous ?? change.value) : change.value
-      const subject = redactor.subjectOf(change.key, typed)
-      const { printable, parsed } = subject
-      const isSecret = subject.isSecret || wasSecret(change)
-      const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, typed)
-      if (kept === 'secret' || kept === 'whole') {
-        const place = placeOf(parsed, isSecret ? 'secrets' : subject.resource)
-        return describeRedacted(change, place, fingerprintKey, kept === 'secret')
-      }
-      const shown = {
-        ...change,
-        previous: redactedPrevious(subject, change, kept !== null),
-        value: kept ?? change.value,
-      }
-      const described =
-        parsed === null && !isKubernetesProtobuf(change.value)
-          ? describePlain(shown, printable)
-          : describeObject(shown, printable, parsed, { objects, lately })
-      if (kept === null || change.op === 'delete') return described
-      // The fingerprint of the whole value marks the stored one as different from etcd's.
-      return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
-    },
-  }
-
-  /** The previous version can be older than a rule. It must be compared in the same form, and never quoted in clear text. */
-  function redactedPrevious(
-    subject: KeySubject,
-    { previous }: ChangeToDescribe,
-    isRedacted: boolean,
-  ): Uint8Array | null {
-    if (previous === null || !(isRedacted || redactor.covers(subject))) return previous
-    const kept = redactor.redact(subject, previous)
-    return typeof kept === 'string' ? null : (kept ?? previous)
-  }
-}
-
-/** Of a deletion: the version that it ends was stored without its value. */
-function wasRedacted({ op, previous, previousFingerprint }: ChangeToDescribe): boolean {
-  return op === 'delete' && previousFingerprint !== null && previous === null
-}
-
-/** Only fingerprints of Secrets tell of entries. */
-function wasSecret(change: ChangeToDescribe): boolean {
-  const { previousFingerprint } = change
-  return previousFingerprint !== null && wasRedacted(change) && readFingerprint(previousFingerprint).entries !== null
-}
-
-function placeOf(parsed: ParsedKey | null, plain: string | null): Pick<Described, 'resource' | 'namespace' | 'name'> {
-  const { resource, namespace, name } = parsed ?? { resource: plain, namespace: null, name: null }
-  return { resource, namespace, name }
-}
-
-const rewritten = 'rewritten without a change'
-
-function opOf(change: ChangeToDescribe): ChangeOp {
-  return change.op === 'delete' ? 'delete' : change.created ? 'create' : 'update'
-}
-
-function describePlain(change: ChangeToDescribe, text: string): Described {
-  const op = opOf(change)
-  const same = op === 'update' && change.previous !== null && bufferOf(change.previous).equals(change.value)
-  const leased = change.leaseId !== 0n || (op === 'delete' && change.wasLeased === true)
-  return {
-    op,
-    resource: plainResourceOfText(text),
-    namespace: null,
-    name: null,
-    manager: null,
-    // A key that lives on a lease is somebody's sign of life.
-    significance: same ? 'none' : leased ? 'heartbeat' : 'spec',
-    summary: plainSummary(op, change, text, same),
-    value: op === 'delete' ? null : change.value,
-    fingerprint: null,
-    written: null,
-  }
-}
-
-function plainSummary(op: ChangeOp, change: ChangeToDescribe, text: string, same: boolean): string {
-  if (op === 'delete') return 'deleted'
-  if (op === 'create') return plainCreateSummary(change.value)
-  return same ? rewritten : plainUpdateSummary(text, change.previous, change.value)
+export function createObjectDescriber(): (
+  change: ChangeToDescribe,
+  key: string,
+  parsed: ParsedKey | null,
+) => Described {
+  const caches = { objects: new DecodedObjects(), lately: new LatelySeen() }
+  return (change, key, parsed) => describeObject(change, key, parsed, caches)
 }
 
 interface Parts {
@@ -138,7 +44,11 @@ function describeObject(
   if (now === null) objects.drop(text)
   else objects.keep(text, change.value, now)
   const resource = parsed?.resource ?? plainResourceOfText(text)
-  const place = { resource: resource ?? '', name: parsed?.name ?? '' }
+  // Under an unknown prefix, the kind still shows what is a heartbeat.
+  const place = {
+    resource: parsed?.resource ?? `${kindOf(now?.object ?? before ?? {}).toLowerCase()}s`,
+    name: parsed?.name ?? '',
+  }
   return {
     op,
     resource,

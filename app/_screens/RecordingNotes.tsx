@@ -1,0 +1,21 @@
+import { Status } from '@/app/_ui/StatusMark'
+import type { Cluster } from '@/lib/contract'
+import { v2InUse } from '@/lib/contract/plain'
+import { scopeText } from '@/lib/core/recordingScope'
+
+/** Says which keys of a cluster are not in its history. */
+export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {
+  if (cluster === undefined) return null
+  const { scope, restrictions, storedRevision, state } = cluster
+  const notes = [
+    scope && { tone: 'info' as const, text: `Only part of this cluster is recorded: ${scopeText(scope)}.` },
+    restrictions.some(({ what }) => what === v2InUse) && { tone: 'warn' as const, text: `${v2InUse}.` },
+    state === 'live' &&
+      storedRevision === '1' && { tone: 'info' as const, text: 'Connected. This etcd has no keys yet.' },
+  ].filter((note) => note !== undefined && note !== false)
+  return notes.map(({ tone, text }) => (
+    <p key={text} className="recording-note">
+      <Status tone={tone}>{text}</Status>
+    </p>
+  ))
+}

@@ -1,0 +1,86 @@
+import type { LaneState } from '@/app/_charts/prepareLanes'
+import { formatDuration, plural } from '@/app/_client/format'
+import type { Application, HolderChange } from '@/lib/contract'
+import type { StatusTone } from '@/lib/words/statusTone'
+
+export const classifications: Readonly<Record<HolderChange['classification'], { title: string; tone: StatusTone }>> = {
+  switchover: { title: 'Switchover', tone: 'info' },
+  failover: { title: 'Failover', tone: 'warn' },
+  reacquired: { title: 'Reacquired', tone: 'warn' },
+  first: { title: 'First leader', tone: 'info' },
+  unknown: { title: 'Leader change', tone: 'info' },
+}
+
+export const leads = ({ leadership }: Application) => leadership !== null && leadership.kind !== 'lock'
+export const isLock = ({ leadership }: Application) => leadership?.kind === 'lock'
+
+/** Those with the most changes come first, and Kubernetes Leases last among equals. */
+export function byChurn(items: readonly Application[]): Application[] {
+  const churn = ({ leadership }: Application) => leadership?.changes.filter(({ from }) => from !== null).length ?? 0
+  const isLease = ({ leadership }: Application) => Number(leadership?.kind === 'lease')
+  return items.toSorted((a, b) => churn(b) - churn(a) || isLease(a) - isLease(b) || a.name.localeCompare(b.name, 'en'))
+}
+
+/** One lane for each application. A free lock is not a problem, so it is not drawn as a missing leader. */
+export function holderLanes(items: readonly Application[]): LaneState[] {
+  return items.flatMap(({ prefix, name, leadership }) =>
+    (leadership?.terms ?? []).map(({ from, to, holder, waiters }): LaneState => {
+      const vacant = leadership?.kind === 'lock' ? 'free' : 'no-leader'
+      const lane = { memberId: prefix, name, from, to, term: null }
+      return holder === null
+        ? { ...lane, state: vacant }
+        : { ...lane, state: 'leader', holder: waiters === 0 ? holder : `${holder}, ${waiters} waiting` }
+    }),
+  )
+}
+
+export interface Takeover {
+  readonly application: Application
+  readonly change: HolderChange
+}
+
+/** Newest first. */
+export function takeoversOf(items: readonly Application[]): Takeover[] {
+  return items
+    .filter(leads)
+    .flatMap((application) => (application.leadership?.changes ?? []).map((change) => ({ application, change })))
+    .filter(({ change }) => change.classification !== 'first')
+    .sort(
+      (a, b) =>
+        Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
+    )
+}
+
+/** For a failover, the key outlives the leader, so the time without the key is only a lower bound. */
+export function withoutLeader({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
+  if (unavailableAtMostMs !== null)
+    return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`
+  return leaderlessMs === null ? 'unknown' : `at least ${formatDuration(leaderlessMs)}`
+}
+
+export function leadersSentence(items: readonly Application[]): string {
+  if (!items.some(leads)) return 'No application leaders were found'
+  const count = takeoversOf(items).length
+  return count === 0
+    ? 'No application changed its leader in this range'
+    : `Applications changed their leader ${plural(count, 'time')} in this range`
+}
+
+export const hasState = ({ checks, instances }: Application) => checks.length > 0 || instances !== null
+
+export function convergence(items: readonly Application[]): { tone: StatusTone; value: string; detail: string } {
+  const checked = items.filter(({ checks }) => checks.length > 0)
+  const having = (state: string) => checked.filter(({ checks }) => checks.some((check) => check.state === state))
+  const [unmet, unknown, paused] = [having('unmet'), having('unknown'), having('paused')]
+  const names = (some: readonly Application[]) => some.map(({ name }) => name).join(', ')
+  if (checked.length === 0)
+    return { tone: 'unknown', value: plural(items.length, 'application'), detail: 'None declares a desired state' }
+  if (unmet.length > 0)
+    return { tone: 'warn', value: `${unmet.length} of ${checked.length} not converged`, detail: names(unmet) }
+  if (unknown.length > 0)
+    return { tone: 'unknown', value: `${unknown.length} of ${checked.length} unknown`, detail: names(unknown) }
+  const value = checked.length === 1 ? 'Converged' : `All ${checked.length} converged`
+  return paused.length > 0
+    ? { tone: 'info', value, detail: `Paused: ${names(paused)}` }
+    : { tone: 'ok', value, detail: names(checked) }
+}

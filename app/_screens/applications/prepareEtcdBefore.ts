@@ -1,0 +1,54 @@
+import { formatClock, formatMetric } from '@/app/_client/format'
+import type { HolderChange, LeaderChange, SeriesAnswer } from '@/lib/contract'
+import type { StatusTone } from '@/lib/words/statusTone'
+
+/** A lease expires up to a minute after the trouble that caused it. */
+const lookBackMs = 90_000
+/** A client with a timeout of seconds does not notice less. */
+const slowSeconds = 0.1
+
+export function windowBefore({ at, leaderlessMs, unavailableAtMostMs }: HolderChange) {
+  const toMs = Date.parse(at)
+  return {
+    fromMs: Math.round(toMs - Math.max(leaderlessMs ?? 0, unavailableAtMostMs ?? 0) - lookBackMs),
+    toMs: toMs + 5_000,
+  }
+}
+
+export interface Finding {
+  readonly tone: StatusTone
+  readonly text: string
+}
+
+/** Without samples nobody was watching the members, so the absence of an election proves nothing. */
+export function etcdFindings(
+  elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],
+  disks: readonly (readonly [name: string, p99: SeriesAnswer])[],
+): Finding[] {
+  const peaks = disks.map(([name, { series }]) => {
+    const values = series.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []))
+    return { name, peak: values.length === 0 ? null : Math.max(...values) }
+  })
+  const wasObserved = peaks.some(({ peak }) => peak !== null)
+  const noElection: Finding = wasObserved
+    ? { tone: 'ok', text: 'etcd had no election' }
+    : { tone: 'unknown', text: 'Whether etcd had an election is unknown' }
+  return [
+    ...(elections.length === 0
+      ? [noElection]
+      : elections.map(
+          ({ at, toName, classification }): Finding => ({
+            tone: 'warn',
+            text: `etcd elected ${toName} at ${formatClock(Date.parse(at))} (${classification})`,
+          }),
+        )),
+    ...peaks.map(({ name, peak }): Finding => {
+      if (peak === null) return { tone: 'unknown', text: `${name} was not measured` }
+      const isSlow = peak >= slowSeconds
+      return {
+        tone: isSlow ? 'warn' : 'ok',
+        text: `${name} was ${isSlow ? 'slow' : 'not slow'}: p99 up to ${formatMetric(peak, 'seconds')}`,
+      }
+    }),
+  ]
+}

@@ -1,0 +1,19 @@
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { ask } from '@/app/_client/api'
+import { useRange } from '@/app/_client/range'
+import { useRefusal } from '@/app/_client/session'
+
+/** The applications of a cluster in the page's range. */
+export function useApplications(cluster: string, enabled = true) {
+  const { params } = useRange()
+  const isPermitted = useRefusal('applications') === null
+  return useQuery({
+    queryKey: ['changes', cluster, 'applications', params],
+    queryFn: ({ signal }) => ask('applications', { cluster, ...params }, signal),
+    enabled: enabled && isPermitted,
+    placeholderData: keepPreviousData,
+    // A holder's term grows while nothing is written.
+    refetchInterval: params.to === undefined || params.to === 'now' ? 10_000 : false,
+    meta: { everyMs: 3_000 },
+  })
+}

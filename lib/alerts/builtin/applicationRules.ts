@@ -1,0 +1,64 @@
+import { type BuiltInRule, minute, rule } from './build'
+
+const failoverPage =
+  'Open the leader change from Members, under Leaders and leases. It shows whether etcd had an election or a slow disk just before.'
+
+export const applicationRules: readonly BuiltInRule[] = [
+  rule(
+    'ApplicationLeaderChurn',
+    { kind: 'state', state: 'unplanned-application-leader-changes', windowMs: 15 * minute },
+    '>=',
+    [['warning', 4, 0]],
+    {
+      summary: '{{ cluster }}: {{ labels.application }} changed its leader {{ value }} times in the last {{ window }}',
+      description:
+        'The latest change was from {{ labels.from }} to {{ labels.to }}. Planned switchovers are not counted.',
+      meaning: 'An application, an election or a Kubernetes Lease keeps changing its leader.',
+      impact: 'The application does no work between two leaders.',
+      diagnosis: [failoverPage, 'If etcd was healthy, check whether the leader crashes or is starved of CPU.'],
+      mitigation: ['Fix the cause. If etcd is often slow for a few seconds, give the application a longer lease.'],
+    },
+  ),
+  rule(
+    'ApplicationFailover',
+    { kind: 'state', state: 'application-failovers', windowMs: 5 * minute },
+    '>=',
+    [['warning', 1, 0]],
+    {
+      summary: '{{ cluster }}: {{ labels.application }} failed over from {{ labels.from }} to {{ labels.to }}',
+      description: 'Nobody requested this change of primary.',
+      meaning: 'Patroni promoted a replica without a switchover or failover request.',
+      impact: 'Connections were dropped. With asynchronous replication, the latest transactions can be lost.',
+      diagnosis: [failoverPage, 'Read the Patroni log of the previous primary.'],
+      mitigation: ['Check with `patronictl list` that the previous primary has returned as a replica.'],
+    },
+  ),
+  rule('ApplicationNoPrimary', { kind: 'state', state: 'application-no-primary-seconds' }, '>', [['critical', 60, 0]], {
+    summary: '{{ cluster }}: {{ labels.application }} has had no primary for {{ value }}',
+    description: '{{ labels.message }}',
+    meaning: 'No running member of a Patroni cluster holds the leader key.',
+    impact: 'The database probably accepts no writes.',
+    diagnosis: [
+      'Run `patronictl list`. Check whether the cluster is paused, or whether all replicas lag too far to be promoted.',
+    ],
+    mitigation: [
+      'Start the primary, or promote a replica with `patronictl failover`.',
+      'If the cluster was retired, remove its keys with `patronictl remove`.',
+    ],
+  }),
+  rule(
+    'ApplicationNotConverged',
+    { kind: 'state', state: 'application-unconverged-seconds' },
+    '>',
+    [['warning', 900, minute]],
+    {
+      summary: '{{ cluster }}: {{ labels.application }} has not converged for {{ value }}',
+      description: '{{ labels.message }}',
+      meaning:
+        'The actual state of an application has differed from its desired state for a long time. Replication lag is not included.',
+      impact: 'A setting may not be in effect, or the application may have too few replicas.',
+      diagnosis: ['Open Applications, or Workloads in a Kubernetes cluster, to compare the desired and actual state.'],
+      mitigation: ['Restart the members with a pending restart, or bring back the missing ones.'],
+    },
+  ),
+]

@@ -1,0 +1,44 @@
+import { createBoundedCache } from '../core/boundedCache'
+
+const windowMs = 60_000
+/** Backfilled changes have no times, so they share one larger allowance. */
+const allowed = { live: 20, backfilled: 200 } as const
+
+interface Count {
+  startMs: number | null
+  changes: number
+  wasBusy: boolean
+}
+
+/** `starts` is the last change that is still listed. */
+export type Activity = 'calm' | 'starts' | 'busy'
+
+/** Finds locks and other leased keys that come and go so often that listing each change would bury everything else. */
+export class BusyKeys {
+  readonly #counts = createBoundedCache<string, Count>(4 * 1024 * 1024)
+
+  /**
+   * `group` is a prefix that ends in a slash. A new group counts against its parent, so that one lock for each order is
+   * recognized as well as one busy lock.
+   */
+  see(group: string, observedMs: number | null): Activity {
+    const isNew = this.#counts.get(group) === undefined
+    const ofParent = isNew ? this.#count(`\0${group.replace(/[^/]*\/$/, '')}`, observedMs, false) : 'calm'
+    const own = this.#count(group, observedMs, ofParent !== 'calm')
+    return ofParent === 'starts' ? ofParent : own
+  }
+
+  #count(id: string, observedMs: number | null, startsBusy: boolean): Activity {
+    const count = this.#counts.get(id) ?? { startMs: observedMs, changes: 0, wasBusy: startsBusy }
+    this.#counts.set(id, count, id.length)
+    const sinceMs = observedMs === null ? 0 : observedMs - (count.startMs ?? Number.NEGATIVE_INFINITY)
+    if (sinceMs >= windowMs) {
+      count.wasBusy = sinceMs < 2 * windowMs && count.changes >= allowed.live
+      count.startMs = observedMs
+      count.changes = 0
+    }
+    const limit = allowed[count.startMs === null ? 'backfilled' : 'live']
+    count.changes++
+    return count.wasBusy || count.changes > limit ? 'busy' : count.changes === limit ? 'starts' : 'calm'
+  }
+}

@@ -1,0 +1,166 @@
+import type { ChangeOp, Significance } from '../contract'
+import { createBoundedCache } from '../core/boundedCache'
+import { bufferOf } from '../kubernetes/decode/decodeObject'
+import { plainResourceOfText } from '../kubernetes/decode/parseKey'
+import { type ChangeToDescribe, type Described, opOf, rewritten } from '../kubernetes/describe/described'
+import type { Difference } from '../kubernetes/describe/differences'
+import { cut } from '../kubernetes/describe/objectSummary'
+import { BusyKeys } from './busyKeys'
+import { type PlainUpdate, parseJson, plainCreateSummary, plainUpdate } from './plainSummary'
+import type { KeyRule, Profile } from './profile'
+import { claimantOf, objectName, type Recognized, recognize, resourceOf } from './recognize'
+
+type Words = Pick<Described, 'significance' | 'summary'>
+
+const significances = { configuration: 'spec', event: 'metadata', status: 'status', heartbeat: 'heartbeat' } as const
+
+/** What happened when a key with this role was created, and when it was deleted. */
+const verbs = {
+  leader: ['became the leader', 'is no longer the leader'],
+  candidate: ['joined the election', 'left the election'],
+  lock: ['requested the lock', 'released the lock or stopped waiting'],
+  instance: ['registered', 'is no longer registered'],
+} as const
+
+export const typeOf = ({ type, role }: KeyRule) => type ?? (role === undefined ? 'configuration' : 'event')
+
+/** Describes changes of keys that are not Kubernetes objects. */
+export class PlainDescriber {
+  readonly #profiles: readonly Profile[]
+  readonly #busy = new BusyKeys()
+  /** The latest deletions of each leader key. Changes can be described twice, so the newest alone is not enough. */
+  readonly #releases = createBoundedCache<string, { revision: bigint; holder: string }[]>(4 * 1024 * 1024)
+
+  constructor(profiles: readonly Profile[]) {
+    this.#profiles = profiles
+  }
+
+  /** `redacted` is the description of a value that must not be read. */
+  describe(change: ChangeToDescribe, key: string, redacted: Described | null): Described {
+    const op = opOf(change)
+    const leaseId = op === 'delete' ? (change.previousLeaseId ?? 0n) : change.leaseId
+    const values = redacted
+      ? []
+      : [op === 'delete' ? null : change.value, change.previous].filter((one) => one !== null)
+    const found = recognize(this.#profiles, { key, leaseId, values })
+    const resource = found && resourceOf(found.profile, found.rule)
+    const value = values[0] ?? null
+    const holder = found?.rule.role === undefined ? null : claimantOf(found, value, leaseId)
+    return {
+      op,
+      resource: resource ?? plainResourceOfText(key),
+      namespace: null,
+      name: found && resource !== null ? objectName(found, value) : null,
+      manager: null,
+      ...(op !== 'update'
+        ? this.#createdOrDeleted({ change, op, key, found, holder, isLeased: leaseId !== 0n, redacted })
+        : redacted
+          ? redactedUpdate(redacted, found, leaseId !== 0n)
+          : describeUpdate(key, change.previous, change.value, found, leaseId)),
+      value: op === 'delete' || redacted ? null : change.value,
+      fingerprint: redacted?.fingerprint ?? null,
+      written: redacted?.written ?? null,
+    }
+  }
+
+  #createdOrDeleted(life: {
+    change: ChangeToDescribe
+    op: ChangeOp
+    key: string
+    found: Recognized | null
+    holder: string | null
+    isLeased: boolean
+    redacted: Described | null
+  }): Words {
+    const { change, op, key, found, holder, redacted } = life
+    const role = found?.rule.role
+    const summary =
+      role !== undefined
+        ? `${holder} ${verbs[role][op === 'create' ? 0 : 1]}`
+        : (redacted?.summary ??
+          (op === 'delete' ? 'deleted' : (ownSummary(found, change.value) ?? plainCreateSummary(change.value))))
+    if (role === 'leader')
+      return { significance: 'metadata', summary: this.#handover(change, key, holder ?? '') ?? summary }
+    const type = found === null ? 'configuration' : typeOf(found.rule)
+    if (role === undefined && (!life.isLeased || type !== 'configuration'))
+      return { significance: significances[type], summary }
+    const activity = this.#busy.see(key.replace(/[^/]*$/, ''), change.observedMs ?? null)
+    if (activity === 'starts')
+      return {
+        significance: 'metadata',
+        summary: `${summary}; further changes count as heartbeats while these keys are busy`,
+      }
+    return { significance: activity === 'busy' ? 'heartbeat' : 'metadata', summary }
+  }
+
+  /** Remembers who gave up a leader key, and names both holders when it is taken again. */
+  #handover({ op, position }: ChangeToDescribe, key: string, holder: string): string | null {
+    if (position === undefined) {
+      // After a gap, the last known holder need not be the previous one.
+      this.#releases.delete(key)
+      return null
+    }
+    const revision = (BigInt(position.epoch) << 64n) + position.revision
+    const releases = this.#releases.get(key) ?? []
+    if (op === 'delete') {
+      const kept = [...releases.filter((one) => one.revision !== revision).slice(-63), { revision, holder }]
+      this.#releases.set(
+        key,
+        kept.sort((a, b) => Number(a.revision - b.revision)),
+        key.length + 128 * kept.length,
+      )
+      return null
+    }
+    const from = releases.findLast((one) => one.revision < revision && one.revision >> 64n === revision >> 64n)?.holder
+    return from === undefined
+      ? null
+      : from === holder
+        ? `${holder} became the leader again`
+        : `leader ${from} → ${holder}`
+  }
+}
+
+function ownSummary(found: Recognized | null, value: Uint8Array): string | null {
+  const summary = found?.rule.summaryOf?.(parseJson(value)) ?? null
+  return summary && cut(summary)
+}
+
+/** Also describes the net difference between two versions. */
+export function describeUpdate(
+  key: string,
+  before: Uint8Array | null,
+  after: Uint8Array,
+  found: Recognized | null,
+  leaseId: bigint,
+): { readonly significance: Significance; readonly summary: string } {
+  if (before !== null && bufferOf(before).equals(after)) return { significance: 'none', summary: rewritten }
+  const update = plainUpdate(key, before, after, found?.rule.noise)
+  const significance = significanceOf(update, found?.rule, leaseId !== 0n)
+  if (significance === 'none') return { significance, summary: `saved without a change: ${update.summary}` }
+  const isHandover = found?.rule.role === 'leader' && before !== null
+  const [from, to] = isHandover ? [before, after].map((value) => claimantOf(found, value, leaseId)) : []
+  if (from !== to) return { significance: 'metadata', summary: `leader ${from} → ${to}` }
+  return { significance, summary: ownSummary(found, after) ?? update.summary }
+}
+
+function significanceOf(
+  { differences, isNoise }: PlainUpdate,
+  rule: KeyRule | undefined,
+  isLeased: boolean,
+): Significance {
+  const type = rule === undefined ? (isLeased ? 'event' : 'configuration') : typeOf(rule)
+  if (isNoise) return type === 'configuration' ? 'none' : 'heartbeat'
+  if (differences?.some(({ path }) => rule?.notable?.includes(path.join('.')))) return 'metadata'
+  // Without a declared type, a leased key whose counters or timestamps move is a heartbeat.
+  const isRenewal = isLeased && type === 'event' && rule?.type === undefined && (differences?.every(isProgress) ?? true)
+  return isRenewal ? 'heartbeat' : significances[type]
+}
+
+const isProgress = ({ before, after }: Difference) =>
+  [before, after].every((value) => /^[\d\s:.,/TZ+-]+$|\d\d:\d\d:\d\d/.test(String(value)))
+
+function redactedUpdate({ significance, summary }: Described, found: Recognized | null, isLeased: boolean): Words {
+  if (significance === 'none') return { significance, summary }
+  const type = found?.rule.type ?? (isLeased ? 'heartbeat' : 'configuration')
+  return { significance: type === 'configuration' ? significance : significances[type], summary }
+}

@@ -1,0 +1,84 @@
+/**
+ * What is stored of a change besides its bytes: which object it is, how much it matters, who made it, and a summary.
+ * Secrets are redacted here, before anything else sees the value. It never throws, whatever the bytes.
+ */
+import { isKubernetesProtobuf } from '../kubernetes/decode/decodeObject'
+import { keyPrefixes, parseKeyText, textOfKey } from '../kubernetes/decode/parseKey'
+import { tenantNames } from '../kubernetes/decode/tenants'
+import type { ChangeToDescribe, Described } from '../kubernetes/describe/described'
+import { createObjectDescriber } from '../kubernetes/describe/describeObject'
+import { describeRedacted } from '../kubernetes/describe/describeRedacted'
+import { fingerprintOf, readFingerprint } from '../kubernetes/redact/fingerprint'
+import type { KeySubject } from '../kubernetes/redact/redactor'
+import { PlainDescriber } from './describePlain'
+import { profilesWith } from './profiles'
+import { createRedactor, type DescriberOptions } from './redactor'
+
+export interface Describer {
+  describe(change: ChangeToDescribe): Described
+  /** Whether a key lacks the layout of Kubernetes. Its deletion is then recognized by the previous version. */
+  isPlain(key: Uint8Array): boolean
+}
+
+export function createDescriber(options: DescriberOptions): Describer {
+  const { fingerprintKey } = options
+  const redactor = createRedactor(options)
+  const describeObject = createObjectDescriber()
+  const plain = new PlainDescriber(profilesWith(options.profiles))
+  const withTenant = tenantNames(options.prefixes)
+  const prefixes = keyPrefixes(options.prefixes)
+
+  function describe(change: ChangeToDescribe, subject: KeySubject, typed: Uint8Array): Described {
+    const { printable, parsed } = subject
+    const isSecret = subject.isSecret || wasSecret(change)
+    const isPlain = parsed === null && !isSecret && !isKubernetesProtobuf(typed)
+    const kept = wasRedacted(change) ? 'whole' : redactor.redact(subject, typed)
+    if (kept === 'secret' || kept === 'whole') {
+      const {
+        resource,
+        namespace = null,
+        name = null,
+      } = parsed ?? { resource: isSecret ? 'secrets' : subject.resource }
+      const redacted = describeRedacted(change, { resource, namespace, name }, fingerprintKey, kept === 'secret')
+      return isPlain ? plain.describe(change, printable, redacted) : redacted
+    }
+    const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
+    const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
+    if (kept === null || change.op === 'delete') return described
+    // The fingerprint of the whole value marks the stored one as different from etcd's.
+    return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
+  }
+
+  /** The previous version can be older than a rule. It must be compared in the same form, and never quoted in clear text. */
+  function redactedPrevious(
+    subject: KeySubject,
+    { previous }: ChangeToDescribe,
+    isRedacted: boolean,
+  ): Uint8Array | null {
+    if (previous === null || !(isRedacted || redactor.covers(subject))) return previous
+    const kept = redactor.redact(subject, previous)
+    return typeof kept === 'string' ? null : (kept ?? previous)
+  }
+
+  return {
+    isPlain: (key) => parseKeyText(textOfKey(key), prefixes) === null,
+    describe(change) {
+      // A deletion has no value. What it removes was of the same type.
+      const typed = change.op === 'delete' ? (change.previous ?? change.value) : change.value
+      const subject = redactor.subjectOf(change.key, typed)
+      const described = describe(change, subject, typed)
+      return subject.parsed === null ? described : withTenant(subject.printable, described)
+    },
+  }
+}
+
+/** For a deletion: the version that it ends was stored without its value. */
+function wasRedacted({ op, previous, previousFingerprint }: ChangeToDescribe): boolean {
+  return op === 'delete' && previousFingerprint !== null && previous === null
+}
+
+/** Only the fingerprints of Secrets list entries. */
+function wasSecret(change: ChangeToDescribe): boolean {
+  const { previousFingerprint } = change
+  return previousFingerprint !== null && wasRedacted(change) && readFingerprint(previousFingerprint).entries !== null
+}

@@ -1,0 +1,68 @@
+import type { Moment, Takeover } from './profile'
+
+/** A key that competes for a lock or for leadership. */
+export interface Claim {
+  readonly key: string
+  readonly createRevision: bigint
+  readonly name: string
+}
+
+/** `claim` null: the key was deleted. */
+export interface ClaimEvent extends Moment {
+  readonly key: string
+  readonly claim: Claim | null
+}
+
+/** From this moment on, `queue[0]` is the holder and the others wait. */
+export interface Standing extends Moment {
+  readonly queue: readonly string[]
+  readonly waiters: number
+}
+
+const queueShown = 21
+
+export interface Start extends Moment {
+  readonly claims: readonly Claim[]
+  /** Who held the key last, if nobody holds it at the start. */
+  readonly vacancy: { readonly holder: string; readonly since: Moment } | null
+}
+
+/**
+ * The oldest live key is the holder. A takeover writes nothing, so it shows only as the deletion of the key before it.
+ * `isOneKey`: all holders use the same key, so another name in it is another holder.
+ */
+export function replayClaims(
+  start: Start,
+  events: readonly ClaimEvent[],
+  isOneKey: boolean,
+): { readonly standings: Standing[]; readonly takeovers: Takeover[] } {
+  const live = new Map(start.claims.map((claim) => [claim.key, claim]))
+  const standings: Standing[] = []
+  const takeovers: Takeover[] = []
+  const stand = ({ revision, atMs, isEstimated }: Moment): Claim | undefined => {
+    const queue = [...live.values()].sort((a, b) => Number(a.createRevision - b.createRevision))
+    const names = queue.slice(0, queueShown).map(({ name }) => name)
+    standings.push({ revision, atMs, isEstimated, queue: names, waiters: Math.max(0, queue.length - 1) })
+    return queue[0]
+  }
+  let holder = stand(start)
+  let { vacancy } = start
+  for (const [at, event] of events.entries()) {
+    const { key, claim, ...moment } = event
+    if (claim === null) live.delete(key)
+    else live.set(key, claim)
+    // Nobody can see the state between two changes of one revision.
+    if (events[at + 1]?.revision === event.revision) continue
+    const next = stand(moment)
+    const isSame =
+      next?.key === holder?.key &&
+      next?.createRevision === holder?.createRevision &&
+      (!isOneKey || next?.name === holder?.name)
+    if (!isSame && next !== undefined) {
+      const released = holder === undefined ? (vacancy?.since ?? null) : null
+      takeovers.push({ ...moment, from: holder?.name ?? vacancy?.holder ?? null, to: next.name, released })
+    } else if (!isSame && holder !== undefined) vacancy = { holder: holder.name, since: moment }
+    holder = next
+  }
+  return { standings, takeovers }
+}

@@ -1,0 +1,42 @@
+export interface PatternMatch {
+  /** What precedes the pattern: empty, or ending in a slash. For a whole-key pattern, its first fixed segment. */
+  readonly root: string
+  readonly parts: readonly string[]
+}
+
+/** `leaseId` null: it is not known, and any lease ID matches. */
+export type KeyPattern = (key: string, leaseId: bigint | null) => PatternMatch | null
+
+const leaseRadix: Readonly<Record<string, number>> = { '{lease}': 16, '{leaseDecimal}': 10 }
+
+/**
+ * `{name}` matches one segment and `{name...}` several. `{lease}` and `{leaseDecimal}` match the ID of the key's own
+ * lease.
+ */
+export function compilePattern(pattern: string): KeyPattern {
+  const pieces = pattern.split(/(\{[^}]*\})/)
+  const placeholders = pieces.filter((_, at) => at % 2 === 1)
+  const source = pieces
+    .map((piece, at) =>
+      at % 2 === 0 ? piece.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : piece.endsWith('...}') ? '(.+)' : '([^/]+)',
+    )
+    .join('')
+  const isWholeKey = pattern.startsWith('/')
+  const expression = new RegExp(`${isWholeKey ? '^' : '(?<=^|/)'}${source}$`)
+  const fixedRoot = /^\/([^/{]+\/)?/.exec(pattern)?.[0] ?? ''
+  // Most keys fail this much cheaper test.
+  const [literal = ''] = pieces.filter((_, at) => at % 2 === 0).sort((a, b) => b.length - a.length)
+  return (key, leaseId) => {
+    const found = key.includes(literal) ? expression.exec(key) : null
+    if (found === null) return null
+    const parts = found.slice(1)
+    const isOwnLease = placeholders.every((placeholder, at) => {
+      const radix = Object.hasOwn(leaseRadix, placeholder) ? leaseRadix[placeholder] : undefined
+      if (radix === undefined) return true
+      return leaseId === null
+        ? (radix === 16 ? /^-?[\da-f]+$/ : /^-?\d+$/).test(parts[at] ?? '')
+        : leaseId !== 0n && leaseId.toString(radix) === parts[at]
+    })
+    return isOwnLease ? { root: isWholeKey ? fixedRoot : key.slice(0, found.index), parts } : null
+  }
+}

@@ -1,0 +1,79 @@
+/** One line about a change of a value that is not a Kubernetes object: its JSON paths, its short text, or its size. */
+import { bufferOf } from '../kubernetes/decode/decodeObject'
+import { plainText } from '../kubernetes/decode/plainText'
+import { parseContainer } from '../kubernetes/decode/recogniseValue'
+import { type Difference, differences } from '../kubernetes/describe/differences'
+import { cut, joinPhrases } from '../kubernetes/describe/objectSummary'
+import { arrow, arrowAt, dotted } from '../kubernetes/describe/phrases'
+import { sizeText } from '../kubernetes/describe/sizeText'
+
+/** Larger values are described by their size, because parsing both sides would cost more than the line is worth. */
+const maxJsonBytes = 64 * 1024
+const maxShownBytes = 64
+const maxDifferences = 20
+
+export interface PlainUpdate {
+  readonly summary: string
+  /** The differences in fields that are not noise. Null unless both values are JSON or short texts. */
+  readonly differences: readonly Difference[] | null
+  readonly isNoise: boolean
+}
+
+export const isNoisePath = (path: string, noise: readonly string[]): boolean =>
+  noise.some((field) => path === field || path.startsWith(`${field}.`) || path.startsWith(`${field}[`))
+
+/** `name` is the key, which decides whether the value may be quoted. `before` null: not known. */
+export function plainUpdate(
+  name: string,
+  before: Uint8Array | null,
+  after: Uint8Array,
+  noise: readonly string[] = [],
+): PlainUpdate {
+  const opaque = (summary: string) => ({ summary, differences: null, isNoise: false })
+  if (before === null) return opaque(`changed, ${sizeText(after.length)}; the value before is not known`)
+  return jsonUpdate(name, before, after, noise) ?? textUpdate(name, before, after) ?? opaque(sizes(before, after))
+}
+
+export function plainCreateSummary(value: Uint8Array): string {
+  return `created, ${sizeText(value.length)}`
+}
+
+function sizes(before: Uint8Array, after: Uint8Array): string {
+  const [from, to] = [sizeText(before.length), sizeText(after.length)]
+  return from === to ? `changed, ${to}` : `${from} → ${to}`
+}
+
+function jsonUpdate(name: string, before: Uint8Array, after: Uint8Array, noise: readonly string[]): PlainUpdate | null {
+  const old = parseJson(before)
+  const fresh = old === undefined ? undefined : parseJson(after)
+  if (fresh === undefined) return null
+  const all = differences(old, fresh, [], maxDifferences)
+  const meant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
+  const isNoise = meant.length === 0 && all.length > 0 && all.length < maxDifferences
+  const phrases = (meant.length === 0 ? all : meant).map((difference) => {
+    const path = dotted(difference.path) || 'document'
+    const shown = arrowAt(`${name} ${path}`, { ...difference, before: difference.before ?? undefined })
+    return shown === null ? `${path} changed` : `${path} ${shown}`
+  })
+  const summary = joinPhrases(phrases) ?? 'laid out differently, same JSON'
+  return { summary, differences: all.length < maxDifferences ? meant : null, isNoise }
+}
+
+/** Undefined unless the value is a JSON object or array of a moderate size. */
+export function parseJson(bytes: Uint8Array): unknown {
+  if (bytes.length < 2 || bytes.length > maxJsonBytes) return undefined
+  let end = bytes.length - 1
+  while (end > 0 && (bytes[end] === 0x0a || bytes[end] === 0x20 || bytes[end] === 0x0d)) end--
+  // This spares most texts a failing parse.
+  const isEnclosed = (bytes[0] === 0x7b && bytes[end] === 0x7d) || (bytes[0] === 0x5b && bytes[end] === 0x5d)
+  return isEnclosed ? parseContainer(bufferOf(bytes).toString('utf8')) : undefined
+}
+
+function textUpdate(name: string, before: Uint8Array, after: Uint8Array): PlainUpdate | null {
+  if (before.length > maxShownBytes || after.length > maxShownBytes) return null
+  const [old, fresh] = [plainText(before), plainText(after)]
+  if (old === null || fresh === null) return null
+  const shown = arrow(name, old, fresh)
+  const summary = shown === null ? sizes(before, after) : cut(shown)
+  return { summary, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
+}

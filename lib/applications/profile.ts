@@ -1,0 +1,81 @@
+import type { ApplicationCheck, HolderChange, KeyRuleInput, ProfileInput } from '../contract'
+import type { DefaultRule } from '../kubernetes/redact/defaultRules'
+
+/** What built-in profiles can express in addition to what users can write. */
+
+export interface KeyRule extends KeyRuleInput {
+  /** The rule matches only if one of these does. */
+  readonly value?: RegExp
+  readonly root?: RegExp
+  /** Fields of a status whose changes are events. */
+  readonly notable?: readonly string[]
+  /** Replaces the title of the profile. */
+  readonly title?: string
+  /** Names the object. The default is the captured parts, or else the name of the application. */
+  readonly nameOf?: (found: { root: string; application: string; parts: readonly string[] }) => string
+  /** Describes a write. Null leaves it to the general summary. */
+  readonly summaryOf?: (json: unknown) => string | null
+}
+
+export interface Profile extends Omit<ProfileInput, 'keys'> {
+  readonly keys: readonly KeyRule[]
+  /** Recognizes secrets more broadly than `keys` do, because a missed secret is worse than a missed name. */
+  readonly redaction?: readonly DefaultRule[]
+  /** The key below the root that names the leader, if another profile's rule recognizes it. */
+  readonly leaderKey?: string
+  explain?(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation>
+  assess?(keys: ApplicationKeys, revision: bigint): Promise<Check[]>
+}
+
+export interface Check extends ApplicationCheck {
+  /** It can change with every heartbeat, so the time since which it is unmet is not known. */
+  readonly isVolatile?: true
+}
+
+export interface Moment {
+  readonly revision: bigint
+  readonly atMs: number
+  readonly isEstimated: boolean
+}
+
+export interface Takeover extends Moment {
+  readonly from: string | null
+  readonly to: string
+  /** When the previous holder's key went away. Null if the new holder replaced it directly. */
+  readonly released: Moment | null
+}
+
+export interface Explanation extends Pick<HolderChange, 'classification' | 'detail' | 'unavailableAtMostMs'> {
+  /** The time according to the application itself. */
+  readonly atMs?: number | undefined
+}
+
+export interface Version extends Moment {
+  /** Below the root. */
+  readonly key: string
+  readonly isDeleted: boolean
+  /** Null if the value is redacted, binary or deleted. */
+  readonly text: string | null
+  /** Undefined unless the value is a JSON object or array. */
+  readonly json: unknown
+}
+
+/** Reads the recorded keys of one application, by their names below its root. */
+export interface ApplicationKeys {
+  at(key: string, revision: bigint): Promise<Version | null>
+  under(prefix: string, revision: bigint): Promise<Version[]>
+  /** The next few versions. */
+  after(key: string, revision: bigint): Promise<Version[]>
+}
+
+/** Follows a dotted path. */
+export function fieldOf(json: unknown, path: string): unknown {
+  return path
+    .replace(/^\$?\./, '')
+    .split('.')
+    .reduce(
+      (part, name) =>
+        typeof part === 'object' && part !== null && Object.hasOwn(part, name) ? Reflect.get(part, name) : undefined,
+      json,
+    )
+}

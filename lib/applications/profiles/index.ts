@@ -1,0 +1,17 @@
+import type { ProfileInput } from '../../contract'
+import type { Profile } from '../profile'
+import { apisix } from './apisix'
+import { calico } from './calico'
+import { conventions } from './conventions'
+import { coredns } from './coredns'
+import { milvus } from './milvus'
+import { patroni } from './patroni'
+import { vault } from './vault'
+
+export const builtInProfiles: readonly Profile[] = [patroni, apisix, coredns, calico, vault, milvus, conventions]
+
+/** In the order in which they are tried. */
+export function profilesWith(own: readonly ProfileInput[] = []): readonly Profile[] {
+  if (own.length === 0) return builtInProfiles
+  return [...own, ...builtInProfiles.filter(({ name }) => !own.some((one) => one.name === name))]
+}

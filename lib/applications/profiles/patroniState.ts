@@ -1,0 +1,129 @@
+import { sizeText } from '../../kubernetes/describe/sizeText'
+import { type ApplicationKeys, type Check, type Explanation, fieldOf, type Takeover, type Version } from '../profile'
+
+/** Patroni's defaults. */
+const defaults = { ttl: 30, maximum_lag_on_failover: 1_048_576, synchronous_node_count: 1 }
+/** Clocks of Patroni's hosts and ours differ by less. */
+const clockSlackMs = 5_000
+
+const setting = (config: Version | null, name: keyof typeof defaults) =>
+  Number(fieldOf(config?.json, name) ?? defaults[name])
+const isOn = (value: unknown) => /^(true|on|yes|1|quorum)$/i.test(String(value))
+const isRunning = ({ json }: Version) => fieldOf(json, 'state') === 'running'
+const isPrimary = (member: Version) =>
+  isRunning(member) && /^(master|primary|standby_leader)$/.test(String(fieldOf(member.json, 'role')))
+const nameOf = ({ key }: Version) => key.slice('members/'.length)
+
+/** Patroni clears a request in `failover` only after the new leader has the key, so the request is still there. */
+export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation> {
+  const { from, to, revision, released } = takeover
+  const [request, previous, config, versions, histories] = await Promise.all([
+    keys.at('failover', revision),
+    keys.at(`members/${from}`, released?.revision ?? revision),
+    keys.at('config', revision),
+    keys.after(`members/${to}`, revision),
+    keys.after('history', revision),
+  ])
+  const [leader, member, scheduled] = ['leader', 'member', 'scheduled_at'].map((name) => fieldOf(request?.json, name))
+  const [history] = histories
+  const ready = versions.find(isPrimary)
+  const [later] = await keys.after('leader', revision).then((all) => all.filter(({ isDeleted }) => isDeleted))
+  const isOwn = (version: Version | undefined) =>
+    version !== undefined && version.revision < (later?.revision ?? version.revision + 1n)
+  const row: unknown = isOwn(history) && Array.isArray(history?.json) ? history.json.at(-1) : null
+  const promotion = Array.isArray(row) && (row[4] ?? to) === to ? row : null
+  const atMs = Date.parse(String(promotion?.[3])) || undefined
+
+  // Both keys share one lease, so its expiry deletes them in one revision.
+  const hasExpired = previous?.isDeleted === true && previous.revision === released?.revision
+  const isDue = !scheduled || Date.parse(String(scheduled)) <= (atMs ?? takeover.atMs) + clockSlackMs
+  const isRequested = Boolean(leader || member) && isDue && (leader || from) === from && (member || to) === to
+  const stoppedMs = hasExpired
+    ? released.atMs - setting(config, 'ttl') * 1000
+    : isRequested && !scheduled
+      ? request?.atMs
+      : undefined
+  const isTimed = isOwn(ready) && !takeover.isEstimated && released?.isEstimated === false && config?.text != null
+  const unavailableAtMostMs = isTimed && ready && stoppedMs !== undefined ? ready.atMs - stoppedMs : null
+  const explained = (classification: Explanation['classification'], cause: string | null) => {
+    const detail = [cause, promotion && `Timeline ${Number(promotion[0]) + 1} started.`].filter(Boolean).join(' ')
+    return { classification, detail: detail || null, unavailableAtMostMs, atMs }
+  }
+
+  if (from === null) return explained('first', null)
+  const lost = hasExpired ? `The lease of ${from} expired.` : `${from} gave up the leader key.`
+  if (from === to) return explained('reacquired', lost)
+  if (hasExpired) return explained('failover', lost)
+  if (isRequested) return explained('switchover', `A ${leader ? 'switchover' : 'manual failover'} was requested.`)
+  // A gap or a redaction rule can hide the request.
+  const isUnknown = released === null || (request !== null && !request.isDeleted && request.text === null)
+  return isUnknown ? explained('unknown', null) : explained('failover', `${lost} Nobody requested that.`)
+}
+
+export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Promise<Check[]> {
+  const at = (key: string) => keys.at(key, revision)
+  const [members, leader, config, sync, status] = await Promise.all([
+    keys.under('members/', revision),
+    at('leader'),
+    at('config'),
+    at('sync'),
+    at('status'),
+  ])
+  // `patronictl remove` has deleted the cluster.
+  if (members.length === 0 && config?.isDeleted !== false) return []
+  const check = (title: string, desired: string, actual: string, isMet: boolean | null): Check => ({
+    ...{ title, desired, actual },
+    state: isMet === null ? 'unknown' : isMet ? 'met' : 'unmet',
+  })
+  if (members.some(({ json }) => json === undefined)) return [check('Members', 'all running', 'redacted', null)]
+
+  const primary = members.find((member) => nameOf(member) === leader?.text)
+  const stopped = members.filter((member) => !isRunning(member))
+  const pending = members.filter(({ json }) => fieldOf(json, 'pending_restart') === true).map(nameOf)
+  const stateOf = (member: Version) => `${nameOf(member)} is ${fieldOf(member.json, 'state')}`
+  const checks = [
+    check('Primary', 'one, running', primary ? stateOf(primary) : 'none', primary !== undefined && isRunning(primary)),
+    check(
+      'Members',
+      'all running',
+      stopped.map(stateOf).join(', ') || `${members.length} running`,
+      stopped.length === 0 && members.length > 0,
+    ),
+    check('Pending restart', 'none', pending.join(', ') || 'none', pending.length === 0),
+  ]
+  if (config?.json === undefined) return checks
+
+  if (isOn(fieldOf(config.json, 'synchronous_mode'))) {
+    const wanted = setting(config, 'synchronous_node_count')
+    const names = String(fieldOf(sync?.json, 'sync_standby') ?? '')
+      .split(',')
+      .filter((name) => name !== '' && name !== '*')
+    checks.push(
+      check(
+        'Synchronous replicas',
+        String(wanted),
+        names.length === 0 ? '0' : `${names.length}: ${names.join(', ')}`,
+        names.length >= wanted,
+      ),
+    )
+  }
+  const positionOf = (member: Version | undefined) => Number(fieldOf(member?.json, 'xlog_location'))
+  const position = Math.max(positionOf(primary) || 0, Number(fieldOf(status?.json, 'optime')) || 0)
+  const lags = members
+    .filter((member) => member !== primary)
+    .map((member) => ({ member, bytes: Math.max(0, position - positionOf(member)) }))
+  const [worst] = lags.filter(({ bytes }) => !Number.isNaN(bytes)).sort((a, b) => b.bytes - a.bytes)
+  if (primary !== undefined && lags.length > 0) {
+    const limit = setting(config, 'maximum_lag_on_failover')
+    const isOver = worst !== undefined && worst.bytes > limit
+    const isKnown = position > 0 && (isOver || lags.every(({ bytes }) => !Number.isNaN(bytes)))
+    const actual = isKnown && worst ? `${sizeText(worst.bytes)} on ${nameOf(worst.member)}` : 'unknown'
+    checks.push({
+      ...check('Replication lag', `at most ${sizeText(limit)}`, actual, isKnown ? !isOver : null),
+      isVolatile: true,
+    })
+  }
+  if (isOn(fieldOf(config.json, 'pause')))
+    checks.push({ title: 'Automatic failover', desired: 'on', actual: 'paused', state: 'paused' })
+  return checks
+}

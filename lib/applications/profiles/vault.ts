@@ -1,0 +1,16 @@
+import { keyMatches } from '../../kubernetes/redact/defaultRules'
+import type { KeyRule, Profile } from '../profile'
+
+const status = (area: string): KeyRule => ({ key: `/vault/${area}/{name...}`, resource: 'internal', type: 'status' })
+
+/** Vault with the etcd backend. Its values are ciphertext, and keeping them would keep destroyed secrets. */
+export const vault: Profile = {
+  name: 'vault',
+  title: 'Vault',
+  keys: [
+    { key: 'core/lock/{lease}', resource: 'leaders', role: 'candidate', nameOf: ({ application }) => application },
+    ...['core/leader', 'sys/expire', 'sys/token', 'sys/counters'].map(status),
+    { key: '/vault/{name...}', resource: 'entries' },
+  ],
+  redaction: [{ name: 'vault', applies: keyMatches(/^\/?vault\/(?!core\/lock(\/|$))/), whole: true }],
+}

@@ -1,0 +1,89 @@
+import { plainText } from '../kubernetes/decode/plainText'
+import { parseContainer } from '../kubernetes/decode/recogniseValue'
+import { mayQuote } from '../kubernetes/redact/credentials'
+import { compilePattern, type KeyPattern, type PatternMatch } from './keyPattern'
+import { fieldOf, type KeyRule, type Profile } from './profile'
+
+export interface Recognized extends PatternMatch {
+  readonly profile: Profile
+  readonly rule: KeyRule
+}
+
+export interface PlainKey {
+  readonly key: string
+  /** 0n without a lease. */
+  readonly leaseId: bigint
+  /** The value, and the one before it. A redacted value is left out. */
+  readonly values: readonly Uint8Array[]
+}
+
+/** Only the start of a value is searched. */
+const searchedBytes = 16 * 1024
+
+const patterns = new WeakMap<KeyRule, KeyPattern>()
+
+export function patternOf(rule: KeyRule): KeyPattern {
+  const pattern = patterns.get(rule) ?? compilePattern(rule.key)
+  patterns.set(rule, pattern)
+  return pattern
+}
+
+/** Finds the first rule for a key. It keeps no state, so the result does not depend on what was recorded before. */
+export function recognize(profiles: readonly Profile[], { key, leaseId, values }: PlainKey): Recognized | null {
+  let texts: string[] | undefined
+  const inValue = (test: (text: string) => boolean) => {
+    texts ??= values.map((value) => Buffer.from(value.subarray(0, searchedBytes)).toString())
+    return texts.some(test)
+  }
+  for (const profile of profiles) {
+    for (const rule of profile.keys) {
+      const { leased, contains, value, root } = rule
+      if (leased !== undefined && leased !== (leaseId !== 0n)) continue
+      const match = patternOf(rule)(key, leaseId)
+      if (match === null || (contains !== undefined && !inValue((text) => text.includes(contains)))) continue
+      const isConfirmed = root?.test(match.root) || (value && inValue((text) => value.test(text)))
+      if (isConfirmed || (root === undefined && value === undefined)) return { ...match, profile, rule }
+    }
+  }
+  return null
+}
+
+/** The slash keeps it apart from Kubernetes resources and from the labels of unrecognized keys. */
+export const resourceOf = (profile: Profile, rule: KeyRule): string | null =>
+  rule.resource === undefined ? null : `${profile.name}/${rule.resource}`
+
+/** The last segment of a root. A number, such as a Citus group, is kept together with the segment before it. */
+export const applicationName = (root: string): string => /[^/]+(\/\d+)?(?=\/$)/.exec(root)?.[0] ?? '/'
+
+const maxNameLength = 100
+
+/** The value or its name field, if that is a short text that may be quoted. */
+export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | null {
+  const text = value === null || value.length > 4 * searchedBytes ? null : plainText(value)
+  const json = text === null ? undefined : parseContainer(text)
+  const fields = rule.nameField !== undefined ? [rule.nameField] : rule.role === undefined ? [] : usualNameFields
+  const found =
+    json === undefined
+      ? rule.role === undefined
+        ? null
+        : text
+      : fields.map((field) => fieldOf(json, field)).find(Boolean)
+  const name = typeof found === 'string' || typeof found === 'number' ? String(found).trim() : ''
+  return name !== '' && name.length <= maxNameLength && !name.includes('\n') && mayQuote('', name) ? name : null
+}
+
+const usualNameFields = ['holderIdentity', 'holder', 'leader', 'name', 'Name', 'id', 'ID', 'address', 'addr', 'host']
+
+/** The name under which History lists the key. */
+export function objectName({ rule, root, parts }: Recognized, value: Uint8Array | null): string {
+  const application = applicationName(root)
+  const inValue = rule.role === undefined ? nameInValue(rule, value) : null
+  return (rule.nameOf?.({ root, application, parts }) ?? inValue ?? parts.join('/')).slice(0, 300) || application
+}
+
+/** Who a leader, candidate, lock or instance key stands for. */
+export function claimantOf({ rule, parts }: Recognized, value: Uint8Array | null, leaseId: bigint): string {
+  const isNamedByKey = rule.role === 'instance' && rule.nameField === undefined && !rule.key.includes('{lease')
+  const named = isNamedByKey ? parts.join('/') : nameInValue(rule, value)
+  return named || (leaseId === 0n ? parts.join('/') || 'unknown' : `lease ${leaseId.toString(16)}`)
+}

@@ -1,0 +1,28 @@
+import type { ProfileInput } from '../contract'
+import type { DefaultRule } from '../kubernetes/redact/defaultRules'
+import { type Redactor, type RedactorOptions, redactorOf } from '../kubernetes/redact/redactor'
+import { builtInProfiles } from './profiles'
+import { patternOf } from './recognize'
+
+export interface DescriberOptions extends RedactorOptions {
+  /** The user's profiles. */
+  readonly profiles?: readonly ProfileInput[] | undefined
+}
+
+/** The built-in rules also apply if a user's profile replaces theirs. */
+export function createRedactor(options: DescriberOptions): Redactor {
+  const own = (options.profiles ?? []).flatMap(({ keys }) => keys)
+  return redactorOf(options, [
+    ...builtInProfiles.flatMap(({ redaction = [] }) => redaction),
+    ...own.flatMap((rule): DefaultRule[] => {
+      const { secret } = rule
+      if (secret === undefined) return []
+      const applies: DefaultRule['applies'] = ({ text }) => patternOf(rule)(text, null) !== null
+      return [
+        secret === true
+          ? { applies, whole: true }
+          : { applies, paths: secret.map((path) => path.replace(/^\$/, '').replace(/\[\*?\]/g, '.*')) },
+      ]
+    }),
+  ])
+}

@@ -1,0 +1,9 @@
+/** The resource of a key that a profile recognizes has the form `patroni/members`. Other resources have no inner slash. */
+export const isApplicationResource = (resource: string | null): boolean => (resource ?? '').includes('/', 1)
+
+export function isKubernetesObject(key: { readonly resource: string | null; readonly name: string | null }): boolean {
+  return key.name !== null && !isApplicationResource(key.resource)
+}
+
+/** A first path segment such as `/apisix`. As a filter, it also selects the keys below it that a profile recognizes. */
+export const isPathLabel = (resource: string): boolean => resource.startsWith('/')

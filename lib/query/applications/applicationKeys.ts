@@ -1,0 +1,69 @@
+import { parseJson } from '../../applications/plainSummary'
+import type { ApplicationKeys, Moment, Version } from '../../applications/profile'
+import { ScopeError } from '../../core/errors'
+import { plainText } from '../../kubernetes/decode/plainText'
+import type { ChangeRow, ClusterRow, RecordReader, ValueRow } from '../../store/store'
+import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
+
+/** One epoch of one cluster. */
+export interface Place {
+  readonly reader: RecordReader
+  readonly cluster: ClusterRow
+  readonly epoch: number
+}
+
+export const liveKeysLimit = 1_000
+const versionsAhead = 8
+
+export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): Moment => ({
+  revision,
+  atMs,
+  isEstimated: atSource === 'bound' || origin === 'resync',
+})
+
+/** Null also if retention has removed the version. */
+export function versionAt(
+  { reader, cluster, epoch }: Place,
+  key: Uint8Array,
+  revision: bigint,
+): Promise<ValueRow | null> {
+  return reader.valueAt(cluster, epoch, key, revision).catch((error: unknown) => {
+    if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+    throw error
+  })
+}
+
+export const liveUnder = ({ reader, cluster, epoch }: Place, prefix: string, revision: bigint) =>
+  reader.keysAt(cluster, epoch, revision, prefixRange(prefix), { limit: liveKeysLimit, afterKey: null })
+
+export function applicationKeys(place: Place, root: string): ApplicationKeys {
+  const { reader, cluster, epoch } = place
+  const read = async (key: Uint8Array, revision: bigint): Promise<Version | null> => {
+    const row = await versionAt(place, key, revision)
+    if (row === null) return null
+    const { value } = row
+    return {
+      ...momentOf(row),
+      key: (textOfBytes(key) ?? '').slice(root.length),
+      isDeleted: row.op === 'delete',
+      text: value && plainText(value),
+      json: value === null ? undefined : parseJson(value),
+    }
+  }
+  const all = async (versions: readonly Promise<Version | null>[]) =>
+    (await Promise.all(versions)).filter((one) => one !== null)
+  return {
+    at: (key, revision) => read(bytesOfText(root + key), revision),
+    under: async (prefix, revision) =>
+      all((await liveUnder(place, root + prefix, revision)).map(({ key, modRevision }) => read(key, modRevision))),
+    async after(name, revision) {
+      const key = bytesOfText(root + name)
+      const rows = await reader.changes(
+        cluster,
+        { epoch, key, fromRevision: revision + 1n },
+        { order: 'asc', limit: versionsAhead, after: null },
+      )
+      return all(rows.map((row) => read(key, row.revision)))
+    },
+  }
+}

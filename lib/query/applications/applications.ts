@@ -1,0 +1,134 @@
+import { replayClaims } from '../../applications/holders'
+import type { AnswerOf, Application, InputOf } from '../../contract'
+import type { ClusterRow } from '../../store/store'
+import { electedLeases } from '../changes/leaseHolders'
+import { parseRange } from '../common/instant'
+import { clusterOf, type Scope } from '../common/scope'
+import { thinnedSince } from '../common/thinned'
+import type { Place } from './applicationKeys'
+import { checksAt, hasChecks } from './checks'
+import { discover, type Found } from './discover'
+import { readLeadership, type Span, termsOf } from './leadership'
+import { readLeaseChanges, shortHolder } from './leaseLeaders'
+import { profilesOf } from './profilesOf'
+import { readGroup } from './readGroup'
+import { spansWithin } from './spans'
+
+const applicationsLimit = 100
+const namesLimit = 100
+
+/** Leaders, locks, instances and desired state of the applications in a cluster, Kubernetes Leases included. */
+export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<AnswerOf<'applications'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const range = parseRange(input, scope.nowMs)
+  const isAsked = (prefix: string) => prefix.startsWith(input.prefix ?? '')
+  const items = new Map<string, Application>()
+  let truncated = false
+  const spans = await spansWithin(scope.reader, cluster, range, scope.nowMs)
+  for (const { place, span } of spans) {
+    const stretch = { epoch: place.epoch, fromRevision: span.from.revision + 1n, toRevision: span.toRevision }
+    const all = await discover(scope.reader, cluster, profilesOf(cluster), stretch, () => true)
+    const found = [...all.found].filter(([prefix]) => isAsked(prefix)).sort(([, a], [, b]) => rank(a) - rank(b))
+    truncated ||= all.truncated || found.length > applicationsLimit
+    for (const [prefix, one] of found.slice(0, applicationsLimit)) {
+      scope.signal?.throwIfAborted()
+      items.set(prefix, continued(items.get(prefix), await itemOf(place, prefix, one, span)))
+    }
+  }
+  const [first, last] = [spans[0], spans.at(-1)]
+  const leases =
+    first && last ? await leaseItems(scope, cluster, { fromMs: first.span.from.atMs, toMs: range.toMs }, last) : []
+  return {
+    items: [...items.values(), ...leases.filter(({ prefix }) => isAsked(prefix))],
+    truncated,
+    thinned: await thinnedSince(scope, cluster, range),
+  }
+}
+
+/** There can be any number of locks, so they are the first to be left out. */
+const rank = ({ claims }: Found) => (claims === null ? 1 : claims.rule.role === 'lock' ? 2 : 0)
+
+async function itemOf(place: Place, prefix: string, found: Found, span: Span): Promise<Application> {
+  const { name, title, claims } = found
+  const [held, groups, checks] = await Promise.all([
+    claims && readLeadership(place, found, claims, span),
+    Promise.all(found.instances.map((group) => readGroup(place, group, span.from, span.toRevision))),
+    hasChecks(found) && prefix === found.root ? checksAt(place, found, span.toRevision) : [],
+  ])
+  const [latest] = groups.toSorted((a, b) => Number(b.start.revision - a.start.revision))
+  const events = groups.flatMap((group) => group.events).sort((a, b) => Number(a.revision - b.revision))
+  const start = latest && { ...latest.start, claims: groups.flatMap((group) => group.start.claims) }
+  const standings = start ? replayClaims(start, events, false).standings : []
+  const live = new Map(start?.claims.map((claim) => [claim.key, claim.name]))
+  for (const { key, claim } of events) claim === null ? live.delete(key) : live.set(key, claim.name)
+  const counts = new Map(
+    standings.map(({ atMs, queue, waiters }) => [
+      Math.max(atMs, start?.atMs ?? atMs),
+      queue.length === 0 ? 0 : waiters + 1,
+    ]),
+  )
+  return {
+    prefix,
+    name,
+    title,
+    leadership: held?.leadership ?? null,
+    instances: start ? { names: [...live.values()].sort().slice(0, namesLimit), counts: [...counts] } : null,
+    checks: checks.map(({ isVolatile: _, ...check }) => check),
+    truncated: held?.truncated === true || groups.some(({ truncated }) => truncated),
+  }
+}
+
+/** Joins what two epochs know of one application. */
+function continued(before: Application | undefined, now: Application): Application {
+  if (before === undefined) return now
+  const { leadership, instances } = now
+  return {
+    ...now,
+    leadership: leadership && {
+      ...leadership,
+      terms: [...(before.leadership?.terms ?? []), ...leadership.terms],
+      changes: [...leadership.changes, ...(before.leadership?.changes ?? [])],
+    },
+    instances: instances && { ...instances, counts: [...(before.instances?.counts ?? []), ...instances.counts] },
+    truncated: before.truncated || now.truncated,
+  }
+}
+
+async function leaseItems(
+  scope: Scope,
+  cluster: ClusterRow,
+  range: { readonly fromMs: number; readonly toMs: number },
+  { place, span }: { readonly place: Place; readonly span: Span },
+): Promise<Application[]> {
+  const held = await electedLeases(scope, cluster, { epoch: place.epoch, revision: span.toRevision })
+  if (held.length === 0) return []
+  const { leases, truncated } = await readLeaseChanges(scope.reader, cluster, range)
+  return held.map(({ key = '', namespace, name, holder, since }): Application => {
+    const { steps = [], changes = [] } = leases.get(key) ?? {}
+    const standing = (atMs: number, holder: string | null) => ({
+      revision: 0n,
+      atMs,
+      isEstimated: false,
+      queue: holder === null ? [] : [holder],
+      waiters: 0,
+    })
+    const [first] = steps
+    const fromMs = first === undefined && since !== null ? Math.max(range.fromMs, Date.parse(since)) : range.fromMs
+    const before = first === undefined ? shortHolder(holder) : first.from
+    const standings = [
+      ...(truncated ? [] : [standing(fromMs, before)]),
+      ...steps.map(({ atMs, to }) => standing(atMs, to)),
+    ]
+    const terms = termsOf(standings, span.toMs)
+    const leadership = { kind: 'lease' as const, holder: shortHolder(holder), waiters: [], terms, changes }
+    return {
+      prefix: key,
+      name: `${namespace}/${name}`,
+      title: 'Lease',
+      leadership,
+      instances: null,
+      checks: [],
+      truncated,
+    }
+  })
+}

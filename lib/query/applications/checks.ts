@@ -1,0 +1,53 @@
+import { type ApplicationKeys, type Check, fieldOf } from '../../applications/profile'
+import { patternOf } from '../../applications/recognize'
+import type { ProfileMeasure } from '../../contract'
+import { textOfBytes } from '../common/keyBytes'
+import { applicationKeys, liveKeysLimit, liveUnder, type Place } from './applicationKeys'
+import type { Found } from './discover'
+
+export const hasChecks = ({ profile }: Found): boolean => profile.assess !== undefined || profile.checks !== undefined
+
+/** Desired and actual state of an application after a revision. */
+export async function checksAt(place: Place, found: Found, revision: bigint): Promise<Check[]> {
+  const { assess, checks = [] } = found.profile
+  const keys = applicationKeys(place, found.root)
+  if (assess !== undefined) return assess(keys, revision)
+  const measure = (how: ProfileMeasure) =>
+    how.count === undefined ? read(keys, how, revision) : count(place, found, how.count, revision)
+  return Promise.all(
+    checks.map(async ({ title, ...sides }): Promise<Check> => {
+      const [desired, actual] = await Promise.all([measure(sides.desired), measure(sides.actual)])
+      const state = desired === null || actual === null ? 'unknown' : desired === actual ? 'met' : 'unmet'
+      return { title, desired: desired ?? 'unknown', actual: actual ?? 'unknown', state }
+    }),
+  )
+}
+
+async function read(
+  keys: ApplicationKeys,
+  { key = '', field }: ProfileMeasure,
+  revision: bigint,
+): Promise<string | null> {
+  const version = await keys.at(key, revision)
+  const value = field === undefined ? version?.text : fieldOf(version?.json, field)
+  const text = value == null ? null : typeof value === 'object' ? JSON.stringify(value) : String(value).trim()
+  return text !== null && text.length <= 200 ? text : null
+}
+
+async function count(
+  place: Place,
+  { root, profile }: Found,
+  resource: string,
+  revision: bigint,
+): Promise<string | null> {
+  const live = await liveUnder(place, root, revision)
+  const rules = profile.keys.filter((rule) => rule.resource === resource)
+  const counted = live.filter(({ key, leaseId }) =>
+    rules.some(
+      (rule) =>
+        (rule.leased ?? leaseId !== 0n) === (leaseId !== 0n) &&
+        patternOf(rule)(textOfBytes(key) ?? '', leaseId)?.root === root,
+    ),
+  )
+  return live.length === liveKeysLimit ? null : String(counted.length)
+}

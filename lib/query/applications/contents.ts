@@ -1,0 +1,40 @@
+import type { Cluster } from '../../contract'
+import { isApplicationResource } from '../../core/resourceLabel'
+import { builtInResources } from '../../kubernetes/decode/builtInResources'
+import type { ClusterRow, RecordReader } from '../../store/store'
+import { applicationResources } from './discover'
+import { profilesOf } from './profilesOf'
+
+type Contents = Cluster['contents']
+
+const kubernetesResources = [...new Set([...builtInResources.values()].map(({ resource }) => resource))]
+/** A cluster that has neither yet is looked at more often. */
+const keptMs = { settled: 15_000, empty: 1_000 } as const
+
+interface Kept {
+  atMs: number
+  position: string
+  contents: Contents
+}
+const kept = new WeakMap<RecordReader, Map<number, Kept>>()
+
+/** Whether Kubernetes objects and applications were ever recorded in a cluster. Lists of clusters ask for this often. */
+export async function contentsOf(reader: RecordReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
+  if (cluster.source === 'apiserver') return { kubernetes: true, applications: false }
+  if (cluster.epochs.every(({ storedRevision }) => storedRevision === 0n))
+    return { kubernetes: null, applications: false }
+  const ofReader = kept.get(reader) ?? new Map<number, Kept>()
+  kept.set(reader, ofReader)
+  const position = cluster.epochs.map(({ storedRevision }) => storedRevision).join()
+  const known = ofReader.get(cluster.id)
+  const isSettled = known?.contents.kubernetes || known?.contents.applications
+  if (known && (known.position === position || Math.abs(nowMs - known.atMs) < keptMs[isSettled ? 'settled' : 'empty']))
+    return known.contents
+  const keys = await reader.namedKeys(cluster, [...kubernetesResources, ...applicationResources(profilesOf(cluster))], {
+    limit: 1,
+  })
+  const ofApplications = keys.filter(({ resource }) => isApplicationResource(resource)).length
+  const contents = { kubernetes: keys.length > ofApplications, applications: ofApplications > 0 }
+  ofReader.set(cluster.id, { atMs: nowMs, position, contents })
+  return contents
+}

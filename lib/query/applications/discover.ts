@@ -1,0 +1,113 @@
+import type { KeyRule, Profile } from '../../applications/profile'
+import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
+import type { ClusterRow, RecordReader } from '../../store/store'
+import type { Stretch } from '../common/coverage'
+import { textOfBytes } from '../common/keyBytes'
+
+/** The keys of one role in one application: a single key, or the keys in a directory. */
+export interface Group {
+  readonly profile: Profile
+  readonly rule: KeyRule
+  readonly path: string
+  readonly isOneKey: boolean
+}
+
+export interface Found {
+  readonly root: string
+  name: string
+  title: string
+  profile: Profile
+  claims: Group | null
+  readonly instances: Group[]
+}
+
+const keysPerResource = 500
+const changesLimit = 2_000
+
+const isOfInterest = (profile: Profile, { role, type = 'configuration' }: KeyRule) =>
+  role !== undefined || (type === 'configuration' && (profile.assess !== undefined || profile.checks !== undefined))
+
+function rulesByResource(profiles: readonly Profile[]) {
+  const rules = new Map<string, { profile: Profile; rule: KeyRule }[]>()
+  for (const profile of profiles) {
+    for (const rule of profile.keys.filter((one) => isOfInterest(profile, one))) {
+      const resource = resourceOf(profile, rule)
+      if (resource !== null) rules.set(resource, [...(rules.get(resource) ?? []), { profile, rule }])
+    }
+  }
+  return rules
+}
+
+/** The resources whose keys show that an application has a leader, instances or a desired state. */
+export const applicationResources = (profiles: readonly Profile[]): string[] => [...rulesByResource(profiles).keys()]
+
+/** The applications that exist at the end of a stretch or had keys within it, by their ID. */
+export async function discover(
+  reader: RecordReader,
+  cluster: ClusterRow,
+  profiles: readonly Profile[],
+  { epoch, fromRevision, toRevision }: Stretch,
+  wanted: (rule: KeyRule, profile: Profile) => boolean,
+): Promise<{ readonly found: ReadonlyMap<string, Found>; readonly truncated: boolean }> {
+  const rules = rulesByResource(profiles)
+  const asked = [...rules]
+    .filter(([, all]) => all.some(({ rule, profile }) => wanted(rule, profile)))
+    .map(([resource]) => resource)
+  const present = (await reader.namedKeys(cluster, asked, { limit: 1 })).flatMap(({ resource }) => resource ?? [])
+  const found = new Map<string, Found>()
+  if (present.length === 0) return { found, truncated: false }
+  const live = await reader.namedKeys(cluster, present, {
+    limit: keysPerResource,
+    liveAt: { epoch, revision: toRevision },
+  })
+  // One page for each resource, so that a busy lock cannot hide an election.
+  const deleted = await Promise.all(
+    present.map((resource) =>
+      reader.changes(
+        cluster,
+        { epoch, fromRevision, toRevision, resources: [resource], ops: ['delete'] },
+        { order: 'desc', limit: changesLimit, after: null },
+      ),
+    ),
+  )
+  const keys = new Map(
+    [...live, ...deleted.flat()].map(({ key, resource }) => [textOfBytes(key) ?? '', resource ?? '']),
+  )
+  for (const key of [...keys.keys()].sort()) {
+    for (const { profile, rule } of rules.get(keys.get(key) ?? '') ?? []) {
+      const match = patternOf(rule)(key, null)
+      // A rule that is confirmed only by its root does not apply under another one.
+      if (match === null || (rule.value === undefined && rule.root?.test(match.root) === false)) continue
+      add(found, key, match.root, profile, rule)
+      break
+    }
+  }
+  const isFull = (resource: string) => live.filter((key) => key.resource === resource).length === keysPerResource
+  return { found, truncated: present.some(isFull) || deleted.some(({ length }) => length === changesLimit) }
+}
+
+function add(found: Map<string, Found>, key: string, root: string, profile: Profile, rule: KeyRule): void {
+  const isOneKey = rule.role === 'leader'
+  const group = { profile, rule, isOneKey, path: isOneKey ? key : key.replace(/[^/]*$/, '') }
+  const isClaim = rule.role !== undefined && rule.role !== 'instance'
+  // An application can elect several leaders. Each of them is listed separately.
+  const qualifiers = isClaim ? (patternOf(rule)(key, null)?.parts ?? []).slice(0, isOneKey ? undefined : -1) : []
+  const taken = found.get(root)?.claims
+  const id = qualifiers.length > 0 || (isClaim && taken && taken.path !== group.path) ? group.path : root
+  const isConvention = rule.title !== undefined
+  const name = isConvention ? id.replace(/^\/|\/$/g, '') || '/' : [applicationName(root), ...qualifiers].join('/')
+  const named = { name, title: rule.title ?? profile.title ?? profile.name, profile }
+  const application = found.get(id) ?? { root, ...named, claims: null, instances: [] }
+  found.set(id, application)
+  if (!isConvention) Object.assign(application, named)
+  if (isClaim) application.claims ??= group
+  if (
+    rule.role === 'instance' &&
+    !application.instances.some(({ path, rule: own }) => path === group.path && own === rule)
+  ) {
+    application.instances.push(group)
+  }
+  const { leaderKey } = profile
+  if (leaderKey === undefined) return
+  application.claims = { profile, rule: { key: leaderKey, role: 'leader' }, path: root + leaderKey, isOneKey: true }
+}

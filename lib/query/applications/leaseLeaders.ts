@@ -1,0 +1,66 @@
+import type { Takeover } from '../../applications/profile'
+import type { HolderChange } from '../../contract'
+import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
+import type { ChangeRow, ClusterRef, RecordReader } from '../../store/store'
+import { textOfBytes } from '../common/keyBytes'
+import { changeOf } from './leadership'
+
+export interface LeaseHistory {
+  readonly name: string
+  /** Oldest first. */
+  readonly steps: { readonly atMs: number; readonly from: string | null; readonly to: string | null }[]
+  /** Newest first. */
+  readonly changes: HolderChange[]
+}
+
+const rowsLimit = 2_000
+
+/** Controllers append a random ID to their host name. */
+export const shortHolder = (holder: string | null): string | null =>
+  holder?.replace(/_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '') ?? null
+
+/** The holder changes of Kubernetes Leases by key, read from their summaries so that renewals cost nothing. */
+export async function readLeaseChanges(
+  reader: RecordReader,
+  cluster: ClusterRef,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+): Promise<{ readonly leases: ReadonlyMap<string, LeaseHistory>; readonly truncated: boolean }> {
+  const filter = { significances: ['metadata'], ops: ['update'], text: 'holder ', fromMs, toMs } as const
+  const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })
+  const leases = new Map<string, LeaseHistory>()
+  const releases = new Map<string, { readonly holder: string; readonly row: ChangeRow }>()
+  // The time of a backfilled change comes from the Lease itself.
+  const momentOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
+  for (const row of rows.toReversed()) {
+    const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null
+    // A restarted API server or kubelet takes its own Lease again. Nobody competes for those.
+    if (change === null || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? '')) continue
+    const key = textOfBytes(row.key) ?? ''
+    const lease = leases.get(key) ?? {
+      name: [row.namespace, row.name].filter(Boolean).join('/'),
+      steps: [],
+      changes: [],
+    }
+    leases.set(key, lease)
+    const [from, to] = [shortHolder(change.from), shortHolder(change.to)]
+    lease.steps.push({ atMs: row.atMs, from, to })
+    if (to === null) {
+      if (from !== null) releases.set(key, { holder: from, row })
+      continue
+    }
+    const release = from === null ? releases.get(key) : undefined
+    const takeover: Takeover = {
+      ...momentOf(row),
+      from: from ?? release?.holder ?? null,
+      to,
+      released: release ? momentOf(release.row) : null,
+    }
+    const handover = {
+      classification: 'switchover',
+      detail: 'The previous holder released the Lease.',
+      unavailableAtMostMs: null,
+    } as const
+    lease.changes.unshift(changeOf(row.epoch, takeover, from === null ? handover : undefined))
+  }
+  return { leases, truncated: rows.length === rowsLimit }
+}

@@ -1,0 +1,78 @@
+import type { Claim, ClaimEvent, Start } from '../../applications/holders'
+import type { Moment } from '../../applications/profile'
+import { claimantOf, patternOf } from '../../applications/recognize'
+import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
+import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../common/keyBytes'
+import { liveKeysLimit, momentOf, type Place, versionAt } from './applicationKeys'
+import type { Group } from './discover'
+
+const eventsLimit = 1_000
+
+export interface GroupHistory {
+  readonly start: Start
+  readonly events: readonly ClaimEvent[]
+  /** The history starts later than requested, or has too many keys. */
+  readonly truncated: boolean
+}
+
+/** The keys of a group after `from`, and how they came and went up to `toRevision`. */
+export async function readGroup(place: Place, group: Group, from: Moment, toRevision: bigint): Promise<GroupHistory> {
+  const { reader, cluster, epoch } = place
+  const { path, rule, profile, isOneKey } = group
+  const range = isOneKey ? keyRange(bytesOfText(path)) : prefixRange(path)
+  const keys = isOneKey ? { epoch, key: range.from } : { epoch, keyRange: range }
+  const matchOf = (key: Uint8Array, leaseId: bigint | null) => {
+    const text = textOfBytes(key) ?? ''
+    return text.includes('/', path.length) ? null : patternOf(rule)(text, leaseId)
+  }
+  const newest = (filter: ChangeFilter, limit: number) =>
+    reader.changes(cluster, { ...keys, ...filter }, { order: 'desc', limit, after: null })
+  const claimOf = async (
+    row: Pick<KeyAtRow, 'key' | 'leaseId' | 'createRevision'>,
+    revision: bigint,
+  ): Promise<Claim | null> => {
+    const match = matchOf(row.key, row.leaseId)
+    if (match === null) return null
+    const value = rule.role === 'lock' ? null : ((await versionAt(place, row.key, revision))?.value ?? null)
+    const name = claimantOf({ ...match, rule, profile }, value, row.leaseId)
+    return { key: textOfBytes(row.key) ?? '', createRevision: row.createRevision, name }
+  }
+
+  const within = { fromRevision: from.revision + 1n, toRevision }
+  const hasUpdates = rule.role === 'leader' || rule.role === 'candidate'
+  const pages = await Promise.all([
+    newest({ ...within, ops: ['create', 'delete'] }, eventsLimit),
+    hasUpdates
+      ? newest({ ...within, ops: ['update'], significances: ['spec', 'metadata', 'status'] }, eventsLimit)
+      : [],
+  ])
+  // A full page starts in the middle of the range, so the state is read there instead.
+  const [cut] = pages
+    .flatMap((rows) => (rows.length === eventsLimit ? (rows.at(-1) ?? []) : []))
+    .sort((a, b) => Number(b.revision - a.revision))
+  const start = cut === undefined ? from : momentOf(cut)
+  const rows = pages
+    .flat()
+    .filter(({ key, revision }) => revision > start.revision && matchOf(key, null) !== null)
+    .sort((a, b) => Number(a.revision - b.revision) || a.ordinal - b.ordinal)
+  const live = await reader.keysAt(cluster, epoch, start.revision, range, { limit: liveKeysLimit, afterKey: null })
+  const claims = (await Promise.all(live.map((row) => claimOf(row, row.modRevision)))).filter((claim) => claim !== null)
+  const events = await Promise.all(
+    rows.map(async (row) => ({
+      ...momentOf(row),
+      key: textOfBytes(row.key) ?? '',
+      claim: row.op === 'delete' ? null : await claimOf(row, row.revision),
+    })),
+  )
+
+  const vacancyAfter = async (deletion: ChangeRow | undefined): Promise<Start['vacancy']> => {
+    const last = deletion && (await versionAt(place, deletion.key, deletion.revision - 1n))
+    const claim = last && (await claimOf(last, last.revision))
+    return deletion && claim ? { holder: claim.name, since: momentOf(deletion) } : null
+  }
+  const isVacant = hasUpdates && claims.length === 0
+  const vacancy = isVacant
+    ? await vacancyAfter((await newest({ toRevision: start.revision, ops: ['delete'] }, 1))[0])
+    : null
+  return { start: { ...start, claims, vacancy }, events, truncated: cut !== undefined || live.length === liveKeysLimit }
+}

@@ -1,0 +1,87 @@
+import { typeOf } from '../../applications/describePlain'
+import { ScopeError } from '../../core/errors'
+import { isKubernetesObject } from '../../core/resourceLabel'
+import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
+import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
+import { recognizeVersions } from '../applications/withoutNoise'
+import type { KeyRange } from '../common/keyBytes'
+import { recordedIn } from '../common/recordedScope'
+import type { Scope } from '../common/scope'
+
+/** Puts `value` back, or deletes the key if it is null. `modRevision` is the key's present one, 0n if it is absent. */
+export interface Write {
+  readonly key: Uint8Array
+  readonly value: Uint8Array | null
+  readonly modRevision: bigint
+}
+
+export interface RollbackPlan {
+  readonly from: RevisionAt
+  readonly to: RevisionAt
+  readonly writes: readonly Write[]
+  readonly leftOut: readonly { readonly key: Uint8Array; readonly reason: string }[]
+}
+
+/** The plan is held in memory, so that nothing is sent before it is known to be whole. */
+const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
+
+/** The writes that take a range of plain keys from the newest recorded state back to an earlier one. */
+export async function planRollback(
+  scope: Scope,
+  cluster: ClusterRow,
+  { range, to, isOneKey }: { readonly range: KeyRange; readonly to: RevisionAt; readonly isOneKey: boolean },
+): Promise<RollbackPlan> {
+  const { epoch = 1, storedRevision = 0n } = cluster.epochs.at(-1) ?? {}
+  const from = { epoch, revision: storedRevision }
+  const isRecorded = recordedIn(scope, cluster, [epoch, to.epoch])
+  const writes: Write[] = []
+  const leftOut: RollbackPlan['leftOut'][number][] = []
+  let bytes = 0
+  for (let fromKey: Uint8Array | null = null, isFirst = true; isFirst || fromKey !== null; isFirst = false) {
+    scope.signal?.throwIfAborted()
+    const page = await scope.reader.differences(cluster, { from: to, to: from }, range, { limit: 200, fromKey })
+    for (const row of page.rows) {
+      const key = (row.after ?? row.before)?.key ?? new Uint8Array(0)
+      const [then = null, now = null] = row.unknown
+        ? []
+        : await Promise.all([row.before, row.after].map((side) => versionOf(scope, cluster, side)))
+      const reason = row.unknown
+        ? 'removed by retention'
+        : isRecorded(key)
+          ? obstacle(cluster, then, now, isOneKey)
+          : 'outside the scope at one of the two times'
+      if (reason !== null) leftOut.push({ key, reason })
+      else writes.push({ key, value: then?.value ?? null, modRevision: now?.revision ?? 0n })
+      bytes += reason === null ? (then?.valueBytes ?? 0) : 0
+      if (bytes > limits.bytes || writes.length + leftOut.length > limits.keys) {
+        throw new ScopeError(
+          'BAD_REQUEST',
+          'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.',
+          { subject: 'prefix' },
+        )
+      }
+    }
+    fromKey = page.nextKey
+  }
+  return { from, to, writes, leftOut }
+}
+
+async function versionOf(scope: Scope, cluster: ClusterRow, side: DifferenceRow['before']): Promise<ValueRow | null> {
+  return side === null || side.op === 'delete'
+    ? null
+    : scope.reader.valueAt(cluster, side.epoch, side.key, side.revision)
+}
+
+function obstacle(cluster: ClusterRow, then: ValueRow | null, now: ValueRow | null, isOneKey: boolean): string | null {
+  const versions = [then, now].filter((version) => version !== null)
+  if (versions.some((row) => isKubernetesObject(row) || (row.value !== null && isKubernetesProtobuf(row.value))))
+    return 'a Kubernetes object, use the YAML format'
+  if (versions.some(({ leaseId }) => leaseId !== 0n)) return 'leased'
+  if (then !== null && (then.value === null || then.fingerprint !== null))
+    return 'redacted, the earlier value is not stored in full'
+  // The deletion could not be undone from the history.
+  if (then === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
+  const found = recognizeVersions(cluster, versions)
+  const isState = found !== null && typeOf(found.rule) !== 'configuration'
+  return isState && !isOneKey ? 'state that the application maintains' : null
+}

@@ -1,0 +1,86 @@
+import { ScopeError } from '../../core/errors'
+import { comment } from '../changes/exportLines'
+import type { RollbackPlan, Write } from './plainRollback'
+
+/** etcd's defaults for `--max-txn-ops` and `--max-request-bytes`. */
+const limits = { operations: 128, bytes: 1.5 * 1024 * 1024 } as const
+/** More than the protobuf framing of one comparison and one operation. */
+const overheadBytes = 64
+
+/** As Go's `%q`, which etcdctl parses. Only printable ASCII is left, so every byte survives any editor and locale. */
+function quoted(bytes: Uint8Array): string {
+  const escaped = Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/[^ -~]|["\\]/g, (char) =>
+      /["\\]/.test(char) ? `\\${char}` : `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    )
+  return `"${escaped}"`
+}
+
+const guardOf = ({ key, modRevision }: Write) => `mod(${quoted(key)}) = "${modRevision}"\n`
+const operationOf = ({ key, value }: Write) =>
+  value === null ? `del -- ${quoted(key)}\n` : `put -- ${quoted(key)} ${quoted(value)}\n`
+
+/** Comparisons, operations on success and operations on failure, each ended by an empty line. */
+const transaction = (guarded: readonly Write[], written: readonly Write[]) =>
+  `${guarded.map(guardOf).join('')}\n${written.map(operationOf).join('')}\n\n`
+
+function batchesOf(writes: readonly Write[]): Write[][] {
+  const batches: Write[][] = []
+  let bytes = 0
+  for (const write of writes) {
+    const own = 2 * write.key.length + (write.value?.length ?? 0) + overheadBytes
+    const last = batches.at(-1)
+    const fits = last !== undefined && last.length < limits.operations && bytes + own <= limits.bytes - 1024
+    if (fits) last.push(write)
+    else batches.push([write])
+    bytes = (fits ? bytes : 0) + own
+  }
+  return batches
+}
+
+function notes({ from, to, writes, leftOut }: RollbackPlan, heading: readonly string[]): string {
+  const deletions = writes.filter(({ value }) => value === null).length
+  return [
+    ...heading,
+    `from epoch ${from.epoch}, revision ${from.revision} back to epoch ${to.epoch}, revision ${to.revision}`,
+    ...leftOut.map(({ key, reason }) => `left out: ${quoted(key)}: ${reason}`),
+    `keys restored ${writes.length - deletions}, deleted ${deletions}, left out ${leftOut.length}`,
+  ]
+    .map(comment)
+    .join('')
+}
+
+/** etcdctl has no comments, but it stops reading after the third empty line, so the notes follow there. */
+export function txnFile(plan: RollbackPlan, heading: readonly string[]): string {
+  const batches = batchesOf(plan.writes)
+  if (batches.length > 1) {
+    const sentence = `The rollback of ${plan.writes.length} keys exceeds etcd's limit of 128 operations or 1.5 MiB in one transaction. Use the format txn-script, which runs ${batches.length} transactions.`
+    throw new ScopeError('BAD_REQUEST', sentence, { subject: 'format' })
+  }
+  const usage = 'apply with: etcdctl txn < FILE   (it prints FAILURE and changes nothing if a key has changed since)'
+  return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])
+}
+
+/** Everything is inside a function, so that a file that was cut off runs nothing. */
+export function txnScript(plan: RollbackPlan, heading: readonly string[]): string {
+  const batches = batchesOf(plan.writes)
+  const run = (failure: string, text: string) => `  txn '${failure}' "$@" <<'TXN'\n${text}TXN\n`
+  const changed = 'A key has changed since the export.'
+  return [
+    '#!/bin/sh\n',
+    notes(plan, [...heading, 'apply with: sh FILE [ETCDCTL FLAGS]']),
+    `txn() {
+  failure=$1
+  shift
+  result=$(etcdctl "$@" txn -w simple) || exit
+  case $result in SUCCESS*) ;; *) echo "$failure" >&2; exit 1 ;; esac
+}
+rollback() {\n`,
+    ...batches.slice(1).map((batch) => run(`${changed} Nothing was written.`, transaction(batch, []))),
+    ...batches.map((batch, at) =>
+      run(`${changed} ${at} of ${batches.length} transactions were applied.`, transaction(batch, batch)),
+    ),
+    `  echo 'Rolled back ${plan.writes.length} keys. Left out ${plan.leftOut.length}, which this file lists.'\n}\nrollback "$@"\n`,
+  ].join('')
+}

@@ -1,0 +1,190 @@
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { stateTable } from '@/lib/alerts/evaluation/states/stateTable'
+import { applicationsAnswer } from '@/lib/contract'
+import { applications } from '@/lib/query/applications/applications'
+import { exportKeys } from '@/lib/query/changes/export'
+import { cluster } from '@/lib/query/service/clusters'
+import { eventsOf, patroniEvents, recordPlain } from '../../support/plainHistory'
+
+/** The expected values are the operations that tests/fixtures/patroni/README.md lists. */
+
+const events = patroniEvents()
+const at = (clock: string) => Date.parse(`2026-12-25T${clock}Z`)
+let recorded: Awaited<ReturnType<typeof recordPlain>>
+
+beforeAll(async () => {
+  recorded = await recordPlain(events)
+})
+afterAll(() => recorded.dispose())
+
+async function found(name: string, from = '11:46:00', to = '11:51:00', { scope } = recorded) {
+  const answer = await applications(scope, { cluster: 'plain', from: String(at(from)), to: String(at(to)) })
+  return applicationsAnswer.parse(answer).items.find((item) => item.name === name)
+}
+
+async function own(...input: Parameters<typeof recordPlain>) {
+  const other = await recordPlain(...input)
+  onTestFinished(() => other.dispose())
+  return other
+}
+
+async function state(name: string, clock: string, { scope, cluster } = recorded) {
+  const nowMs = at(clock)
+  const read = await stateTable[name].read(scope.reader, cluster, { fromMs: nowMs, toMs: nowMs, windowMs: 900_000 })
+  return read({ nowMs }).filter(({ value }) => value > 0)
+}
+
+it('lists leader changes and configuration edits by default, and no WAL position', () => {
+  const shown = recorded.rows.filter(({ significance }) => significance === 'spec' || significance === 'metadata')
+  const summaries = new Map(shown.toReversed().map(({ revision, summary }) => [revision, summary]))
+  expect(
+    Object.fromEntries([56, 60, 63, 69, 91, 92, 144].map((revision) => [revision, summaries.get(revision)])),
+  ).toEqual({
+    56: 'switchover requested from alder to birch',
+    60: 'alder is no longer the leader',
+    63: 'leader alder → birch',
+    69: expect.stringContaining('role replica → master'),
+    91: 'birch is no longer the leader',
+    92: 'leader birch → alder',
+    144: 'worker-a left the election',
+  })
+  expect(summaries.get(149)).toContain('released the lock')
+  expect(
+    shown
+      .filter(({ significance }) => significance === 'spec')
+      .map(({ revision, resource, name }) => [revision, resource, name]),
+  ).toEqual([8, 83, 123, 130].map((revision) => [revision, 'patroni/config', 'orders']))
+  expect(shown.filter(({ key, summary }) => key.endsWith('/status') || summary.includes('xlog'))).toEqual([])
+})
+
+it('tells the switchover from the failover', async () => {
+  const { title, leadership, instances } = await found('orders')
+  expect(title).toBe('Patroni')
+  expect(leadership.changes).toMatchObject([
+    {
+      revision: '92',
+      from: 'birch',
+      to: 'alder',
+      classification: 'failover',
+      detail: 'The lease of birch expired. Timeline 3 started.',
+    },
+    { revision: '63', from: 'alder', to: 'birch', classification: 'switchover' },
+    { revision: '9', from: null, to: 'alder', classification: 'first' },
+  ])
+  expect(leadership.terms.map(({ holder }) => holder)).toEqual([null, 'alder', null, 'birch', null, 'alder'])
+  // birch was killed at 11:48:28, and alder was promoted at 11:48:47.
+  const [failover] = leadership.changes
+  expect(failover.leaderlessMs).toBeLessThan(19_000)
+  expect(failover.unavailableAtMostMs).toBeGreaterThan(19_000)
+  expect(failover.unavailableAtMostMs).toBeLessThan(25_000)
+  expect(instances.counts.map(([, count]) => count)).toEqual([1, 2, 1, 2])
+})
+
+it('knows the previous leader if the range starts while there is none', async () => {
+  const released = Date.parse(events.find(({ revision }) => revision === 91).at)
+  const { leadership } = await found('orders', new Date(released + 1).toISOString().slice(11, -1))
+  expect(leadership.changes).toMatchObject([{ from: 'birch', to: 'alder', classification: 'failover' }])
+})
+
+it('compares desired and actual state at the end of the range', async () => {
+  const checks = async (to: string) =>
+    (await found('orders', '11:46:00', to)).checks.filter(({ state }) => state !== 'met')
+  expect(await checks('11:48:10')).toEqual([])
+  expect(await checks('11:48:25')).toEqual([
+    { title: 'Pending restart', desired: 'none', actual: 'alder, birch', state: 'unmet' },
+  ])
+  expect((await checks('11:49:45')).map(({ actual }) => actual)).toEqual(['alder', 'paused'])
+})
+
+it('finds missing synchronous replicas and lag, and a switchover that is only scheduled explains nothing', async () => {
+  const member = (role, xlog_location) => ({ conn_url: 'postgres://h/db', state: 'running', role, xlog_location })
+  const { scope } = await own(
+    eventsOf([
+      ['/db/x/0/config', { loop_wait: 10, synchronous_mode: true, synchronous_node_count: 2 }],
+      ['/db/x/0/members/a', member('primary', 1), 1],
+      ['/db/x/0/leader', 'a', 1],
+      ['/db/x/0/failover', { leader: 'a', scheduled_at: '2030-01-01T00:00:00+00:00' }],
+      ['/db/x/0/leader', null],
+      ['/db/x/0/leader', 'b', 2],
+      ['/db/x/0/members/b', member('primary', 3 * 2 ** 20), 2],
+      ['/db/x/0/members/a', member('replica', 2 ** 20), 1],
+      ['/db/x/0/sync', { leader: 'b', sync_standby: 'a' }],
+    ]),
+  )
+  const [item] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
+  expect([item.name, item.leadership.changes[0].classification]).toEqual(['x/0', 'failover'])
+  expect(item.checks.filter(({ state }) => state === 'unmet').map(({ desired, actual }) => [desired, actual])).toEqual([
+    ['2', '1: a'],
+    ['at most 1.0 MiB', '2.0 MiB on a'],
+  ])
+})
+
+it('shows the holder and the waiters of an election and a lock', async () => {
+  expect((await found('election/scheduler', '11:46:00', '11:50:05')).leadership).toMatchObject({
+    holder: 'worker-a',
+    waiters: ['worker-b'],
+  })
+  expect((await found('election/scheduler')).leadership.changes[0]).toMatchObject({
+    revision: '144',
+    from: 'worker-a',
+    to: 'worker-b',
+  })
+  const { leadership } = await found('locks/nightly')
+  expect(leadership).toMatchObject({ kind: 'lock', holder: 'lease 7200a2ad0515bbb5', waiters: [] })
+  expect(leadership.changes[0].revision).toBe('149')
+})
+
+it('feeds the alert states', async () => {
+  const values = async (name, clock = '11:50:20') =>
+    (await state(name, clock)).map(({ labels, value }) => [labels.application, value])
+  expect(await values('application-leader-changes')).toEqual([
+    ['election/scheduler', 1],
+    ['orders', 2],
+  ])
+  expect(await values('unplanned-application-leader-changes')).toEqual([
+    ['election/scheduler', 1],
+    ['orders', 1],
+  ])
+  expect(await values('application-failovers')).toEqual([['orders', 1]])
+  expect(await values('application-failovers', '11:48:40')).toEqual([])
+  expect(await values('application-no-primary-seconds')).toEqual([])
+  const [{ value, details }] = await state('application-unconverged-seconds', '11:50:20')
+  expect(details.message).toBe('Pending restart: alder (desired: none)')
+  expect(value).toBeCloseTo((at('11:50:20') - Date.parse(events.find(({ revision }) => revision === 86).at)) / 1000)
+})
+
+it('takes backfilled times from the history of Patroni, and alerts on nothing that is old', async () => {
+  const later = await own(events, { backfilledAtMs: at('15:00:00') })
+  const { leadership } = await found('orders', '11:00:00', '15:00:01', later)
+  expect(leadership.changes.slice(0, 2)).toMatchObject([
+    { at: '2026-12-25T11:48:47.177Z', estimated: false, classification: 'failover', leaderlessMs: null },
+    { at: '2026-12-25T11:47:49.169Z', estimated: false, classification: 'switchover' },
+  ])
+  expect(await state('application-leader-changes', '15:00:00', later)).toEqual([])
+})
+
+it('rolls back the configuration and leaves the state of the cluster alone', async () => {
+  const { pieces } = await exportKeys(recorded.scope, {
+    cluster: 'plain',
+    prefix: '/service/orders/',
+    at: '82',
+    format: 'txn',
+  })
+  const { value: text } = await pieces.next()
+  expect(text.match(/^(mod|put|del)\S*( -- \S+| = \S+)/gm)).toEqual([
+    'mod("/service/orders/config") = "130"',
+    'put -- "/service/orders/config"',
+  ])
+  expect(text).toContain('# left out: "/service/orders/leader": leased')
+  expect(text).toContain('# left out: "/service/orders/history": state that the application maintains')
+})
+
+it('knows that there is no Kubernetes, and still filters by the first path segment', async () => {
+  expect((await cluster(recorded.scope, { cluster: 'plain' })).contents).toEqual({
+    kubernetes: false,
+    applications: true,
+  })
+  const page = { order: 'asc', limit: 1000, after: null }
+  const rows = await recorded.scope.reader.changes(recorded.cluster, { resources: ['/service'] }, page)
+  expect(rows).toHaveLength(events.filter(({ key }) => key.startsWith('/service/')).length)
+})
