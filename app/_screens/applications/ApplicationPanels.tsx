@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
@@ -23,7 +24,7 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
   const all = query.data?.items.filter(hasState) ?? []
   const isUnmet = ({ checks }: Application) => Number(checks.some(({ state }) => state === 'unmet'))
   const items = all.toSorted((a, b) => isUnmet(b) - isUnmet(a) || b.checks.length - a.checks.length).slice(0, SHOWN)
-  const { tone, value, detail } = convergence(all)
+  const { tone, value, detail } = convergence(all, useCluster(cluster).data?.state === 'live')
   return (
     <>
       {isAlone && (

@@ -68,7 +68,18 @@ export function leadersSentence(items: readonly Application[]): string {
 
 export const hasState = ({ checks, instances }: Application) => checks.length > 0 || instances !== null
 
-export function convergence(items: readonly Application[]): { tone: StatusTone; value: string; detail: string } {
+interface Convergence {
+  readonly tone: StatusTone
+  readonly value: string
+  readonly detail: string
+}
+
+export const convergence = (items: readonly Application[], isLive: boolean): Convergence =>
+  isLive
+    ? recordedConvergence(items)
+    : { ...recordedConvergence(items), tone: 'unknown', detail: 'Last recorded state' }
+
+function recordedConvergence(items: readonly Application[]): Convergence {
   const checked = items.filter(({ checks }) => checks.length > 0)
   const having = (state: string) => checked.filter(({ checks }) => checks.some((check) => check.state === state))
   const [unmet, unknown, paused] = [having('unmet'), having('unknown'), having('paused')]

@@ -20,7 +20,7 @@ import { changeColumns } from './changeColumns'
 import { isNamed, parseChangeId } from './changeId'
 import { EmptyLog } from './EmptyLog'
 import { hidesNoise } from './historyFilters'
-import { type Census, totalWords } from './prepareCensus'
+import { type Census, inPlainWords, totalWords } from './prepareCensus'
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
 import type { CensusAnswer } from './useCensus'
@@ -137,6 +137,11 @@ function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps)
     const uncounted: ChartGap = { fromMs: span.fromMs, toMs: census.fromMs, reason }
     return [uncounted, ...gaps.filter((gap) => gap.toMs > census.fromMs)]
   }, [census, gaps, span.fromMs])
+  const hasKubernetes = useHasKubernetes(cluster)
+  const series = useMemo(
+    () => (census === null ? noSeries : hasKubernetes ? census.series : inPlainWords(census.series)),
+    [census, hasKubernetes],
+  )
   return (
     <div className="history-chart">
       <ChartScope cluster={cluster} marks={marks} gaps={shown}>
@@ -144,7 +149,7 @@ function CensusChart({ cluster, census, stepMs, membersHref }: CensusChartProps)
           kind="bars"
           unit="count"
           label="Changes over time by significance"
-          series={census?.series ?? noSeries}
+          series={series}
           stepMs={stepMs}
           heightPx={CHART_PX}
           markTags

@@ -120,3 +120,7 @@ const sortWords: Readonly<Record<Sort, string>> = {
 export function countWords(sort: Sort, count: number): string {
   return `${formatCount(count)} ${sort === 'delete' && count === 1 ? 'delete' : sortWords[sort]}`
 }
+
+/** Names the series as the rows of plain keys do. */
+export const inPlainWords = (series: readonly ChartSeries[]): ChartSeries[] =>
+  series.map((one) => ({ ...one, name: one.name.replace('spec', 'config').replace('metadata', 'event') }))

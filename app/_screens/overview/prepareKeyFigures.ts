@@ -71,8 +71,7 @@ function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
 function converged({ state }: Cluster, applications: readonly Application[] | undefined): Figure {
   if (applications === undefined) return loading
   if (applications.length === 0) return { tone: 'unknown', value: 'None', detail: 'No application was recognized' }
-  const figure = convergence(applications)
-  return state === 'live' ? figure : { ...figure, tone: 'unknown', detail: 'Last recorded state' }
+  return convergence(applications, state === 'live')
 }
 
 function database(cluster: Cluster, nowMs: number): Figure {

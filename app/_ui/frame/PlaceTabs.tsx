@@ -1,9 +1,10 @@
 'use client'
 
-import { useAlertRules, useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
+import { useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
 import { useRefusal, useSession } from '@/app/_client/session'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
+import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { refusalOf, routes, screenHref } from '@/lib/contract/plain'
 import { Tabs } from '../Tabs'
@@ -24,7 +25,7 @@ function AlertTabs(props: PlaceTabsProps) {
   const silences = useSilences({ enabled: useRefusal('silences') === null })
   const counts = {
     alerts: useFiringAlerts(props.cluster).data?.items.length,
-    'alerts/rules': useAlertRules(props.cluster).data?.length,
+    'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
     'alerts/channels': useChannels({ enabled: useRefusal('channels') === null }).data?.length,
   }

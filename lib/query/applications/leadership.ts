@@ -34,8 +34,18 @@ export async function readLeadership(
     }),
   )
   const [holder = null, ...waiters] = standings.at(-1)?.queue ?? []
+  // Before its first holder, the application did not lack a leader. It did not exist.
+  const existing =
+    start.vacancy === null
+      ? standings.slice(
+          Math.max(
+            0,
+            standings.findIndex(({ queue }) => queue.length > 0),
+          ),
+        )
+      : standings
   const kind = group.rule.role === 'lock' ? 'lock' : 'leader'
-  return { leadership: { kind, holder, waiters, terms: termsOf(standings, span.toMs), changes }, truncated }
+  return { leadership: { kind, holder, waiters, terms: termsOf(existing, span.toMs), changes }, truncated }
 }
 
 export function changeOf(epoch: number, takeover: Takeover, explained?: Explanation): HolderChange {

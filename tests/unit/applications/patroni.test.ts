@@ -71,7 +71,7 @@ it('tells the switchover from the failover', async () => {
     { revision: '63', from: 'alder', to: 'birch', classification: 'switchover' },
     { revision: '9', from: null, to: 'alder', classification: 'first' },
   ])
-  expect(leadership.terms.map(({ holder }) => holder)).toEqual([null, 'alder', null, 'birch', null, 'alder'])
+  expect(leadership.terms.map(({ holder }) => holder)).toEqual(['alder', null, 'birch', null, 'alder'])
   // birch was killed at 11:48:28, and alder was promoted at 11:48:47.
   const [failover] = leadership.changes
   expect(failover.leaderlessMs).toBeLessThan(19_000)

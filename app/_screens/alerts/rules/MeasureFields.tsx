@@ -115,9 +115,9 @@ function MetricFields({
   )
 }
 
-/** The checkbox chooses between the two leader states, so the list offers only one of them. */
+/** Two more controls choose among the leader churn states, so the list offers only one of them. */
 const stateOptions = alertStates
-  .filter((state) => !Object.values(churnStates).some(({ unplanned }) => state === unplanned))
+  .filter((state) => state === 'leader-changes' || churnOf({ kind: 'state', state }) === undefined)
   .map((value) => ({ value, label: stateWords[value] }))
 
 function StateFields({ measure, change }: { measure: Of<'state'>; change: FieldProps['change'] }) {
@@ -127,7 +127,7 @@ function StateFields({ measure, change }: { measure: Of<'state'>; change: FieldP
     <>
       <Select
         label="State"
-        value={churn?.all ?? measure.state}
+        value={churn === undefined ? measure.state : 'leader-changes'}
         options={stateOptions}
         onChange={(state) => change(stateCondition(state))}
       />

@@ -3,9 +3,7 @@
 import { useMemo } from 'react'
 import { endpointHref } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
-import { useAlertRules } from '@/app/_client/queries'
 import { useRefusal } from '@/app/_client/session'
-import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -17,27 +15,17 @@ import type { AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { ImportRules } from './ImportRules'
 import { ruleColumns } from './ruleColumns'
-import { needsKubernetes } from './templates'
+import { useClusterRules } from './useClusterRules'
 import '../alerts.css'
 
-const none: readonly AlertRule[] = []
-
 export function RulesScreen({ cluster }: { cluster: string }) {
-  const query = useAlertRules(cluster)
+  const { query, rules } = useClusterRules(cluster)
   const [text, setText] = useUrlParam('q')
   const mayAdd = useRefusal('createAlertRule') === null
   const mayImport = useRefusal('importAlertRules') === null
-  const rules = query.data ?? none
-  const hasKubernetes = useHasKubernetes(cluster)
   const shown = useMemo(
-    () =>
-      rules
-        .filter(
-          (rule) =>
-            holds(rule, text ?? '') && (hasKubernetes || rule.group === 'Custom' || !needsKubernetes(rule.measure)),
-        )
-        .sort((a, b) => a.group.localeCompare(b.group)),
-    [rules, text, hasKubernetes],
+    () => (rules ?? []).filter((rule) => holds(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
+    [rules, text],
   )
   const columns = useMemo(() => ruleColumns(cluster), [cluster])
   const blocked = queryState(query, {
@@ -47,7 +35,7 @@ export function RulesScreen({ cluster }: { cluster: string }) {
   })
   return (
     <div className="stack">
-      <Verdict {...verdictOf(query.data)} />
+      <Verdict {...verdictOf(rules)} />
       <Panel
         title="Rules"
         note={`${plural(shown.length, 'rule')} for ${cluster}`}
