@@ -1,8 +1,10 @@
-import http, { type IncomingMessage } from 'node:http'
-import https, { type RequestOptions } from 'node:https'
+import type { IncomingMessage } from 'node:http'
+import type { RequestOptions } from 'node:https'
 import type { KubernetesSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { proxyFor } from '../core/outbound/proxyFor'
+import { sendRequest } from '../core/outbound/sendRequest'
 import { statusFailure, transportFailure } from './callFailure'
 import { type PluginCredential, runPlugin } from './execPlugin'
 import { type Login, loadLogin } from './kubeconfig'
@@ -37,6 +39,8 @@ export class RetryLater extends ScopeError {
 interface Credentials {
   readonly server: string
   readonly options: RequestOptions
+  /** False for the pod's own API server, and if the kubeconfig has a `proxy-url`, which `options.agent` applies. */
+  readonly usesProxyVariables: boolean
   /** Epoch ms; infinite: until they are refused. */
   readonly goodUntilMs: number
 }
@@ -77,7 +81,8 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       options.headers = { ...options.headers, ...headers, ...(given?.token ? bearer(given.token) : {}) }
       if (given?.cert && given.key) Object.assign(options, { cert: given.cert, key: given.key })
       server = config.getCurrentCluster()?.server ?? ''
-      known = { server, options, goodUntilMs: goodUntil(given) }
+      const usesProxyVariables = settings.kubeconfig !== null && !config.getCurrentCluster()?.proxyUrl
+      known = { server, options, usesProxyVariables, goodUntilMs: goodUntil(given) }
       return known
     } catch (error) {
       login = null
@@ -133,7 +138,9 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       if (!answered.signal.aborted) late.abort(new Error(`no response within ${limits.answerMs / 1000} s`))
     })
     try {
-      return await request(url, used.options, own, accept)
+      const headers = { ...used.options.headers, accept, 'user-agent': 'etcdscope' }
+      const proxy = used.usesProxyVariables ? proxyFor(url) : null
+      return await sendRequest(url, { ...used.options, method: 'GET', headers, signal: own, proxy })
     } catch (error) {
       throw transportFailure(used.server, late.signal.aborted ? late.signal.reason : error)
     } finally {
@@ -163,17 +170,6 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
 const renewBeforeMs = 10_000
 
 const bearer = (token: string) => ({ Authorization: `Bearer ${token}` })
-
-function request(url: URL, options: RequestOptions, signal: AbortSignal, accept: string): Promise<IncomingMessage> {
-  const headers = { ...options.headers, accept, 'user-agent': 'etcdscope' }
-  return new Promise((resolve, reject) => {
-    const module = url.protocol === 'http:' ? http : https
-    const sent = module.request(url, { ...options, method: 'GET', headers, signal }, resolve)
-    sent.once('socket', (socket) => socket.setKeepAlive(true, 30_000))
-    sent.once('error', reject)
-    sent.end()
-  })
-}
 
 async function wholeText(response: IncomingMessage, limitBytes: number): Promise<string> {
   const chunks: Buffer[] = []

@@ -14,6 +14,9 @@ process.on('SIGTERM', () => abort.abort())
 process.on('disconnect', () => abort.abort())
 process.stdout.on('error', () => {})
 
+// grpc-js would send the demo's connections to its own members through https_proxy or http_proxy.
+process.env.no_grpc_proxy = '127.0.0.1'
+
 openLog('demo', logFormat(process.env))
 const report = (message: object) => {
   if (process.connected) process.send?.(message, () => {})

@@ -12,6 +12,8 @@ export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   for (const name of Object.keys(env)) {
     if (/^(ETCDCTL_|ETCD_(?!BIN$)|ETCDSCOPE_(?!TEST_)|OTEL_|PG[A-Z]+$|(DATABASE_URL|KUBECONFIG)$)/.test(name))
       delete env[name]
+    // Tests give made-up host names to servers on loopback, which a proxy cannot reach.
+    if (/^(https?|no)_proxy$/i.test(name)) delete env[name]
   }
   // On macOS the temporary folder is behind a symbolic link, so paths in messages would differ from the expected ones.
   env.TMPDIR = realpathSync(tmpdir())

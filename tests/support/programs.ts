@@ -58,6 +58,8 @@ const finders = {
   patronictl: () => findAll('patronictl')[0],
   helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
+  nginx: () => findAll('nginx')[0],
+  tinyproxy: () => findAll('tinyproxy')[0],
   pgbouncer: () => findAll('pgbouncer')[0],
 }
 

@@ -32,6 +32,8 @@ const requirements = (): Requirement[] => [
   ['kubectl', 'kubectl 1.27 or later', isInstalled('kubectl'), conda('kubectl', 'kubernetes-client')],
   ['pgbouncer', 'PgBouncer', isInstalled('pgbouncer'), install('pgbouncer')],
   ['patroni', 'Patroni', isInstalled('patroni', 'patronictl'), 'sudo apt-get install patroni python3-etcd'],
+  ['nginx', 'nginx', isInstalled('nginx'), install('nginx-light', 'nginx')],
+  ['tinyproxy', 'Tinyproxy', isInstalled('tinyproxy'), install('tinyproxy-bin', 'tinyproxy')],
   ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
   [

@@ -45,11 +45,12 @@ for (const [network, bits] of refusedV6) refused.addSubnet(network, bits, 'ipv6'
 const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
-export type AddressCheck = (host: string, address: string) => boolean
+/** A null address is unknown, and is allowed only if every address of the host is. */
+export type AddressCheck = (host: string, address: string | null) => boolean
 
 /** Whether a connection to `host` may go to `address`, one of those that it resolved to. */
 export function compilePolicy(policy: TargetPolicy): AddressCheck {
-  if (policy.allowPrivate) return (_host, address) => isIP(address) !== 0
+  if (policy.allowPrivate) return (_host, address) => address === null || isIP(address) !== 0
   const allowed = new BlockList()
   const hosts: string[] = []
   for (const entry of policy.allow) {
@@ -58,8 +59,9 @@ export function compilePolicy(policy: TargetPolicy): AddressCheck {
     else allowed.addSubnet(network.address, network.bits, network.family)
   }
   return (host, given) => {
-    if (isIP(given) === 0) return false
+    if (given !== null && isIP(given) === 0) return false
     if (hosts.some((pattern) => isHost(pattern, host.toLowerCase().replace(/\.$/, '')))) return true
+    if (given === null) return false
     const address = withoutMapping(given)
     const family = isIP(address) === 4 ? 'ipv4' : 'ipv6'
     if (allowed.check(address, family)) return true

@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChannelTarget } from '../../contract'
-import { compilePolicy, type TargetPolicy } from './addressRules'
-import { checkedAddresses, type Resolve, TargetRefusal } from './checkedTarget'
+import { proxyFor } from '../../core/outbound/proxyFor'
+import { type AddressCheck, compilePolicy, type TargetPolicy } from './addressRules'
+import { checkedAddresses, checkProxiedTarget, type Resolve, TargetRefusal } from './checkedTarget'
 
 /** A page waits for this check. A slow or failed lookup is reported by the first delivery instead. */
 const lookupTimeoutMs = 1_000
@@ -12,11 +13,19 @@ export async function blockedTarget(
   policy: TargetPolicy,
   resolve: Resolve,
 ): Promise<string | null> {
-  const host = target.kind === 'email' ? target.host : target.url && new URL(target.url).hostname
-  if (policy.allowPrivate || !host) return null
-  const checked = checkedAddresses(host, compilePolicy(policy), resolve).then(
+  if (policy.allowPrivate) return null
+  const checked = checkTarget(target, compilePolicy(policy), resolve).then(
     () => null,
     (error: unknown) => (error instanceof TargetRefusal ? error.message : null),
   )
   return Promise.race([checked, delay(lookupTimeoutMs, null, { ref: false })])
+}
+
+async function checkTarget(target: ChannelTarget, check: AddressCheck, resolve: Resolve): Promise<unknown> {
+  if (target.kind === 'email') return checkedAddresses(target.host, check, resolve)
+  if (!target.url) return
+  const url = new URL(target.url)
+  return proxyFor(url) === null
+    ? checkedAddresses(url.hostname, check, resolve)
+    : checkProxiedTarget(url, check, resolve)
 }

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIP, type LookupFunction } from 'node:net'
-import type { AddressCheck } from './addressRules'
+import { bareHost } from '../../core/outbound/proxyFor'
+import { type AddressCheck, compilePolicy } from './addressRules'
 
 export interface ResolvedAddress {
   readonly address: string
@@ -22,7 +23,7 @@ export async function checkedAddresses(
   check: AddressCheck,
   resolve: Resolve,
 ): Promise<readonly ResolvedAddress[]> {
-  const bare = host.startsWith('[') ? host.slice(1, -1) : host
+  const bare = bareHost(host)
   const version = isIP(bare)
   const addresses = version === 0 ? await resolve(bare) : [{ address: bare, family: version }]
   const bad = addresses.find(({ address }) => !check(bare, address))
@@ -34,6 +35,43 @@ export async function checkedAddresses(
   }
   if (addresses.length === 0) throw new TargetRefusal(`${bare} does not resolve to an IP address.`)
   return addresses
+}
+
+/** Public services, which need no lookup. Networks with a proxy often cannot resolve external names. */
+const isHostedService = compilePolicy({
+  allowPrivate: false,
+  allow: [
+    'hooks.slack.com',
+    'discord.com',
+    'discordapp.com',
+    'api.telegram.org',
+    'ntfy.sh',
+    'events.pagerduty.com',
+    'events.eu.pagerduty.com',
+    'api.opsgenie.com',
+    'api.eu.opsgenie.com',
+    '*.webhook.office.com',
+    '*.logic.azure.com',
+    '*.api.powerplatform.com',
+  ],
+})
+
+/**
+ * Applies the address rules to a target behind a proxy. The proxy resolves the name again, so the connection cannot be
+ * pinned. With HTTPS, the certificate check detects a name that leads elsewhere by then. Throws TargetRefusal.
+ */
+export async function checkProxiedTarget(target: URL, check: AddressCheck, resolve: Resolve): Promise<void> {
+  const host = bareHost(target.hostname)
+  const isTls = target.protocol === 'https:'
+  if (check(host, null) || (isTls && isHostedService(host, null))) return
+  const refusal = (reason: string) =>
+    new TargetRefusal(
+      `${host} ${reason}, so the proxy might connect to a private address. Add the name to alerts.allowTargets.`,
+    )
+  await checkedAddresses(host, check, resolve).catch((error: unknown) => {
+    throw error instanceof TargetRefusal ? error : refusal('cannot be resolved on this machine')
+  })
+  if (!isTls && isIP(host) === 0) throw refusal('does not use HTTPS')
 }
 
 /** A resolver for one connection that knows the checked addresses only. */

@@ -1,9 +1,10 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { rootCertificates } from 'node:tls'
 import { z } from 'zod'
+import { proxyFor } from '../../core/outbound/proxyFor'
+import { sendRequest } from '../../core/outbound/sendRequest'
 import type { AddressCheck } from './addressRules'
-import { checkedAddresses, pinned, type Resolve, TargetRefusal } from './checkedTarget'
+import { checkedAddresses, checkProxiedTarget, pinned, type Resolve, TargetRefusal } from './checkedTarget'
 import { connectionFault, longestRestMs, notSent, type SendOutcome, sent } from './sendOutcome'
 
 /** What every sender needs of the world. */
@@ -32,41 +33,44 @@ const quotedCharacters = 200
 const refusedStatuses = new Set([400, 413, 414, 422])
 
 /**
- * One POST to a checked and pinned address: no redirect is followed, no proxy is used, time and answer are bounded.
- * Never throws; what is told names the host only, for the rest of a URL may be a secret.
+ * Sends one POST to a target that the address rules allow. Redirects are not followed, and the time and the response
+ * size are limited. Never throws. The outcome names only the host, because the rest of a URL may be a secret.
  */
 export async function postJson({ url, headers, body }: PostRequest, network: Network): Promise<SendOutcome> {
   const target = new URL(url)
   const timeout = AbortSignal.timeout(network.timeoutMs)
+  let receiver = target.hostname
   try {
     const timedOut = new Promise<never>((_resolve, reject) => {
       timeout.addEventListener('abort', () => reject(timeout.reason), { once: true })
     })
     timedOut.catch(() => {})
-    const addresses = await Promise.race([checkedAddresses(target.hostname, network.check, network.resolve), timedOut])
-    const send = target.protocol === 'https:' ? httpsRequest : httpRequest
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = send(target, {
-        method: 'POST',
-        agent: false,
-        lookup: pinned(addresses),
-        ...trusting(network.ca),
-        signal: timeout,
-        headers: {
-          'content-type': 'application/json',
-          'content-length': String(Buffer.byteLength(body)),
-          'user-agent': 'etcdscope',
-          ...headers,
-        },
-      })
-      request.once('response', resolve)
-      request.once('error', reject)
-      request.end(body)
+    const proxy = proxyFor(target)
+    // The response to a plain HTTP request may be the proxy's own.
+    if (proxy !== null) receiver += ` (through the proxy ${proxy.origin})`
+    const checked =
+      proxy === null
+        ? checkedAddresses(target.hostname, network.check, network.resolve).then(pinned)
+        : checkProxiedTarget(target, network.check, network.resolve).then(() => undefined)
+    const response = await sendRequest(target, {
+      method: 'POST',
+      agent: false,
+      lookup: await Promise.race([checked, timedOut]),
+      proxy,
+      ...trusting(network.ca),
+      signal: timeout,
+      headers: {
+        'content-type': 'application/json',
+        'content-length': String(Buffer.byteLength(body)),
+        'user-agent': 'etcdscope',
+        ...headers,
+      },
+      body,
     })
-    return outcomeOf(answer, await textOf(answer), target.hostname, network.nowMs())
+    return outcomeOf(response, await textOf(response), receiver, network.nowMs())
   } catch (error) {
     if (error instanceof TargetRefusal) return notSent(error.message)
-    if (timeout.aborted) return notSent(`${target.hostname} did not respond within ${network.timeoutMs / 1_000} s.`)
+    if (timeout.aborted) return notSent(`${receiver} did not respond within ${network.timeoutMs / 1_000} s.`)
     return notSent(`${target.hostname} cannot be reached: ${connectionFault(error)}.`)
   }
 }

@@ -1,3 +1,5 @@
+import { ProxyFailure } from '../../core/outbound/proxyFor'
+
 /** What became of one try. `detail` is one sentence for people; it holds no secret and no address of a secret URL. */
 export type SendOutcome =
   | { readonly ok: true; readonly status: number | null; readonly detail: string }
@@ -46,6 +48,7 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** Why a connection failed, as the end of a sentence. Messages of the platform may quote what was sent. */
 export function connectionFault(error: unknown): string {
+  if (error instanceof ProxyFailure) return error.message
   const inner = error instanceof AggregateError ? error.errors[0] : error
   const code = inner instanceof Error && 'code' in inner ? String(inner.code) : ''
   return reasons[code] ?? (code === '' ? 'the connection failed' : `the connection failed (${code})`)

@@ -1,0 +1,63 @@
+import http, { type IncomingMessage } from 'node:http'
+import https, { type RequestOptions } from 'node:https'
+import { checkServerIdentity, type PeerCertificate } from 'node:tls'
+import { HttpProxyAgent } from 'http-proxy-agent'
+import { HttpsProxyAgent } from 'https-proxy-agent'
+import { bareHost, type OutboundProxy, ProxyFailure } from './proxyFor'
+
+export interface OutboundRequest extends RequestOptions {
+  readonly body?: string | undefined
+  /** Null means a direct connection. A proxy replaces `agent`. */
+  readonly proxy: OutboundProxy | null
+}
+
+/** Detects a dead peer during a long response, such as a watch. */
+const keepAliveAfterMs = 30_000
+
+/**
+ * Sends one HTTP request and resolves with the response, whose body the caller must read or destroy. Redirects are not
+ * followed. Rejects with ProxyFailure if the proxy is unreachable or rejects the request.
+ */
+export function sendRequest(url: URL, { body, proxy, ...options }: OutboundRequest): Promise<IncomingMessage> {
+  const isTls = url.protocol === 'https:'
+  return new Promise((resolve, reject) => {
+    const request = (isTls ? https : http).request(url, { ...options, ...(proxy && viaProxy(url, proxy, options)) })
+    let hasTunnel = false
+    request.once('proxyConnect', ({ statusCode }: { statusCode: number }) => {
+      hasTunnel = statusCode === 200
+    })
+    request.once('socket', (socket) => socket.setKeepAlive(true, keepAliveAfterMs))
+    request.once('response', (response) => {
+      // The agent passes the response to a rejected CONNECT on as if it came from the target.
+      const isFromProxy = isTls ? !hasTunnel : response.statusCode === 407
+      if (proxy === null || !isFromProxy) return resolve(response)
+      response.destroy()
+      reject(rejection(proxy, response.statusCode))
+    })
+    request.on('error', (error: NodeJS.ErrnoException) => {
+      if (proxy === null || hasTunnel || options.signal?.aborted) return reject(error)
+      reject(new ProxyFailure(`the connection to the proxy ${proxy.origin} failed (${error.code ?? 'no response'})`))
+    })
+    request.end(body)
+  })
+}
+
+function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername }: RequestOptions) {
+  // The signal also closes the connection to a proxy that never responds.
+  const options = {
+    ...(signal && { signal }),
+    headers: proxy.authorization === null ? {} : { 'Proxy-Authorization': proxy.authorization },
+  }
+  if (url.protocol !== 'https:') return { agent: new HttpProxyAgent(proxy.origin, options) }
+  return {
+    agent: new HttpsProxyAgent(proxy.origin, options),
+    // If the target is an IP address, the agent would check the certificate against the name of the proxy.
+    checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
+      checkServerIdentity(servername || bareHost(url.hostname), certificate),
+  }
+}
+
+function rejection({ origin }: OutboundProxy, status: number | undefined): ProxyFailure {
+  const hint = status === 407 || status === 401 ? '; check the credentials in the proxy URL' : ''
+  return new ProxyFailure(`the proxy ${origin} returned HTTP ${status}${hint}`)
+}
