@@ -2,7 +2,8 @@ import type { AccessSettings, ProxyIdentitySettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { AccessStore, OperatorWriter } from '../store'
 import { type Caller, everybody, nobody } from './caller'
-import { grantOfGroups, groupsOf } from './grantOfGroups'
+import { identityOfHeaders } from './identity'
+import { matchGrant } from './matchGrant'
 import { createPasswords, type Passwords } from './passwords'
 import { createProvider, type Provider } from './provider'
 import { hashOfSecret, tokenPrefix } from './secret'
@@ -59,13 +60,16 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
     return { name, via: 'session', userId, hasPassword: password !== null, role, clusters, namespaces }
   }
 
-  function proxyCaller({ userHeader, groupsHeader }: ProxyIdentitySettings, request: Headers): Caller | null {
-    const name = request.get(userHeader)?.trim() ?? ''
+  function proxyCaller(headers: ProxyIdentitySettings, request: Headers): Caller | null {
+    const name = request.get(headers.userHeader)?.trim() ?? ''
     if (name === '') return null
-    const groups = groupsHeader === null ? [] : groupsOf(request.get(groupsHeader) ?? '')
-    const grant = grantOfGroups(settings.groups, groups)
-    const refusal = `${name} is not in any group that has access to etcdscope. Ask an admin for access.`
-    return grant === null ? refused(refusal) : { name, via: 'proxy', ...grant }
+    const match = matchGrant(settings.groups, identityOfHeaders(request, headers))
+    if (match.grant !== null) return { name, via: 'proxy', ...match.grant }
+    const reason =
+      match.lacks === null
+        ? `${name} is not in any group that has access to etcdscope.`
+        : `The proxy did not send the ${match.lacks === 'groups' ? 'groups' : 'email address'} of ${name}.`
+    return refused(`${reason} Ask an admin for access.`)
   }
 
   return {

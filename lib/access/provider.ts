@@ -4,19 +4,24 @@ import * as oidc from 'openid-client'
 import { z } from 'zod'
 import type { GroupGrant, OidcSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError, sentenceOf } from '../core/errors'
+import { ScopeError } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
-import { claimOf, grantOfGroups, groupsOf } from './grantOfGroups'
+import { clientAuthentication } from './clientAuthentication'
+import { type Claims, identityOfClaims } from './identity'
+import { matchGrant } from './matchGrant'
+import { providerFetch } from './providerFetch'
+import { basePathOf, baseUrlOf, isHttps } from './requestBase'
 import type { Sessions } from './sessions'
+import { denialReason, oauthError, providerReason } from './signInFailure'
 
 /**
- * Signing in at a provider of identities: OpenID Connect's code flow with PKCE. What one try needs stands in a cookie of
- * the browser that began it, so that nobody can end it in another one, and a restart in between does no harm.
+ * Single sign-on with the authorization code flow of OpenID Connect and PKCE. The state of an attempt is kept in a
+ * cookie, so only the same browser can complete it, and it survives a restart.
  */
 export interface Provider {
-  /** Sends the browser to the provider; `to` is the page of ours to come back to. */
+  /** Redirects the browser to the provider. `to` is the page to return to, without the base path. */
   begin(to: string, request: Headers): Promise<Headers>
-  /** `search`: what the provider added to our address. Rejects with a sentence for the person. */
+  /** `search` is the query of the callback URL. */
   finish(search: URLSearchParams, request: Headers): Promise<Headers>
 }
 
@@ -25,6 +30,8 @@ const cookieName = 'etcdscope-oidc'
 const tryMaxAgeS = 600
 /** Groups are read when somebody signs in: who left one is out after a day. */
 const sessionMaxMs = 86_400_000
+
+const maxLogCharacters = 1_500
 
 const begun = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), to: z.string() })
 
@@ -37,53 +44,60 @@ export function createProvider(parts: {
   clock: Pick<Clock, 'nowMs'>
   log: (line: string) => void
 }): Provider {
-  const { settings, store, sessions, clock, log } = parts
+  const { settings, store, sessions, clock } = parts
   const operator = parts.operator.as('the provider of identities')
+  const usesGroups = parts.groups.some(({ group }) => group !== undefined && group !== '*')
+  const usesEmail = parts.groups.some(({ group }) => group === undefined)
   let found: Promise<oidc.Configuration> | null = null
 
-  /** Asked for once; a provider that was away is asked again by the next one who wants to sign in. */
+  /** The result is cached. After a failure, the next sign-in tries again. */
   function configuration(): Promise<oidc.Configuration> {
-    const isPlain = settings.issuer.startsWith('http:')
-    found ??= oidc.discovery(
-      new URL(settings.issuer),
-      settings.clientId,
-      {},
-      settings.clientSecret === null ? oidc.None() : oidc.ClientSecretBasic(settings.clientSecret),
-      isPlain ? { execute: [oidc.allowInsecureRequests] } : {},
-    )
-    found.catch(() => {
-      found = null
-    })
+    found ??= oidc
+      .discovery(new URL(settings.issuer), settings.clientId, {}, clientAuthentication(settings), {
+        [oidc.customFetch]: providerFetch,
+        execute: settings.issuer.startsWith('http:') ? [oidc.allowInsecureRequests] : [],
+      })
+      .catch((error) => {
+        found = null
+        return fail(`OIDC discovery at ${settings.issuer}`, error)
+      })
     return found
   }
 
-  /** What went wrong between us and the provider is for the log: it may quote what was sent. */
-  function failed(doing: string, error: unknown): ScopeError {
-    log(`sign-in: ${doing} failed: ${sentenceOf(error)}`)
-    return new ScopeError(
-      'UNREACHABLE',
-      `Sign-in with ${settings.name} failed. Try again, or ask an admin to check the etcdscope log.`,
-      {
-        cause: error,
-      },
-    )
+  /** The message quotes the provider, which may repeat the secret or send line breaks. */
+  function log(message: string): void {
+    const { clientSecret: secret } = settings
+    const masked =
+      secret === null ? message : message.replaceAll(secret, '…').replaceAll(encodeURIComponent(secret), '…')
+    parts.log(`sign-in: ${masked.replace(/[\p{Cc}\s]+/gu, ' ').slice(0, maxLogCharacters)}`)
   }
 
-  async function userOf(claims: Readonly<Record<string, unknown>> & { sub: string }): Promise<UserRow> {
-    const grant = grantOfGroups(parts.groups, groupsOf(claimOf(claims, settings.groupsClaim)))
-    const name = [claims.preferred_username, claims.email, claims.name].find((one) => typeof one === 'string')
-    if (grant === null) {
-      throw new ScopeError(
-        'PERMISSION_DENIED',
-        'You are not in any group that has access to etcdscope. Ask an admin for access.',
+  /** The reason is only logged, because the user has not signed in. */
+  async function fail(step: string, error: unknown): Promise<never> {
+    log(`${step} failed: ${await providerReason(error)}`)
+    const message = `Sign-in with ${settings.name} failed. Try again, or ask an admin to check the etcdscope log.`
+    throw new ScopeError('UNREACHABLE', message, { cause: error })
+  }
+
+  async function userOf(sub: string, sources: readonly Claims[]): Promise<UserRow> {
+    const name = nameOf(sources) ?? sub
+    const identity = identityOfClaims(sources, settings)
+    const match = matchGrant(parts.groups, identity)
+    if (match.grant === null) {
+      log(`denied access to ${name}: ${denialReason(match.lacks, identity, sources, settings.groupsClaim)}`)
+      throw new ScopeError('PERMISSION_DENIED', 'You do not have access to etcdscope. Ask an admin for access.')
+    }
+    if (identity.groups === null && usesGroups) {
+      log(
+        `${name} has the role ${match.grant.role}, but ${denialReason('groups', identity, sources, settings.groupsClaim)}`,
       )
     }
-    const subject = `${settings.issuer} ${claims.sub}`
+    const subject = `${settings.issuer} ${sub}`
     const known = await store.userOfSubject(subject)
     const user: UserRow = {
       ...(known ?? { id: `user-${randomUUID()}`, subject, password: null, createdMs: clock.nowMs(), seenMs: null }),
-      ...grant,
-      name: String(name ?? claims.sub).slice(0, 100),
+      ...match.grant,
+      name: name.slice(0, 100),
     }
     if (JSON.stringify(known) !== JSON.stringify({ ...known, ...user })) await operator.saveUser(user)
     return user
@@ -91,9 +105,7 @@ export function createProvider(parts: {
 
   return {
     async begin(to, request) {
-      const config = await configuration().catch((error) => {
-        throw failed(`OIDC discovery at ${settings.issuer}`, error)
-      })
+      const config = await configuration()
       const started = {
         state: oidc.randomState(),
         nonce: oidc.randomNonce(),
@@ -101,7 +113,7 @@ export function createProvider(parts: {
         to,
       }
       const location = oidc.buildAuthorizationUrl(config, {
-        redirect_uri: `${originOf(request)}${callbackPath}`,
+        redirect_uri: `${baseUrlOf(request)}${callbackPath}`,
         scope: settings.scopes.join(' '),
         state: started.state,
         nonce: started.nonce,
@@ -119,49 +131,65 @@ export function createProvider(parts: {
           'This sign-in has expired or was started in another browser. Sign in again.',
         )
       }
-      if (search.get('error') === 'access_denied') {
-        throw new ScopeError('PERMISSION_DENIED', `${settings.name} denied access.`)
+      const error = search.get('error')
+      if (error !== null) {
+        log(
+          `${settings.name} rejected the authorization request: ${oauthError(error, search.get('error_description'))}`,
+        )
+        const code = error === 'access_denied' ? 'PERMISSION_DENIED' : 'UNREACHABLE'
+        throw new ScopeError(code, `${settings.name} rejected the sign-in.`)
       }
-      const claims = await readClaims(await configuration(), search, started, request).catch((error) => {
-        throw failed('the authorization code exchange', error)
-      })
-      const headers = await sessions.start(await userOf(claims), request, sessionMaxMs)
+      const { sub, sources } = await readClaims(search, started, request)
+      const headers = await sessions.start(await userOf(sub, sources), request, sessionMaxMs)
       headers.append('set-cookie', tryCookie('', 0, request))
-      headers.set('location', started.to)
+      headers.set('location', `${basePathOf(request)}${started.to}`)
       return headers
     },
   }
 
-  async function readClaims(
-    config: oidc.Configuration,
-    search: URLSearchParams,
-    started: z.output<typeof begun>,
-    request: Headers,
-  ): Promise<Readonly<Record<string, unknown>> & { sub: string }> {
-    const tokens = await oidc.authorizationCodeGrant(config, new URL(`${originOf(request)}${callbackPath}?${search}`), {
-      pkceCodeVerifier: started.verifier,
-      expectedState: started.state,
-      expectedNonce: started.nonce,
-      idTokenExpected: true,
-    })
-    const claims = tokens.claims()
-    if (claims === undefined) throw new ScopeError('UNREACHABLE', 'The identity provider did not return an ID token.')
-    // Some put groups only there.
-    const hasMore = claimOf(claims, settings.groupsClaim) === undefined && config.serverMetadata().userinfo_endpoint
-    return hasMore ? { ...(await oidc.fetchUserInfo(config, tokens.access_token, claims.sub)), ...claims } : claims
+  async function readClaims(search: URLSearchParams, started: z.output<typeof begun>, request: Headers) {
+    const config = await configuration()
+    const exchange = 'the authorization code exchange'
+    const tokens = await oidc
+      .authorizationCodeGrant(config, new URL(`${baseUrlOf(request)}${callbackPath}?${search}`), {
+        pkceCodeVerifier: started.verifier,
+        expectedState: started.state,
+        expectedNonce: started.nonce,
+        idTokenExpected: true,
+      })
+      .catch((error) => fail(exchange, error))
+    const idToken = tokens.claims() ?? (await fail(exchange, new Error('the provider returned no ID token')))
+    const sources: Claims[] = [idToken]
+    if (needsUserInfo(idToken) && config.serverMetadata().userinfo_endpoint) {
+      const userInfo = oidc.fetchUserInfo(config, tokens.access_token, idToken.sub)
+      sources.push(await userInfo.catch((error) => fail('the UserInfo request', error)))
+    }
+    return { sub: idToken.sub, sources }
+  }
+
+  /** Some providers put little more than the subject in the ID token. */
+  function needsUserInfo(idToken: Claims): boolean {
+    const { groups, hasGroupOverage, email } = identityOfClaims([idToken], settings)
+    return (groups === null && !hasGroupOverage) || (usesEmail && email === null)
   }
 }
 
-/** Lax: the provider's page leads back here. */
-function tryCookie(value: string, maxAge: number, request: Headers): string {
-  const secure = request.get('x-forwarded-proto') === 'https'
-  return stringifySetCookie(cookieName, value, { path: callbackPath, httpOnly: true, sameSite: 'lax', secure, maxAge })
+function nameOf(sources: readonly Claims[]): string | undefined {
+  return ['preferred_username', 'email', 'name']
+    .flatMap((claim) => sources.map((claims) => claims[claim]))
+    .find((value) => typeof value === 'string')
 }
 
-/** As the person typed it: our own server has checked the name and writes both headers. */
-function originOf(request: Headers): string {
-  const scheme = request.get('x-forwarded-proto') === 'https' ? 'https' : 'http'
-  return `${scheme}://${request.get('host')}`
+/** SameSite is `lax` because the request comes from the provider's page. */
+function tryCookie(value: string, maxAge: number, request: Headers): string {
+  const path = `${basePathOf(request)}${callbackPath}`
+  return stringifySetCookie(cookieName, value, {
+    path,
+    httpOnly: true,
+    sameSite: 'lax',
+    secure: isHttps(request),
+    maxAge,
+  })
 }
 
 function jsonOf(cookie: string | undefined): unknown {

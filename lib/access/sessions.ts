@@ -3,6 +3,7 @@ import { parseCookie, stringifySetCookie } from 'cookie'
 import type { AccessSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { AccessStore, SessionRow, UserRow } from '../store'
+import { basePathOf, isHttps } from './requestBase'
 import { hashOfSecret, newSecret } from './secret'
 
 /** Sessions of browsers: a cookie holds the secret, the database its hash. */
@@ -32,10 +33,10 @@ export function createSessions(options: {
 
   const attributes = (request: Headers) =>
     ({
-      path: '/',
+      path: basePathOf(request) || '/',
       httpOnly: true,
       sameSite: 'lax',
-      secure: request.get('x-forwarded-proto') === 'https',
+      secure: isHttps(request),
     }) as const
 
   return {

@@ -1,6 +1,8 @@
 import type { Grant } from '../contract'
 
-/** A provider of identities that speaks OpenID Connect. */
+export const clientAuthMethods = ['client_secret_basic', 'client_secret_post'] as const
+
+/** An OpenID Connect identity provider. */
 export interface OidcSettings {
   /** What stands on the button: the provider as people call it. */
   readonly name: string
@@ -8,6 +10,8 @@ export interface OidcSettings {
   readonly clientId: string
   /** Null: a public client. */
   readonly clientSecret: string | null
+  /** If absent, the method is chosen from the provider's metadata. */
+  readonly clientAuthMethod?: (typeof clientAuthMethods)[number] | undefined
   readonly scopes: readonly string[]
   readonly groupsClaim: string
 }
@@ -17,11 +21,17 @@ export interface ProxyIdentitySettings {
   readonly userHeader: string
   /** Null: it tells no groups. */
   readonly groupsHeader: string | null
+  /** Contains an address that the proxy has verified. */
+  readonly emailHeader?: string | undefined
 }
 
-/** What the members of a group may do; `*`: everybody who comes from the provider or the proxy. */
+/** An entry of `access.groups`. Exactly one of `group`, `email` and `domain` is set. */
 export interface GroupGrant extends Grant {
-  readonly group: string
+  /** `*` matches every user from the provider or the proxy. */
+  readonly group?: string | undefined
+  /** In lower case, like `domain`. */
+  readonly email?: string | undefined
+  readonly domain?: string | undefined
 }
 
 export interface AccessSettings {
@@ -34,6 +44,6 @@ export interface AccessSettings {
   readonly sessionMaxMs: number
   readonly oidc: OidcSettings | null
   readonly proxyIdentity: ProxyIdentitySettings | null
-  /** The first that fits counts; who is in none may not come in. */
+  /** The first matching entry applies. Users who match none are denied access. */
   readonly groups: readonly GroupGrant[]
 }

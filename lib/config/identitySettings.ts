@@ -1,12 +1,14 @@
-import { type Grant, grant } from '../contract'
+import { isPublicIssuer } from '../core/knownIssuers'
 import { isLoopback } from '../core/loopback'
+import { clientAuthMethods } from './accessSettings'
 import { badSetting } from './badSetting'
 import type { ReadConfig } from './configFile'
-import { type Environment, readText } from './environment'
+import { type Environment, readChoice, readText } from './environment'
+import { groupGrants } from './groupGrants'
 import { readSecretFile } from './namedFile'
-import type { AccessSettings, GroupGrant, OidcSettings } from './settings'
+import type { AccessSettings, OidcSettings } from './settings'
 
-/** Who else may say who somebody is, and what their groups may do. */
+/** The settings for single sign-on and for authenticating proxies. */
 
 interface Surroundings {
   readonly env: Environment
@@ -21,7 +23,7 @@ export function identitySettings(
 ): Pick<AccessSettings, 'oidc' | 'proxyIdentity' | 'groups'> {
   const oidc = oidcOf(config, around)
   const proxy = config?.content.access?.proxyIdentity
-  const groups = [...groupsOfFile(config), ...groupsOfEnvironment(around.env)]
+  const groups = groupGrants(config, around.env)
   const proxyAt = config?.where(['access', 'proxyIdentity']) ?? ''
   if (proxy !== undefined && around.trustedProxies.length === 0) {
     throw badSetting(
@@ -33,18 +35,26 @@ export function identitySettings(
     const at = oidc?.at ?? proxyAt
     throw badSetting(
       at,
-      `${at} is set, but no group has access. Assign roles in access.groups or ETCDSCOPE_ADMIN_GROUPS.`,
+      `${at} is set, but no group has access. Assign roles in access.groups, ETCDSCOPE_ADMIN_GROUPS or ETCDSCOPE_ADMIN_EMAILS.`,
+    )
+  }
+  if (oidc !== null && isPublicIssuer(oidc.settings.issuer) && groups.some(({ group }) => group === '*')) {
+    throw badSetting(
+      oidc.at,
+      `${oidc.at} is a provider at which anyone can create an account, so the group "*" would give everyone access. Grant access by domain or email instead.`,
     )
   }
   return {
     oidc: oidc?.settings ?? null,
-    proxyIdentity:
-      proxy === undefined ? null : { userHeader: proxy.userHeader, groupsHeader: proxy.groupsHeader ?? null },
+    proxyIdentity: proxy === undefined ? null : { ...proxy, groupsHeader: proxy.groupsHeader ?? null },
     groups,
   }
 }
 
-const defaultScopes = ['openid', 'profile', 'email']
+const defaultScopes = 'openid profile email'
+
+/** Without `openid`, the provider returns no ID token. */
+const scopesOf = (text: string) => [...new Set(['openid', ...text.split(/[\s,]+/).filter((scope) => scope !== '')])]
 
 function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: OidcSettings; at: string } | null {
   const written = config?.content.access?.oidc
@@ -63,7 +73,9 @@ function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: Oi
     issuer,
     clientId,
     clientSecret: readText(around.env, 'ETCDSCOPE_OIDC_CLIENT_SECRET') ?? secretOf(config, around),
-    scopes: written?.scopes ?? defaultScopes,
+    clientAuthMethod:
+      readChoice(around.env, 'ETCDSCOPE_OIDC_CLIENT_AUTH_METHOD', clientAuthMethods) ?? written?.clientAuthMethod,
+    scopes: scopesOf(readText(around.env, 'ETCDSCOPE_OIDC_SCOPES') ?? written?.scopes?.join(' ') ?? defaultScopes),
     groupsClaim: written?.groupsClaim ?? readText(around.env, 'ETCDSCOPE_OIDC_GROUPS_CLAIM') ?? 'groups',
   }
   return { settings, at }
@@ -87,34 +99,4 @@ function secretOf(config: ReadConfig | null, { env, folder }: Surroundings): str
   if (secret !== null) return secret
   const at = where('clientSecretEnv')
   throw badSetting(at, `${at} refers to the environment variable ${clientSecretEnv}, which is not set.`)
-}
-
-function groupsOfFile(config: ReadConfig | null): GroupGrant[] {
-  return (config?.content.access?.groups ?? []).map(({ group, ...written }, index) => {
-    const given = grant.safeParse({
-      ...written,
-      clusters: written.clusters ?? null,
-      namespaces: written.namespaces ?? null,
-    })
-    if (given.success) return { group, ...given.data }
-    const issue = given.error.issues[0]
-    const at = config?.where(['access', 'groups', index, ...(issue?.path.map(String) ?? [])]) ?? 'access.groups'
-    throw badSetting(at, `${at} must be ${issue?.message ?? 'a role with optional clusters and namespaces'}.`)
-  })
-}
-
-const groupVariables: readonly (readonly [string, Grant['role']])[] = [
-  ['ETCDSCOPE_ADMIN_GROUPS', 'admin'],
-  ['ETCDSCOPE_EDITOR_GROUPS', 'editor'],
-  ['ETCDSCOPE_VIEWER_GROUPS', 'viewer'],
-]
-
-function groupsOfEnvironment(env: Environment): GroupGrant[] {
-  return groupVariables.flatMap(([variable, role]) =>
-    (readText(env, variable) ?? '')
-      .split(',')
-      .map((group) => group.trim())
-      .filter((group) => group !== '')
-      .map((group) => ({ group, role, clusters: null, namespaces: null })),
-  )
 }

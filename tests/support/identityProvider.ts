@@ -1,37 +1,72 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import Provider from 'oidc-provider'
+import Provider, { type Configuration } from 'oidc-provider'
 
-/** A real provider of identities on loopback, whose people have groups and no passwords. */
+/** A real OpenID Connect provider on loopback, which accepts any password. */
 export interface IdentityProvider {
   readonly issuer: string
   readonly clientId: string
   readonly clientSecret: string
   /** What each group has in it; may change while it runs. */
   readonly groupsOf: Map<string, readonly string[]>
+  /** Further claims of each user. */
+  readonly claimsOf: Map<string, Readonly<Record<string, unknown>>>
   /** Does what somebody does in a browser: signs in, agrees, and answers the address that leads back to us. */
   signIn(authorizationUrl: string, name: string): Promise<URL>
   stop(): Promise<void>
 }
 
-export async function startIdentityProvider(callback: string): Promise<IdentityProvider> {
+/** The ways in which providers differ. */
+export interface ProviderShape {
+  readonly clientId?: string
+  readonly clientSecret?: string
+  readonly clientAuthMethods?: Configuration['clientAuthMethods']
+  /** Rejects Basic credentials that contain percent-encoding. */
+  readonly doesNotDecodeBasic?: boolean
+  /** The claims of each scope. */
+  readonly claims?: Configuration['claims']
+  /** By default, only the UserInfo response has the claims. */
+  readonly claimsInIdToken?: boolean
+}
+
+export async function startIdentityProvider(callback: string, shape: ProviderShape = {}): Promise<IdentityProvider> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const groupsOf = new Map<string, readonly string[]>()
-  const [clientId, clientSecret] = ['etcdscope', 'a-secret-of-the-client']
+  const claimsOf: IdentityProvider['claimsOf'] = new Map()
+  const { clientId = 'etcdscope', clientSecret = 'a-secret-of-the-client' } = shape
+  const { clientAuthMethods = ['client_secret_basic', 'client_secret_post'] } = shape
   const provider = new Provider(issuer, {
-    clients: [{ client_id: clientId, client_secret: clientSecret, redirect_uris: [callback] }],
+    clients: [
+      {
+        client_id: clientId,
+        client_secret: clientSecret,
+        redirect_uris: [callback],
+        token_endpoint_auth_method: clientAuthMethods[0],
+      },
+    ],
+    clientAuthMethods,
+    conformIdTokenClaims: shape.claimsInIdToken !== true,
     pkce: { required: () => true },
-    claims: { openid: ['sub'], profile: ['preferred_username', 'groups'] },
+    claims: shape.claims ?? {
+      openid: ['sub'],
+      profile: ['preferred_username', 'groups'],
+      email: ['email', 'email_verified'],
+    },
     findAccount: (_context, sub) => ({
       accountId: sub,
-      claims: () => ({ sub, preferred_username: sub, groups: [...(groupsOf.get(sub) ?? [])] }),
+      claims: () => ({ sub, preferred_username: sub, groups: groupsOf.get(sub), ...claimsOf.get(sub) }),
     }),
     cookies: { keys: ['for-tests'] },
     ttl: { Interaction: 600, Session: 600, Grant: 600, AccessToken: 600, IdToken: 600 },
   })
-  server.on('request', provider.callback())
+  const handle = provider.callback()
+  server.on('request', (request, response) => {
+    const basic = Buffer.from(/^Basic (.*)/.exec(request.headers.authorization ?? '')?.[1] ?? '', 'base64')
+    if (!shape.doesNotDecodeBasic || !basic.includes('%')) return void handle(request, response)
+    response.writeHead(401, { 'content-type': 'application/json' }).end('{"error":"invalid_client"}')
+  })
 
   async function signIn(authorizationUrl: string, name: string): Promise<URL> {
     const cookies = new Map<string, string>()
@@ -62,6 +97,7 @@ export async function startIdentityProvider(callback: string): Promise<IdentityP
     clientId,
     clientSecret,
     groupsOf,
+    claimsOf,
     signIn,
     stop: () =>
       new Promise((resolve) => {

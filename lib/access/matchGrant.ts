@@ -1,0 +1,57 @@
+import type { GroupGrant } from '../config/settings'
+import type { Grant } from '../contract'
+import type { Identity } from './identity'
+
+export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; readonly lacks: Lacking | null }
+
+/** The part of an identity that was needed to decide, but is unknown. */
+export type Lacking = 'groups' | 'email'
+
+/**
+ * Returns the grant of the first entry that matches. An entry that cannot be evaluated might have matched, so a later
+ * entry applies only if it grants no more than that one. Otherwise a missing claim would lift a restriction.
+ */
+export function matchGrant(entries: readonly GroupGrant[], identity: Identity): GrantMatch {
+  const undecided: GroupGrant[] = []
+  for (const entry of entries) {
+    const isMatch = matches(entry, identity)
+    if (isMatch === null) undecided.push(entry)
+    if (isMatch !== true) continue
+    // After an overage the user is known to have groups, so even a smaller grant is probably the wrong one.
+    const blocking = undecided.find(
+      (earlier) => !isWithin(entry, earlier) || (identity.hasGroupOverage && earlier.group !== undefined),
+    )
+    if (blocking !== undefined) return denied(blocking)
+    const { role, clusters, namespaces } = entry
+    return { grant: { role, clusters, namespaces } }
+  }
+  return denied(undecided[0])
+}
+
+function denied(undecided: GroupGrant | undefined): GrantMatch {
+  return { grant: null, lacks: undecided === undefined ? null : undecided.group === undefined ? 'email' : 'groups' }
+}
+
+/** Null means unknown. */
+function matches({ group, email, domain }: GroupGrant, identity: Identity): boolean | null {
+  if (group !== undefined) return group === '*' || (identity.groups?.includes(group) ?? null)
+  if (identity.email === null) return null
+  return email === undefined ? identity.domain === domain : identity.email === email
+}
+
+const rolesWithin: Readonly<Record<Grant['role'], readonly Grant['role'][]>> = {
+  sender: ['sender'],
+  viewer: ['viewer'],
+  editor: ['viewer', 'editor'],
+  admin: ['sender', 'viewer', 'editor', 'admin'],
+}
+
+function isWithin(inner: Grant, outer: Grant): boolean {
+  const isSubset = (some: readonly string[] | null, all: readonly string[] | null) =>
+    all === null || (some?.every((name) => all.includes(name)) ?? false)
+  return (
+    rolesWithin[outer.role].includes(inner.role) &&
+    isSubset(inner.clusters, outer.clusters) &&
+    isSubset(inner.namespaces, outer.namespaces)
+  )
+}

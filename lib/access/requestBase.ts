@@ -1,0 +1,10 @@
+/** Where the browser sees etcdscope. Our own server sets these headers on every request, whatever the client sent. */
+
+export const isHttps = (request: Headers): boolean => request.get('x-forwarded-proto') === 'https'
+
+/** Such as `/etcdscope`. Empty at the root. */
+export const basePathOf = (request: Headers): string => request.get('x-forwarded-prefix') ?? ''
+
+export function baseUrlOf(request: Headers): string {
+  return `${isHttps(request) ? 'https' : 'http'}://${request.get('host')}${basePathOf(request)}`
+}
