@@ -9,12 +9,24 @@ import { time } from './common'
  * an answer holds `secretSet` instead, and a PUT without the secret keeps the stored one.
  */
 
+const text = z.string('a value is required').min(1, 'a value is required').max(200)
+/** YAML reads an unquoted ID as a number. */
+const integerAsText = (value: unknown) => (Number.isSafeInteger(value) ? String(value) : value)
+
 const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
   url: z
     .url({ protocol: /^https?$/, error: 'enter a URL that begins with http:// or https://' })
     .max(2_000)
     .describe('Destination URL. Private and link-local addresses are rejected unless the configuration allows them.'),
-  text: z.string('a value is required').min(1, 'a value is required').max(200),
+  text,
+  id: z.preprocess(integerAsText, text),
+  numericId: z.preprocess(
+    integerAsText,
+    z
+      .string('a positive integer')
+      .trim()
+      .regex(/^[1-9]\d{0,14}$/, 'a positive integer'),
+  ),
   host: z.string('a mail server host name is required').min(1, 'a mail server host name is required').max(253),
   port: z.number().int().min(1).max(65_535).default(587),
   encryption: z.enum(['starttls', 'implicit', 'none']).default('starttls'),

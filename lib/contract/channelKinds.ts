@@ -20,6 +20,10 @@ export interface ChannelField {
 interface FieldTypes {
   readonly url: string
   readonly text: string
+  /** Text that may also be written as an integer. */
+  readonly id: string
+  /** A positive integer, kept as text. */
+  readonly numericId: string
   readonly host: string
   readonly port: number
   readonly encryption: 'starttls' | 'implicit' | 'none'
@@ -117,7 +121,14 @@ export const channelKinds = {
     place: 'chat',
     fields: [
       { name: 'botToken', label: 'Token of the bot', type: 'text', hint: 'Bot token from @BotFather.', secret: 'sent' },
-      { name: 'chat', label: 'Chat', type: 'text', hint: 'Chat ID, or the @name of a channel.' },
+      { name: 'chat', label: 'Chat', type: 'id', hint: 'Chat ID, or the @name of a channel.' },
+      {
+        name: 'topic',
+        label: 'Topic',
+        type: 'numericId',
+        hint: 'ID of a topic in a group that has topics.',
+        optional: true,
+      },
       {
         name: 'url',
         label: 'Other Bot API server',

@@ -16,13 +16,15 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
   const { title, parts } = messageText(channel, delivery)
   const { alerts } = delivery.notification
   const room = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))
+  // Discord rejects the whole message if the host of a link has no dot. The description also contains the URL.
+  const isLinkable = /\../.test(new URL(delivery.externalUrl).hostname)
   const embeds = parts.slice(0, embedsLimit).flatMap((part, i) => {
     const alert = alerts[i]
     if (alert === undefined) return []
     const name = alert.summary.slice(0, Math.min(titleLimit, room >> 1))
     return {
       title: name,
-      url: alertUrl(delivery.externalUrl, alert),
+      ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
       color: colours[alert.firing ? alert.severity : 'resolved'],
       // As code, so that a label stays text.
       description: `\`\`\`\n${part.replaceAll('`', '´').slice(0, room - name.length - 8)}\n\`\`\``,

@@ -8,7 +8,7 @@ const textLimit = 4_096
 
 /** Bot API, sendMessage: plain text, without a preview of the links in it. */
 export const sendTelegram: Sender<'telegram'> = async (channel, delivery, network) => {
-  const { botToken, chat, url = apiUrl } = channel.target
+  const { botToken, chat, topic, url = apiUrl } = channel.target
   if (botToken === undefined) return notSent('The bot token is not set.')
   const { title, parts, leftOut } = messageText(channel, delivery)
   const rest = leftOut === 0 ? [] : [`and ${leftOut} more`]
@@ -18,6 +18,7 @@ export const sendTelegram: Sender<'telegram'> = async (channel, delivery, networ
       headers: {},
       body: JSON.stringify({
         chat_id: chat,
+        ...(topic !== undefined && { message_thread_id: Number(topic) }),
         text: [title, ...parts, ...rest].join('\n\n').slice(0, textLimit),
         link_preview_options: { is_disabled: true },
       }),

@@ -8,6 +8,7 @@ import { createDeliver } from '@/lib/alerts/notify/deliver'
 import type { Notification, NotifiedAlert } from '@/lib/alerts/notify/notification'
 import type { Delivery } from '@/lib/alerts/notify/openChannel'
 import { signatureOf } from '@/lib/alerts/notify/senders/webhook'
+import { channelTarget } from '@/lib/contract'
 import { type Certificates, makeCertificates } from '@/tests/support/etcdCertificates'
 import { startHttpReceiver } from '@/tests/support/httpReceiver'
 import { startSmtpSink } from '@/tests/support/smtpSink'
@@ -292,6 +293,37 @@ describe('chats', () => {
     expect(embeds).toHaveLength(10)
     const characters = embeds.reduce((sum, { title, description }) => sum + title.length + description.length, 0)
     expect(characters).toBeLessThan(6_000)
+  })
+
+  it.each([
+    ['https://scope.example', true],
+    ['http://10.0.0.7:4380', true],
+    ['http://ops1:4380', false],
+    ['http://localhost:4380', false],
+  ])('of Discord get an embed URL only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
+    const receiver = await startHttpReceiver()
+    await deliver()(openChannel('d', { target: { kind: 'discord', url: receiver.url } }), {
+      ...delivery(),
+      externalUrl,
+    })
+    const [embed] = bodyOf(receiver.requests[0]).embeds as { url?: string; description: string }[]
+    const url = `${externalUrl}/c/prod/alerts/firing/${alert.id}`
+    expect(embed?.url).toBe(isLinked ? url : undefined)
+    expect(embed?.description).toContain(url)
+  })
+
+  it('of Telegram can be given as a number, with a topic', async () => {
+    const receiver = await startHttpReceiver()
+    const written = { kind: 'telegram', botToken: '1:a', chat: -1001234567890, url: receiver.url }
+    for (const topic of [42, '42', undefined]) {
+      await deliver()(openChannel('tg', { target: channelTarget.parse({ ...written, topic }) }), delivery())
+    }
+    expect(receiver.requests.map(bodyOf).map((body) => [body.chat_id, body.message_thread_id])).toEqual([
+      ['-1001234567890', 42],
+      ['-1001234567890', 42],
+      ['-1001234567890', undefined],
+    ])
+    expect(channelTarget.safeParse({ ...written, topic: 'alerts' }).error?.issues).toMatchObject([{ path: ['topic'] }])
   })
 
   it('of Telegram get text, and their token stands in no error', async () => {
