@@ -1,5 +1,10 @@
+// The build scripts and the server validate this variable and set it.
+const basePath = process.env.ETCDSCOPE_BASE_PATH ?? ''
+
 /** @type {import('next').NextConfig} */
 const config = {
+  basePath,
+  env: { UI_BASE_PATH: basePath },
   // `npm run typecheck` runs the compiler, so the build does not repeat it.
   typescript: { ignoreBuildErrors: true },
   // The web UI has no images to resize.

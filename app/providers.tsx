@@ -4,6 +4,7 @@ import { MutationCache, QueryCache, QueryClient, QueryClientProvider } from '@ta
 import { setNonce } from 'get-nonce'
 import { Tooltip } from 'radix-ui'
 import { type ReactNode, Suspense, useState } from 'react'
+import { withoutBasePath } from '@/lib/core/basePath'
 import { ApiProblem, isWorthRetrying } from './_client/apiProblem'
 import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
@@ -37,9 +38,9 @@ function makeClient(): QueryClient {
 
 /** The session has ended, or there was none yet. */
 function signInAgain(error: unknown): void {
-  const { pathname, search } = window.location
+  const pathname = withoutBasePath(window.location.pathname)
   if (!(error instanceof ApiProblem) || error.status !== 401 || pathname === '/sign-in') return
-  window.location.replace(signInHref(`${pathname}${search}`))
+  window.location.replace(signInHref(`${pathname}${window.location.search}`))
 }
 
 export function Providers({ streamPosition, children }: { streamPosition: string; children: ReactNode }) {

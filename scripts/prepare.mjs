@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { requestedBasePath } from './basePath.mjs'
 import { nodeVersionError } from './checkNode.mjs'
 import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
 import { ensureInstalled } from './install.mjs'
@@ -12,15 +13,16 @@ const serverInputs = ['lib', 'prisma', 'package.json', 'package-lock.json', 'tsc
 /**
  * Installs and builds what a checkout needs. Each step runs only if its inputs have changed.
  *
- * @param {{ webUi: boolean }} options `webUi` adds the Next.js production build, which is the slow step.
+ * @param {{ webUi: boolean, useBasePath?: boolean }} options `webUi` adds the Next.js production build, which is the slow
+ * step. `useBasePath` applies ETCDSCOPE_BASE_PATH, which tests and benchmarks ignore.
  */
-export async function prepare({ webUi }) {
+export async function prepare({ webUi, useBasePath = false }) {
   const error = nodeVersionError()
   if (error !== null) throw new ScriptError(error)
   await ensureInstalled()
   await ensurePrismaClient()
   await ensureServerBundle()
-  if (webUi) await ensureWebUi()
+  if (webUi) await ensureWebUi(useBasePath ? await requestedBasePath() : '')
 }
 
 async function ensurePrismaClient() {
@@ -59,15 +61,16 @@ async function ensureServerBundle() {
   say(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
 }
 
-async function ensureWebUi() {
-  const hash = inputsHash([...serverInputs, 'app', 'public', 'next.config.js', 'postcss.config.mjs'], {
+async function ensureWebUi(basePath) {
+  const sources = inputsHash([...serverInputs, 'app', 'public', 'next.config.js', 'postcss.config.mjs'], {
     except: ['lib/cli', 'lib/demo', 'lib/runtime', 'lib/collector', 'lib/etcd', 'lib/simulation'],
   })
+  const hash = `${sources}${basePath}`
   const stamp = '.next/etcdscope-inputs'
   if (existsSync(at('.next/BUILD_ID')) && isFresh(stamp, hash)) return
   await mustStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
     cwd: projectDir,
-    env: { ...quietEnv, NODE_ENV: 'production' },
+    env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath },
   })
   writeStamp(stamp, hash)
 }

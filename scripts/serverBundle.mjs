@@ -14,6 +14,7 @@ export const serverBundle = {
     demo: 'lib/demo/main.ts',
     store: 'lib/store/threads/main.ts',
     postgresql: 'lib/store/sql/engine/postgresql/thread.ts',
+    basePathSetting: 'lib/config/basePathSetting.ts',
   },
   outdir: at('dist'),
   bundle: true,

@@ -4,7 +4,7 @@ import { main, stopForwardingSignals } from './runStep.mjs'
 /** Prepares what changed in this checkout, then becomes the program itself. */
 export function startFromCheckout(args) {
   return main(async () => {
-    await prepare({ webUi: showsBuiltPages(args) })
+    await prepare({ webUi: showsBuiltPages(args), useBasePath: true })
     stopForwardingSignals()
     const { run } = await import('../dist/etcdscope.js')
     await run(args)

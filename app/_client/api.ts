@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { type AnswerOf, type EndpointName, type endpoints, type Route, routes } from '@/lib/contract/plain'
+import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/exactJson'
 import { problemOf, unreachable } from './apiProblem'
 import { contact } from './live/contact'
@@ -39,7 +40,7 @@ export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params'
 /** The address of an endpoint with its parameters: undefined and empty ones are left out, lists are comma-separated. */
 export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<N>, 'body'>): string {
   const search = new URLSearchParams()
-  let path: string = routes[name].path
+  let path = withBasePath(routes[name].path)
   for (const [key, value] of Object.entries(input)) {
     if (value === undefined || value === null || value === '') continue
     const text = Array.isArray(value) ? value.join(',') : String(value)

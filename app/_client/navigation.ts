@@ -1,13 +1,14 @@
 import { findScreen } from '@/app/_screens/screenPaths'
+import { withBasePath } from '@/lib/core/basePath'
 
 /**
  * All screens are drawn in the browser, so going to another one asks the server for no page, and works while it is away.
  * Links are plain ones: a click on one of ours is taken on its way through the document.
  */
 export function goTo(href: string, { replace = false } = {}): void {
-  const url = new URL(href, window.location.href)
+  const url = new URL(href.startsWith('/') ? withBasePath(href) : href, window.location.href)
   if (url.origin !== window.location.origin || findScreen(url.pathname) === null) {
-    window.location.assign(href)
+    window.location.assign(url)
     return
   }
   // Next follows native history calls: usePathname and useSearchParams re-render.

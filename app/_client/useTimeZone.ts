@@ -1,6 +1,7 @@
 'use client'
 
 import { useSyncExternalStore } from 'react'
+import { basePath } from '@/lib/core/basePath'
 import { setTimeZone, timeZone } from './format'
 
 export type TimeZone = ReturnType<typeof timeZone>
@@ -13,7 +14,7 @@ if (typeof document !== 'undefined' && /(^|; )etcdscope-zone=utc\b/.test(documen
 export function chooseTimeZone(zone: TimeZone): void {
   setTimeZone(zone)
   // biome-ignore lint/suspicious/noDocumentCookie: the Cookie Store API is not in every browser yet
-  document.cookie = `etcdscope-zone=${zone}; path=/; max-age=${YEAR_S}; samesite=strict`
+  document.cookie = `etcdscope-zone=${zone}; path=${basePath || '/'}; max-age=${YEAR_S}; samesite=strict`
   for (const listener of listeners) listener()
 }
 

@@ -1,3 +1,5 @@
+import { withoutBasePath } from '@/lib/core/basePath'
+
 /** Screens of all clusters, by their whole address. */
 const ofAllClusters = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
@@ -53,8 +55,9 @@ export interface FoundScreen {
   readonly parts: readonly string[]
 }
 
-/** The screen of an address; null where there is none. */
-export function findScreen(pathname: string): FoundScreen | null {
+/** The screen for a path, with or without the base path. Null if there is none. */
+export function findScreen(requested: string): FoundScreen | null {
+  const pathname = withoutBasePath(requested)
   const [, ofAll] = Object.entries(ofAllClusters).find(([address]) => address === pathname) ?? []
   if (ofAll !== undefined) return { path: ofAll, cluster: null, parts: [] }
   const [, root, cluster, ...given] = pathname.split('/')

@@ -2,6 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { withBasePath } from '@/lib/core/basePath'
 import { ask, endpointHref } from '../_client/api'
 import { Wrong } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
@@ -53,13 +54,13 @@ export function SignInScreen() {
 
 /** A whole new page: nothing that was asked for before signing in stays. */
 function goTo(path: string): void {
-  window.location.replace(path)
+  window.location.replace(withBasePath(path))
 }
 
 function AtProvider({ name, to, failed }: { name: string; to: string; failed: SignInAddress['failed'] }) {
   const sentences = {
     provider: `Signing in at ${name} is unavailable. The etcdscope log has the cause.`,
-    refused: `${name} authenticated you, but none of your groups has access to etcdscope. Contact an admin.`,
+    refused: `Your ${name} account does not have access to etcdscope. An admin can find the reason in the log.`,
     late: 'The sign-in expired or was started in another browser. Try again.',
   }
   return (

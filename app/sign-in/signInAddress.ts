@@ -1,3 +1,4 @@
+import { withBasePath } from '@/lib/core/basePath'
 import { ownPath } from '@/lib/core/ownPath'
 
 /** What the address of the sign-in page says. Pure. */
@@ -27,5 +28,5 @@ export function readSignInAddress(search: string, hash: string): SignInAddress {
 
 /** The address of the page to sign in on, which leads back. */
 export function signInHref(path: string): string {
-  return path === '/' ? '/sign-in' : `/sign-in?to=${encodeURIComponent(path)}`
+  return withBasePath(path === '/' ? '/sign-in' : `/sign-in?to=${encodeURIComponent(path)}`)
 }

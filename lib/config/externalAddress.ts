@@ -1,5 +1,6 @@
 import { isProxyName } from '../http/forwardedHeaders'
 import { badSetting } from './badSetting'
+import { parseBasePath } from './basePathSetting'
 import type { ReadConfig } from './configFile'
 import { type Environment, readText } from './environment'
 
@@ -7,7 +8,7 @@ const urlVariable = 'ETCDSCOPE_EXTERNAL_URL'
 const proxiesVariable = 'ETCDSCOPE_TRUSTED_PROXIES'
 
 export interface ExternalAddress {
-  /** As `https://etcdscope.example`, without a slash at the end; the first stands in links. */
+  /** Such as `https://tools.example/etcdscope`, without a trailing slash. Links use the first. */
   readonly externalUrls: readonly string[]
   /** Addresses and networks whose `X-Forwarded-…` headers are believed. */
   readonly trustedProxies: readonly string[]
@@ -48,11 +49,5 @@ function urlOf(typed: string, subject: string): string {
   if (url === null || url.hostname === '' || url.username !== '' || url.search !== '' || url.hash !== '') {
     throw badSetting(subject, `${subject} must be a URL such as https://etcdscope.example.`)
   }
-  if (url.pathname !== '/') {
-    throw badSetting(
-      subject,
-      `${subject} must not have a path. The web UI can only be served at the root of a host name.`,
-    )
-  }
-  return url.origin
+  return `${url.origin}${parseBasePath(url.pathname, subject)}`
 }

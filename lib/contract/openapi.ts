@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { basePath } from '../core/basePath'
 import { alert, alertEvent } from './alert'
 import { alertExpression } from './alertExpression'
 import { alertRule } from './alertRule'
@@ -60,7 +61,7 @@ export function openapiDocument(version: string): Record<string, unknown> {
   return {
     openapi: '3.1.0',
     info: { title: 'etcdscope', version, license: { name: 'Apache-2.0', identifier: 'Apache-2.0' } },
-    servers: [{ url: '/' }],
+    servers: [{ url: basePath || '/' }],
     paths,
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'An API token' } },

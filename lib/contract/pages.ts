@@ -1,3 +1,4 @@
+import { basePath } from '../core/basePath'
 import type { Alert } from './alert'
 
 /**
@@ -8,7 +9,7 @@ type Search = Readonly<Record<string, string | null | undefined>>
 
 /** A screen of one cluster, `members` or `alerts/rules`, with its own parameters; null and empty ones are left out. */
 export function screenHref(cluster: string, screen: string, params: Search = {}, shared = ''): string {
-  return `/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, shared)}`
+  return `${basePath}/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, shared)}`
 }
 
 function searchOf(params: Search, shared: string): string {
@@ -19,7 +20,7 @@ function searchOf(params: Search, shared: string): string {
 }
 
 /** The changes of all clusters. */
-export const allHistoryPath = '/history'
+export const allHistoryPath = `${basePath}/history`
 
 export function allHistoryHref(params: Search, shared = ''): string {
   return `${allHistoryPath}${searchOf(params, shared)}`

@@ -1,9 +1,10 @@
-/** A path on our own pages, whatever a stranger's link says; otherwise the first page. */
+import { withoutBasePath } from './basePath'
+
+/** The page to return to after sign-in, without the base path. Anything but a page of etcdscope gives the first page. */
 export function ownPath(to: string | null): string {
   const origin = 'http://own.invalid'
   if (to === null || !URL.canParse(to, origin)) return '/'
   const url = new URL(to, origin)
-  return url.origin === origin && !url.pathname.startsWith('/sign-in')
-    ? `${url.pathname.replace(/^\/+/, '/')}${url.search}`
-    : '/'
+  const path = withoutBasePath(url.pathname).replace(/^\/+/, '/')
+  return url.origin === origin && !path.startsWith('/sign-in') ? `${path}${url.search}` : '/'
 }

@@ -1,4 +1,5 @@
 import type { Server } from 'node:http'
+import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
 import { streamPositionHeader } from '../contract/words'
 import type { Log } from '../core/log'
@@ -6,6 +7,7 @@ import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type Handle } from '../http/guardedServer'
 import type { OwnNames } from '../http/ownNames'
 import type { RejectedBatches } from '../http/rejectedBatches'
+import { removePrefix, restorePrefix } from '../http/requestPrefix'
 import { unnamedProxyWarning } from './announce'
 import { listen } from './listen'
 import { createStaticFiles } from './staticFiles'
@@ -24,6 +26,7 @@ export interface WebServerOptions {
   readonly portGiven: boolean
   readonly tls: TlsSettings | null
   readonly names: OwnNames
+  readonly externalUrls: readonly string[]
   readonly rejected: RejectedBatches
   /** Addresses and networks whose `X-Forwarded-…` headers count. */
   readonly trustedProxies: readonly string[]
@@ -42,9 +45,14 @@ const graceMs = 800
  * begins.
  */
 export async function startWebServer(options: WebServerOptions): Promise<WebServer> {
+  const requested = requestedBasePath(process.env, process.cwd())
+  const basePath = options.dev ? (requested ?? '') : builtBasePath(options.projectDir)
+  checkBasePath(basePath, requested, options.externalUrls)
+  // Next.js loads next.config.js again at startup, and it must match the build.
+  process.env.ETCDSCOPE_BASE_PATH = basePath
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
-    identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => name !== null),
+    identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => typeof name === 'string'),
     onUnnamedProxy: (address) => options.log(unnamedProxyWarning(address, options.access.signIn), 'warn'),
   })
   const answerStatic = options.dev ? () => false : createStaticFiles(options.projectDir)
@@ -60,10 +68,14 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       if (request.headers.accept?.includes('text/html')) {
         request.headers[streamPositionHeader] = await options.streamPosition().catch(() => '')
       }
+      restorePrefix(request, basePath)
       await answer(request, response)
     })
   })
-  server.prependListener('request', (request, response) => options.rejected.observe(request, response))
+  server.prependListener('request', (request, response) => {
+    removePrefix(request, basePath)
+    options.rejected.observe(request, response)
+  })
   server.on('upgrade', (request, socket) => {
     if (!options.dev || !options.names.isOwnHost(request.headers.host)) socket.destroy()
   })

@@ -2,6 +2,7 @@ import { notFound, redirect } from 'next/navigation'
 import { preload } from 'react-dom'
 import { findScreen } from '@/app/_screens/screenPaths'
 import { routes } from '@/lib/contract/plain'
+import { withBasePath } from '@/lib/core/basePath'
 
 interface PageProps {
   readonly params: Promise<{ readonly path?: readonly string[] }>
@@ -14,6 +15,6 @@ export default async function ScreenPage({ params }: PageProps) {
   if (path.length === 2 && path[0] === 'c') redirect(`${pathname}/overview`)
   if (findScreen(pathname) === null) notFound()
   // Every screen waits for the clusters: the browser asks for them while it still reads the page's code.
-  preload(routes.clusters.path, { as: 'fetch', crossOrigin: 'anonymous' })
+  preload(withBasePath(routes.clusters.path), { as: 'fetch', crossOrigin: 'anonymous' })
   return null
 }

@@ -4,6 +4,7 @@ import { type Query, type QueryClient, useQueryClient } from '@tanstack/react-qu
 import { usePathname } from 'next/navigation'
 import { createContext, type ReactNode, useContext, useEffect, useState } from 'react'
 import type { ChangedFrame } from '@/lib/contract'
+import { basePath } from '@/lib/core/basePath'
 import { useUrlState } from '../useUrlState'
 import { contact, useContact } from './contact'
 import { type HeardFrame, mergeFrames, planRefresh, type WatchedQuery } from './refresh'
@@ -104,7 +105,8 @@ let position = ''
 function follow(client: QueryClient, onState: (state: 'open' | 'polling') => void): () => void {
   const rounds = createRounds(client)
   const endNotes = noteRequests(client)
-  const channel = typeof BroadcastChannel === 'undefined' ? null : new BroadcastChannel('etcdscope-stream')
+  // Instances under different paths of one origin must not share a stream.
+  const channel = typeof BroadcastChannel === 'undefined' ? null : new BroadcastChannel(`etcdscope-stream${basePath}`)
   const refetch = () => void client.invalidateQueries()
   const silence = setInterval(() => rounds.take({ topic: 'state', cluster: '', cursor: '' }), SILENCE_MS)
   let broken = false

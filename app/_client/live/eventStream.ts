@@ -1,4 +1,5 @@
 import type { ChangedFrame } from '@/lib/contract'
+import { withBasePath } from '@/lib/core/basePath'
 
 /**
  * One connection to the stream of changes that comes back by itself: after an end, any status, silence, and a network
@@ -27,7 +28,7 @@ export interface Source {
   readonly close: () => void
 }
 
-const STREAM_URL = '/api/v1/stream'
+const STREAM_URL = withBasePath('/api/v1/stream')
 const FIRST_RETRY_MS = 500
 const LONGEST_RETRY_MS = 10_000
 /** The server says something every 15 s; a connection that is silent for this long is dead. */

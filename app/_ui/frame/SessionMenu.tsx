@@ -4,6 +4,7 @@ import { useMutation } from '@tanstack/react-query'
 import { ask } from '@/app/_client/api'
 import { limitWords } from '@/app/_client/limitWords'
 import { useSession } from '@/app/_client/session'
+import { withBasePath } from '@/lib/core/basePath'
 import { IconButton } from '../Button'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 
@@ -12,7 +13,7 @@ export function SessionMenu() {
   const user = useSession().data?.user
   const signOut = useMutation({
     mutationFn: () => ask('signOut', {}),
-    onSuccess: () => window.location.replace('/sign-in'),
+    onSuccess: () => window.location.replace(withBasePath('/sign-in')),
   })
   if (user === undefined || user === null || user.name === null) return null
   return (
@@ -21,7 +22,7 @@ export function SessionMenu() {
         {user.name}, {user.role} of {limitWords(user)}
       </MenuLabel>
       {user.via === 'session' && user.hasPassword && (
-        <MenuItem onSelect={() => window.location.assign('/sign-in/password')}>Change password</MenuItem>
+        <MenuItem onSelect={() => window.location.assign(withBasePath('/sign-in/password'))}>Change password</MenuItem>
       )}
       {user.via === 'session' && <MenuItem onSelect={() => signOut.mutate()}>Sign out</MenuItem>}
     </Menu>

@@ -1,5 +1,6 @@
 'use client'
 
+import { basePath } from '@/lib/core/basePath'
 import { IconButton } from '../Button'
 
 const YEAR_S = 31_536_000
@@ -13,7 +14,7 @@ export function ThemeToggle() {
       : window.matchMedia('(prefers-color-scheme: dark)').matches
     root.dataset.theme = dark ? 'light' : 'dark'
     // biome-ignore lint/suspicious/noDocumentCookie: the Cookie Store API is not in every browser yet
-    document.cookie = `etcdscope-theme=${root.dataset.theme}; path=/; max-age=${YEAR_S}; samesite=strict`
+    document.cookie = `etcdscope-theme=${root.dataset.theme}; path=${basePath || '/'}; max-age=${YEAR_S}; samesite=strict`
   }
   return <IconButton icon="theme" label="Switch between dark and light" className="theme-toggle" onClick={toggle} />
 }

@@ -1,5 +1,6 @@
 import type { FoundScreen, ScreenPath } from '@/app/_screens/screenPaths'
-import { allHistoryPath, type EndpointName, type Grant, refusalOf, routes } from '@/lib/contract/plain'
+import { allHistoryPath, type EndpointName, type Grant, refusalOf, routes, screenHref } from '@/lib/contract/plain'
+import { withBasePath } from '@/lib/core/basePath'
 import type { IconName } from '../Icon'
 
 /** An entry of the sidebar. */
@@ -15,7 +16,7 @@ export interface Place {
 }
 
 export const places: readonly Place[] = [
-  { id: 'overview', title: 'Overview', icon: 'overview', ofAllPath: '/clusters', asks: 'clusters' },
+  { id: 'overview', title: 'Overview', icon: 'overview', ofAllPath: withBasePath('/clusters'), asks: 'clusters' },
   {
     id: 'members',
     title: 'Members',
@@ -88,7 +89,7 @@ export const needsKubernetes = (screen: string): boolean => /^(workloads\/|histo
 
 /** The address of a place, without parameters. A place of one cluster needs one. */
 export function placePath(place: Place, cluster: string | null): string {
-  return cluster !== null ? `/c/${encodeURIComponent(cluster)}/${place.id}` : (place.ofAllPath ?? '/')
+  return cluster !== null ? screenHref(cluster, place.id) : (place.ofAllPath ?? withBasePath('/'))
 }
 
 /** The place that a screen belongs to. */

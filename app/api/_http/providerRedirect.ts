@@ -1,3 +1,4 @@
+import { withBasePath } from '@/lib/core/basePath'
 import { ScopeError } from '@/lib/core/errors'
 
 /** Answers a browser that signs in elsewhere: on to where the headers say, or back to the sign-in page with the reason. */
@@ -5,7 +6,7 @@ export async function providerRedirect(step: () => Promise<Headers>): Promise<Re
   const headers = await step().catch((error: unknown) => {
     if (!(error instanceof Error && 'code' in error)) throw error
     // Only the kind goes into the address: what a stranger's link says must not be shown as ours.
-    return new Headers({ location: `/sign-in?failed=${kindOf(error.code)}` })
+    return new Headers({ location: withBasePath(`/sign-in?failed=${kindOf(error.code)}`) })
   })
   headers.set('cache-control', 'no-store')
   return new Response(null, { status: 302, headers })

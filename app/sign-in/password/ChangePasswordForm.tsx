@@ -6,13 +6,14 @@ import { ask } from '@/app/_client/api'
 import { ApiProblem, problemSentence } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
+import { withBasePath } from '@/lib/core/basePath'
 
 export function ChangePasswordForm() {
   const [current, setCurrent] = useState('')
   const [password, setPassword] = useState('')
   const change = useMutation({
     mutationFn: () => ask('changePassword', { body: { current, password } }),
-    onSuccess: () => window.location.replace('/'),
+    onSuccess: () => window.location.replace(withBasePath('/')),
   })
   const problem = change.error instanceof ApiProblem ? change.error : null
   const wrong = (field: string) => wrongAt(problem, field)
@@ -51,7 +52,7 @@ export function ChangePasswordForm() {
       <Button tone="ink" type="submit" disabled={change.isPending || change.isSuccess}>
         Change password and end other sessions
       </Button>
-      <a className="link" href="/">
+      <a className="link" href={withBasePath('/')}>
         Back
       </a>
     </form>

@@ -1,4 +1,5 @@
 import { alertHref, type ChannelInput, type ChannelTarget } from '../../contract'
+import { externalHref } from '../../core/basePath'
 import { runbookOf } from '../builtin'
 import type { Notification, NotifiedAlert } from './notification'
 import type { Network } from './postJson'
@@ -32,7 +33,7 @@ export type Sender<K extends ChannelTarget['kind']> = (
 
 /** Where this alert is looked at, also after its end. */
 export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluster' | 'id' | 'isStored'>): string =>
-  `${externalUrl}${alert.isStored === false ? '/' : alertHref(alert)}`
+  externalHref(externalUrl, alert.isStored === false ? '/' : alertHref(alert))
 
 /** The rule's own runbook URL, or else the built-in runbook on the alert page. */
 export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string | null {

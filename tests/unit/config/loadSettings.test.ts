@@ -203,7 +203,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
   it.each<[string, Record<string, string>, RegExp]>([
     ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: ',' }, /contains no endpoints/],
     ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: `https://me:${secret}@scope.example` }, /must be a URL/],
-    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: 'https://tools.example/scope' }, /must not have a path/],
+    ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: 'https://tools.example/api' }, /cannot have the path/],
     [
       'ETCDSCOPE_SECRET_KEY',
       { ETCDSCOPE_SECRET_KEY: secret },

@@ -4,15 +4,16 @@ import { endpointHref } from '@/app/_client/api'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Panel } from '@/app/_ui/Panel'
 import type { AnswerOf } from '@/lib/contract'
+import { basePath, externalHref } from '@/lib/core/basePath'
 import { auditWebhookFile } from '@/lib/words/auditWebhookFile'
 
 export type Webhook = AnswerOf<'clients'>['webhook']
 
 /** Instructions for connecting the API server's audit webhook. */
 export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook: Webhook }) {
-  const origin = webhook.externalUrl ?? window.location.origin
+  const origin = webhook.externalUrl ?? `${window.location.origin}${basePath}`
   const isHttps = origin.startsWith('https:')
-  const file = auditWebhookFile(`${origin}${endpointHref('sendAuditEvents', { cluster })}`, webhook.needsToken)
+  const file = auditWebhookFile(externalHref(origin, endpointHref('sendAuditEvents', { cluster })), webhook.needsToken)
   return (
     <Panel title="Connect the audit webhook">
       <div className="connect-audit">

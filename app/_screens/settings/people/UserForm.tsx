@@ -9,6 +9,7 @@ import { Button } from '@/app/_ui/Button'
 import { FormField, Wrong, wrongAt } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import type { User } from '@/lib/contract'
+import { withBasePath } from '@/lib/core/basePath'
 import { GrantFields } from './GrantFields'
 import { draftOfGrant, grantOfDraft, newGrant } from './grantDraft'
 import { ToldOnce } from './ToldOnce'
@@ -85,7 +86,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       {link !== null && (
         <ToldOnce
           sentence={`Give ${name} this link to set a password. It works once, within three days.`}
-          secret={new URL(link, window.location.href).href}
+          secret={new URL(withBasePath(link), window.location.href).href}
         />
       )}
       <form id="user-form" onSubmit={submit}>

@@ -1,0 +1,22 @@
+/**
+ * The path under which the web UI is served, such as `/etcdscope`. It is empty at the root. Next.js inlines it into
+ * everything that it builds (see next.config.js). The programs in `dist` use lib/config/basePathSetting.ts instead.
+ */
+export const basePath = process.env.UI_BASE_PATH ?? ''
+
+/** Adds the base path, unless the path already has it. No route begins with a valid base path. */
+export function withBasePath(path: string, base = basePath): string {
+  return `${base}${withoutBasePath(path, base)}`
+}
+
+/** Removes the base path from a path that may have a query. Other paths are returned unchanged. */
+export function withoutBasePath(path: string, base = basePath): string {
+  if (base === '' || !path.startsWith(base)) return path
+  const rest = path.slice(base.length)
+  return rest.startsWith('/') ? rest : /^([?#]|$)/.test(rest) ? `/${rest}` : path
+}
+
+/** The absolute URL of a link. `externalUrl` already ends with the base path. */
+export function externalHref(externalUrl: string, href: string): string {
+  return `${externalUrl}${withoutBasePath(href)}`
+}
