@@ -59,6 +59,6 @@ export function checkBasePath(built: string, requested: string | null, externalU
   const option = `${variable}=${wrong.path || '/'}`
   const fix = isCheckout
     ? `Run "${option} npm start" to rebuild it.`
-    : `Build the image with "docker build --build-arg ${option} -f deploy/Dockerfile .", or the package with "${option} npm pack".`
+    : `Build the image with "docker build --build-arg ${option} --file deploy/Dockerfile --tag etcdscope .", or the package with "${option} npm pack".`
   throw badSetting(wrong.subject, `${problem} ${fix}`)
 }

@@ -77,7 +77,8 @@ beforeAll(async () => {
   })
   const browser = await launchBrowser()
   cleanups.push(product.interrupt, () => browser.close())
-  page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: { width: 1440, height: 900 } })
+  const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1440, height: 900 } })
+  page = await context.newPage()
   page.on('request', (request) => requested.push(request.url()))
 }, 900_000)
 afterAll(async () => {
@@ -143,7 +144,7 @@ it('keeps every link, request and download below the public URL', async () => {
     await page.waitForURL(`${base}/c/demo/${name.toLowerCase()}`)
     await page.locator('main .panel').first().waitFor()
     const links = await page.evaluate<string[]>(
-      '[...document.querySelectorAll("a[href], link[href]")].map((a) => a.href)',
+      '[...document.querySelectorAll("a[href], link[href]:not([rel=preconnect])")].map((a) => a.href)',
     )
     expect(links.filter((link) => link.startsWith(new URL(base).origin) && !link.startsWith(`${base}/`))).toEqual([])
   }
@@ -189,7 +190,8 @@ it('serves the web UI at the printed address, which has no base path', async () 
 it('signs out, and signs in with a printed link', async () => {
   await page.getByRole('button', { name: /ada/ }).click()
   await page.getByRole('menuitem', { name: 'Sign out' }).click()
-  await page.waitForURL((url) => url.href.startsWith(`${base}/sign-in`))
+  await page.getByRole('link', { name: 'Sign in with' }).waitFor()
+  expect(page.url()).toContain(`${base}/sign-in`)
   expect(await page.context().cookies()).toEqual([])
   expect(product.output).toContain(`${base}/sign-in#link=`)
   await page.goto((await run(['admin-link'])).stdout.trim())

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -62,4 +62,11 @@ it.each([
 
 it('a link gets the base path once', () => {
   expect(withBasePath(withBasePath('/c/scope/keys', '/scope'), '/scope')).toBe('/scope/c/scope/keys')
+})
+
+it('the web UI has no absolute path that bypasses the base path', () => {
+  const app = join(import.meta.dirname, '../../../app')
+  const absolutePath = /(\b(href|src|action)=\{?|(fetch|EventSource|location\.(assign|replace)|window\.open)\()['"`]\//
+  const files = readdirSync(app, { recursive: true, encoding: 'utf8' }).filter((file) => /\.tsx?$/.test(file))
+  expect(files.filter((file) => absolutePath.test(readFileSync(join(app, file), 'utf8')))).toEqual([])
 })
