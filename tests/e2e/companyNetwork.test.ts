@@ -1,4 +1,5 @@
 // @module-tag browser
+// @module-tag etcd
 // @module-tag nginx
 // @module-tag tinyproxy
 
@@ -8,9 +9,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { launchBrowser, watchErrors } from '../support/browser'
 import { type Certificates, makeCertificates } from '../support/etcdCertificates'
+import { startEtcd } from '../support/etcdServer'
 import { freePorts } from '../support/freePorts'
 import { startHttpReceiver } from '../support/httpReceiver'
 import { type IdentityProvider, startIdentityProvider } from '../support/identityProvider'
@@ -21,8 +23,8 @@ import { startTinyproxy, type Tinyproxy } from '../support/tinyproxy'
 import { until } from '../support/until'
 
 /**
- * The demo behind nginx, with SSO and notifications through a proxy. A sub-path needs a second build of the web UI, so
- * only the long version uses one. The short version runs the same steps at the root.
+ * etcdscope behind nginx, with SSO and notifications through a proxy. The long version builds the web UI for a sub-path
+ * and runs the demo. The short version runs the same steps at the root, with one etcd member.
  */
 
 const basePath = byRun('', '/etcdscope')
@@ -68,6 +70,11 @@ beforeAll(async () => {
   if (isLongRun) {
     const isCopied = (file: string) => !/^(\.git|\.cache|\.env|data|tests)$/.test(path.relative(projectDir, file))
     cpSync(projectDir, checkout, { recursive: true, verbatimSymlinks: true, filter: isCopied })
+  } else {
+    const etcd = await startEtcd({ version: '3.5', members: 1 })
+    cleanups.push(() => etcd.stop())
+    await etcd.etcdctl('put', '/app/key', 'value')
+    Object.assign(env, { ETCDCTL_ENDPOINTS: etcd.endpoints.join(','), ETCDSCOPE_CLUSTER: 'demo' })
   }
   product = await startProgram(byRun([process.execPath, path.join(checkout, 'dist/etcdscope.js')], ['npm', 'start']), {
     newcomer: { identity: {}, env: shell },
@@ -81,6 +88,9 @@ beforeAll(async () => {
   page = await context.newPage()
   page.on('request', (request) => requested.push(request.url()))
 }, 900_000)
+afterEach(({ task }) => {
+  if (task.result?.state === 'fail') console.error(product.output)
+})
 afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup()
 })
@@ -113,20 +123,22 @@ it('signs in with SSO through the proxy, and returns to the requested page', asy
 })
 
 it('records etcd without the proxy, and streams the changes through nginx', async () => {
+  // The browser performs this redirect after the page has loaded.
+  await page.goto(`${base}/c/demo`, { waitUntil: 'commit' })
+  await page.waitForURL(`${base}/c/demo/overview`)
   const stream = page.waitForResponse((response) => response.url().startsWith(`${base}/api/v1/stream`))
-  await page.goto(`${base}/c/demo`)
+  await page.reload()
   expect((await stream).status()).toBe(200)
-  expect(page.url()).toBe(`${base}/c/demo/overview`)
   const frame = await page.evaluate<string>(`new Promise((resolve) => {
     const source = new EventSource('${base}/api/v1/stream')
     source.addEventListener('changed', ({ data }) => { source.close(); resolve(data) })
   })`)
   expect(JSON.parse(frame)).toHaveProperty('topic')
   await until(
-    'the demo to write changes',
+    'changes to be recorded',
     async () => {
       const { items } = await (await page.request.get(`${base}/api/v1/clusters`)).json()
-      return items[0]?.state === 'live' && Number(items[0].storedRevision) > 20
+      return items[0]?.state === 'live' && Number(items[0].storedRevision) > byRun(1, 20)
     },
     120_000,
   )
@@ -183,7 +195,7 @@ it('serves the web UI at the printed address, which has no base path', async () 
   await direct.goto(product.address)
   await direct.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Keys' }).click()
   await direct.waitForURL(`${product.address}${basePath}/c/demo/keys`)
-  await direct.getByText('/registry').first().waitFor()
+  await direct.getByRole('treeitem').first().waitFor()
   await direct.close()
 })
 
