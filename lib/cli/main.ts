@@ -5,6 +5,8 @@ import { openTerminal } from './terminal/terminal'
 
 /** The command line of this process, which ends with the command's exit code. Scripts import the bundle and call it. */
 export async function run(args: readonly string[]): Promise<void> {
+  // Users cannot act on warnings about libraries, such as gRPC's use of an IP address as the TLS server name.
+  if (!args.includes('--dev') && !process.noDeprecation) process.noDeprecation = true
   const abort = new AbortController()
   const terminal = openTerminal(process, () => abort.abort())
   const code = await runLine(args, { terminal, env: process.env, abort })

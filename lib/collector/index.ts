@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { createDescriber } from '../applications'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { sentenceOf } from '../core/errors'
+import { ScopeError, sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/ownerName'
 import { Troubles } from '../core/troubles'
@@ -10,6 +10,7 @@ import type { RecordWriter } from '../store'
 import { type AuditOptions, superviseAudit } from './audit/superviseAudit'
 import { collectCluster } from './clusterCollector'
 import { deriveOthers } from './deriveOthers'
+import { clusterListOf, createLifecycle } from './lifecycle'
 import { superviseRetention } from './retention'
 import { createShares } from './shares'
 import { notRecorded } from './superviseRecording'
@@ -32,10 +33,14 @@ export interface CollectorOptions {
   readonly clock: Clock
   readonly log: Log
   /** Absent: audit events are neither followed nor joined here. */
-  readonly audit?: Pick<AuditOptions, 'store' | 'reader'>
+  readonly audit?: (clusters: readonly ClusterSettings[]) => Pick<AuditOptions, 'store' | 'reader'>
+  /** Whether it archives the clusters that leave `clusters`, and erases deleted ones. */
+  readonly managesLifecycle?: boolean
 }
 
 export interface Collector {
+  /** Stops, restarts and starts clusters. A cluster whose settings are the same object is not interrupted. */
+  configure(clusters: readonly ClusterSettings[]): void
   /** Ends every session, writes the last snapshots, gives the leases back. Idempotent. */
   stop(): Promise<void>
 }
@@ -44,14 +49,32 @@ export interface Collector {
 export function startCollector(options: CollectorOptions): Collector {
   const { writer, clock, log } = options
   const abort = new AbortController()
-  // Each cluster waits on it several times over: Node would warn of a leak.
-  setMaxListeners(0, abort.signal)
+  const { signal } = abort
   const owner = ownerName()
+  let list = clusterListOf(options.clusters)
+  const running = new Map<ClusterSettings, AbortController>()
+  /** By name. A cluster's new collection waits for its old one, because both would hold the same lease. */
+  const newest = new Map<string, Promise<unknown>>()
 
   const upkeep = new Troubles(log)
-  const shares = createShares({ clusters: options.clusters.length, writer, owner, clock, troubles: upkeep })
-  const present = shares.keepPresent(abort.signal)
-  const collections = options.clusters.map(async (settings) => {
+  const shares = createShares({ list: () => list, writer, owner, clock, troubles: upkeep })
+  const present = shares.keepPresent(signal)
+  const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
+
+  let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
+  /** Restarts only if a cluster's name or audit settings changed. Reading resumes after the last stored event. */
+  function configureAudit(): void {
+    const clusters = [...running.keys()]
+    const settings = JSON.stringify(clusters.map(({ name, audit }) => JSON.stringify([name, audit])).sort())
+    if (options.audit === undefined || settings === audit.settings) return
+    audit.stop.abort()
+    const stop = new AbortController()
+    const parts = { ...options.audit(clusters), clusters, clock, log, signal: AbortSignal.any([signal, stop.signal]) }
+    setMaxListeners(0, parts.signal)
+    audit = { settings, stop, stopped: audit.stopped.then(() => superviseAudit(parts)) }
+  }
+
+  async function collect(settings: ClusterSettings, stop: AbortController): Promise<void> {
     const describer = createDescriber({
       prefixes: settings.kubernetesPrefixes,
       redact: settings.redact,
@@ -59,39 +82,74 @@ export function startCollector(options: CollectorOptions): Collector {
       fingerprintKey: options.fingerprintKey,
     })
     const troubles = new Troubles((message, level) => log(`${settings.name}: ${message}`, level))
-    while (!abort.signal.aborted) {
+    while (!stop.signal.aborted) {
       try {
-        await collectCluster({ settings, writer, describer, owner, clock, log, shares, troubles, signal: abort.signal })
+        await collectCluster({ settings, writer, describer, owner, clock, log, shares, troubles, signal: stop.signal })
       } catch (error) {
-        // The store failed (disk full, file gone): nothing can be recorded until it is back.
-        troubles.failed(notRecorded, error)
-        await clock.sleep(2_000, abort.signal)
+        const code = error instanceof ScopeError ? error.code : null
+        if (code !== 'NOT_OWNER') troubles.failed(notRecorded, error)
+        // The cluster was renamed. It stays stopped until the next reload, so that no second history starts.
+        if (code === 'NOT_FOUND' && running.get(settings) === stop) {
+          running.delete(settings)
+          stop.abort()
+          configureAudit()
+        }
+        // Otherwise the database failed, and nothing can be recorded until it is back.
+        await clock.sleep(2_000, stop.signal)
       }
     }
-  })
+  }
+
+  function start(settings: ClusterSettings, listed: Promise<void> | undefined): void {
+    const stop = new AbortController()
+    // Each cluster waits on it several times over: Node would warn of a leak.
+    setMaxListeners(0, stop.signal)
+    const stopped = Promise.all([newest.get(settings.name), listed]).then(() => collect(settings, stop))
+    running.set(settings, stop)
+    newest.set(settings.name, stopped)
+  }
+
+  function configure(clusters: readonly ClusterSettings[]): void {
+    if (signal.aborted) return
+    list = clusterListOf(clusters)
+    const listed = lifecycle?.apply(list)
+    for (const [settings, stop] of running) {
+      if (!clusters.includes(settings) && running.delete(settings)) stop.abort()
+    }
+    for (const settings of clusters) if (!running.has(settings)) start(settings, listed)
+    configureAudit()
+  }
+  configure(options.clusters)
+
   const maintenance = (async () => {
-    while (!abort.signal.aborted) {
-      await clock.sleep(maintainIntervalMs, abort.signal)
-      if (abort.signal.aborted) return
+    while (!signal.aborted) {
+      await clock.sleep(maintainIntervalMs, signal)
+      if (signal.aborted) return
       await upkeep.during('failed to roll up metric samples', () => writer.maintainSamples(clock.nowMs()))
       await upkeep.during('failed to index older change summaries', () => writer.maintainSummaries())
     }
   })()
 
-  const others = deriveOthers({ clusters: options.clusters, writer, owner, clock, log, signal: abort.signal }).catch(
-    (error: unknown) => log(`failed to derive the workloads of unwatched clusters: ${sentenceOf(error)}`, 'warn'),
+  const shared = { writer, owner, clock, log, signal }
+  const others = deriveOthers({ ...shared, clusters: options.clusters }).catch((error: unknown) =>
+    log(`failed to derive the workloads of unwatched clusters: ${sentenceOf(error)}`, 'warn'),
   )
-  const retention = superviseRetention({ clusters: options.clusters, writer, owner, clock, log, signal: abort.signal })
-
-  const audit =
-    options.audit && superviseAudit({ ...options.audit, clusters: options.clusters, clock, log, signal: abort.signal })
+  const retention = superviseRetention({
+    ...shared,
+    get clusters() {
+      return [...running.keys()]
+    },
+  })
+  const background = [present, maintenance, others, retention, lifecycle?.run()]
 
   let stopped: Promise<void> | null = null
   return {
+    configure,
     stop() {
       stopped ??= (async () => {
         abort.abort()
-        await Promise.all([...collections, present, maintenance, others, retention, audit])
+        for (const stop of running.values()) stop.abort()
+        await Promise.all([...newest.values(), audit.stopped, ...background])
       })()
       return stopped
     },

@@ -25,6 +25,7 @@ const keptForSizeMs = 3_600_000
 const shareForSize = 1 / 8
 
 export interface RetentionOptions {
+  /** Read again for each run, because a reload changes it. */
   readonly clusters: readonly ClusterSettings[]
   readonly writer: RecordWriter
   readonly owner: string

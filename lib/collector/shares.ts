@@ -1,6 +1,6 @@
 import type { Clock } from '../core/clock'
 import type { Troubles } from '../core/troubles'
-import type { RecordWriter } from '../store'
+import type { ClusterList, RecordWriter } from '../store'
 
 /**
  * How many clusters this collector should record where several share a database: as many as the others. Who has fewer
@@ -21,39 +21,46 @@ const presentTtlMs = 5_500
 const presentEveryMs = 1_500
 
 export function createShares(options: {
-  readonly clusters: number
+  /** The clusters are divided among the collectors that have the same list. */
+  readonly list: () => ClusterList
   readonly writer: Pick<RecordWriter, 'presentCollectors'>
   readonly owner: string
   readonly clock: Clock
   readonly troubles: Troubles
 }): Shares {
-  const { clusters, writer, owner, clock, troubles } = options
+  const { list, writer, owner, clock, troubles } = options
   const held = new Set<string>()
-  let share = clusters
+  let collectors = 1
+  const share = () => Math.ceil(list().names.length / Math.max(1, collectors))
   // Concurrent attempts would all pass the check, and their leases would expire while they wait for the database.
   let previous: Promise<unknown> = Promise.resolve()
   return {
     take(cluster, acquire) {
       const taken = previous.then(async () => {
-        const lease = held.size < share ? await acquire() : null
+        const lease = held.size < share() ? await acquire() : null
         if (lease !== null) held.add(cluster)
         return lease
       })
       previous = taken.catch(() => undefined)
       return taken
     },
-    gives: (cluster) => held.size > share && held.delete(cluster),
+    gives(cluster) {
+      // After a reload, removed clusters are held until they have stopped. They must not displace the others.
+      const { names } = list()
+      return (
+        held.size > share() && [...held].filter((name) => names.includes(name)).length > share() && held.delete(cluster)
+      )
+    },
     ended: (cluster) => void held.delete(cluster),
     async keepPresent(signal) {
       while (!signal.aborted) {
         await troubles.during('failed to list the other collectors', async () => {
-          const collectors = await writer.presentCollectors(owner, presentTtlMs, clock.nowMs())
-          share = Math.ceil(clusters / Math.max(1, collectors))
+          collectors = await writer.presentCollectors(owner, presentTtlMs, clock.nowMs(), list().id)
         })
         await clock.sleep(presentEveryMs, signal)
       }
       await troubles.during('failed to deregister this collector', () =>
-        writer.presentCollectors(owner, 0, clock.nowMs()),
+        writer.presentCollectors(owner, 0, clock.nowMs(), list().id),
       )
     },
   }

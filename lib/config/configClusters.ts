@@ -14,7 +14,7 @@ import { redactOf } from './redactSettings'
 import { reloading } from './reloading'
 import { retentionOf } from './retentionSettings'
 import { scopeOf } from './scopeSettings'
-import type { AuditSettings, ClusterSettings, DiscoverySettings, RetentionSettings, TlsSettings } from './settings'
+import type { AuditSettings, ClusterSettings, DiscoverySettings, TlsSettings } from './settings'
 import { readTls } from './tlsFiles'
 
 interface Surroundings {
@@ -25,33 +25,25 @@ interface Surroundings {
 
 /** The clusters of the YAML file, every file read and every value in bounds. */
 export function configClusters(config: ReadConfig, around: Surroundings): ClusterSettings[] {
-  const { clusters } = config.content
+  const { clusters = [] } = config.content
   if (clusters.length > maxClusters) {
     const at = config.where(['clusters'])
     throw badSetting(at, `${at} lists ${clusters.length} clusters. The maximum is ${maxClusters}.`)
   }
   const names = new Set<string>()
-  const common = retentionOf(config.content.retention, (name) => config.where(['retention', name]))
   return clusters.map((cluster, index) => {
     if (names.has(cluster.name)) {
       const at = config.where(['clusters', index, 'name'])
       throw badSetting(at, `${at} repeats the name "${cluster.name}". Cluster names must be unique.`)
     }
     names.add(cluster.name)
-    const settings = configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), common, around)
-    const { health: healthRules, profiles } = config.content
-    return { ...settings, ...(healthRules && { healthRules }), ...(profiles && { profiles }) }
+    return configCluster(cluster, (...path) => config.where(['clusters', index, ...path]), around)
   })
 }
 
 type Where = (...path: (string | number)[]) => string
 
-function configCluster(
-  cluster: ConfigCluster,
-  where: Where,
-  common: RetentionSettings | null,
-  around: Surroundings,
-): ClusterSettings {
+function configCluster(cluster: ConfigCluster, where: Where, around: Surroundings): ClusterSettings {
   const kubernetes = clusterKubernetes(cluster, where, around)
   const discovery = discoveryOf(cluster, where)
   if (cluster.endpoints === undefined && discovery === null && kubernetes === null) {
@@ -83,7 +75,7 @@ function configCluster(
     scope: scopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
     redact: redactOf(cluster, where),
     kubernetes,
-    retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? common ?? undefined,
+    retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
     audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, around),
     demo: false,
   }
@@ -160,6 +152,7 @@ function clusterAuth(cluster: ConfigCluster, where: Where, around: Surroundings)
   const current = reloading(() => passwordOf(auth, where, around))
   return {
     user: auth.user,
+    passwordFile: auth.passwordFile,
     get password() {
       return current().value
     },

@@ -1,9 +1,10 @@
-import { type Document, isNode, LineCounter, parseDocument, visit } from 'yaml'
+import { type Document, isNode, LineCounter, parseDocument } from 'yaml'
 import type { z } from 'zod'
 import type { ScopeError } from '../core/errors'
 import { badSetting } from './badSetting'
 import { type ConfigFile, configFile, knownKeys } from './configSchema'
 import { nearestName } from './nearestName'
+import { lengthFault, structureFault, tooDeep, type YamlFault } from './yamlLimits'
 
 type Path = readonly (string | number)[]
 
@@ -19,34 +20,48 @@ export interface ReadConfig {
  * never repeated: any of them may be a password put on the wrong line.
  */
 export function readConfig(fileName: string, yamlText: string): ReadConfig {
-  const { document, lines, fault } = parseYaml(yamlText)
+  const { document, value, lines, fault } = parseYaml(yamlText)
   if (fault !== null) {
     const at = `${fileName} ${fault.at}`
     throw badSetting(at, `${at} is not valid YAML: ${fault.reason}.`)
   }
   const where = (path: Path) => place(fileName, document, lines, path)
-  const parsed = configFile.safeParse(document.toJS({ maxAliasCount: 50 }))
+  const parsed = configFile.safeParse(value)
   if (parsed.success) return { content: parsed.data, where }
   const issue = parsed.error.issues[0]
   throw issue === undefined ? badSetting(fileName, `${fileName} is not a valid configuration.`) : refuse(issue, where)
 }
 
-/** The document, and what is wrong with it first: its place and the reason, without the text itself. */
+/** The document, its plain value, and its first error. The error has a position and a reason, but never quotes the text. */
 export function parseYaml(text: string) {
   const lines = new LineCounter()
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, merge: true })
+  const tooLong = lengthFault(text)
+  // The library's check for duplicate keys takes quadratic time, so `structureFault` does it.
+  const options = { lineCounter: lines, prettyErrors: false, merge: true, uniqueKeys: false }
+  const document = parseDocument(tooLong === null ? text : '', options)
+  const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
+  if (tooLong !== null) return failed(located(text, tooLong))
   // A line that begins with % is only a warning, and an error somewhere below it.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
-  const offset = broken === undefined ? aliasWithoutAnchor(document) : broken.pos[0]
+  const fault = broken === undefined ? structureFault(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
   // Indented with no-break spaces, a list is read as one long text without any error.
-  const copied = offset === null && !/^\u00a0/m.test(text) ? null : copiedCharacter(text)
-  if (offset === null || copied !== null) return { document, lines, fault: copied }
-  const { line, col } = lines.linePos(offset)
-  const reason = broken === undefined ? lostAlias : yamlReason(broken)
-  return { document, lines, fault: { at: `line ${line} column ${col}`, reason } }
+  const copied = fault === null && !/^\u00a0/m.test(text) ? null : copiedCharacter(text)
+  if (copied !== null) return failed(copied)
+  if (fault !== null) return failed(located(text, fault))
+  try {
+    const value: unknown = document.toJS({ maxAliasCount: -1 })
+    return { document, lines, value, fault: null }
+  } catch {
+    return failed(
+      located(text, { offset: Math.max(0, text.indexOf('<<')), reason: 'only mappings can be merged with <<' }),
+    )
+  }
 }
 
-const lostAlias = 'an alias has no anchor. Quote strings that begin with *'
+function located(text: string, { offset, reason }: YamlFault) {
+  const before = text.slice(0, offset)
+  return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
+}
 
 /** What web pages and chats leave in copied YAML, and the parser only stumbles over later. */
 function copiedCharacter(text: string): { at: string; reason: string } | null {
@@ -56,19 +71,6 @@ function copiedCharacter(text: string): { at: string; reason: string } | null {
     ? 'remove the Markdown code fence (```)'
     : 'the line contains a non-breaking or zero-width space. Replace it with a regular space'
   return { at: `line ${index + 1}`, reason }
-}
-
-/** Where the first `*name` stands that no `&name` before it explains: the parser would crash on it, and tell it. */
-function aliasWithoutAnchor(document: Document): number | null {
-  let offset: number | null = null
-  visit(document, {
-    Alias: (_key, alias) => {
-      if (alias.resolve(document) !== undefined) return undefined
-      offset = alias.range?.[0] ?? 0
-      return visit.BREAK
-    },
-  })
-  return offset
 }
 
 /** The first mistake as a sentence with its place; values are not repeated. */
@@ -146,7 +148,7 @@ const yamlReasons: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: 'a second document (---) begins here. The file must contain only one document',
   BAD_SCALAR_START: 'strings that begin with a special character such as % or @ must be quoted',
   BAD_DIRECTIVE: 'a line that begins with % is a YAML directive. Put the text in quotes',
-  DUPLICATE_KEY: 'duplicate key',
+  RESOURCE_EXHAUSTION: tooDeep,
   MISSING_CHAR: 'a character such as a colon or a closing quote is missing',
   UNEXPECTED_TOKEN: 'unexpected token',
   BAD_ALIAS: 'an alias is not valid',

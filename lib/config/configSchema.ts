@@ -76,7 +76,11 @@ const healthRule = z.strictObject({
 })
 
 export const configFile = z.strictObject({
-  clusters: z.array(configCluster).min(1).describe('Clusters to watch.'),
+  clusters: may(
+    z.array(configCluster),
+    'Clusters to watch. Use `[]` for none.',
+    'the cluster that the environment defines',
+  ),
   alerts: may(alerts, 'Alert rules and notification channels.'),
   health: may(z.array(healthRule).max(500), 'Health rules for custom resources.'),
   profiles: may(

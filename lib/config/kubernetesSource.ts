@@ -74,11 +74,11 @@ function checkedFile(written: WrittenKubernetes, path: string, folder: string): 
   const { subject } = written
   const at = subject('kubeconfig')
   const text = readTextFile({ subject: at, path }, folder)
-  const { document, fault } = parseYaml(text)
+  const { value, fault } = parseYaml(text)
   if (fault !== null) {
     throw badSetting(at, `${at} points to ${path}, which is not valid YAML at ${fault.at}: ${fault.reason}.`)
   }
-  const parsed = kubeconfigFile.safeParse(document.toJS({ maxAliasCount: 50 }))
+  const parsed = kubeconfigFile.safeParse(value)
   if (!parsed.success) {
     const place = parsed.error.issues[0]?.path.join('.') ?? ''
     throw badSetting(

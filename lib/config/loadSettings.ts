@@ -18,13 +18,14 @@ import { environmentScope } from './scopeSettings'
 import { fingerprintKey, secretKeys } from './secretKeys'
 import { serverTls } from './serverTls'
 import type { ClusterSettings, KubernetesSettings, Settings } from './settings'
+import { withSharedSettings } from './sharedSettings'
 
 const roles = ['all', 'web', 'collector'] as const
 
 /**
  * Settings from the environment and, where ETCDSCOPE_CONFIG names one, a YAML file; the environment wins. Throws
  * ScopeError BAD_SETTING with one sentence that names the first setting at fault, free of credentials.
- * Nothing that names a cluster means the demo.
+ * Without a file and without a cluster in the environment, the demo runs.
  */
 export function loadSettings(env: Environment, options: { cwd: string; defaultDatabase?: string }): Settings {
   const { cwd, defaultDatabase = join(cwd, 'data', 'etcdscope.db') } = options
@@ -33,12 +34,12 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
   const content = config?.content
   const insecure = readFlag(env, 'ETCDSCOPE_INSECURE')
   const demo = readFlag(env, 'ETCDSCOPE_DEMO')
-  const clusters = demo ? [] : findClusters(env, config, configPath, cwd)
 
   const hostText = readText(env, 'HOST')
   const portText = readText(env, 'PORT')
   const urlText = readText(env, 'DATABASE_URL')
   const configFolder = configPath === null ? cwd : dirname(localPath(configPath, cwd))
+  const clusters = demo ? [] : findClusters(env, config, { cwd, folder: configFolder })
   const dataDir = dirname(defaultDatabase)
   const database =
     urlText === null && content?.databaseUrl !== undefined
@@ -68,7 +69,7 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
     external.externalUrls.some((url) => !isLoopback(new URL(url).hostname))
   return {
     clusters,
-    demo: clusters.length === 0,
+    demo: demo || (config === null && clusters.length === 0),
     alerts: configAlerts(config, { env, folder: configFolder, ownUrl }),
     access: configAccess(config, {
       env,
@@ -94,21 +95,33 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
 function findClusters(
   env: Environment,
   config: ReadConfig | null,
-  configPath: string | null,
-  cwd: string,
+  { cwd, folder }: { cwd: string; folder: string },
 ): readonly ClusterSettings[] {
+  if (config === null) return environmentClusters(env, cwd)
+  const listed = config.content.clusters
+  const variable = clusterVariables.find((name) => readText(env, name) !== null)
+  if (listed !== undefined && listed.length > 0 && variable !== undefined) {
+    throw badSetting(
+      'ETCDSCOPE_CONFIG',
+      `ETCDSCOPE_CONFIG and ${variable} both define clusters. Unset ${variable}, or remove clusters from the file.`,
+    )
+  }
+  const isInFile = listed !== undefined && variable === undefined
+  const clusters = isInFile ? configClusters(config, { env, folder }) : environmentClusters(env, cwd)
+  // A file that was cut off before its clusters must not remove them all.
+  if (listed === undefined && clusters.length === 0) {
+    const at = config.where(['clusters'])
+    throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)
+  }
+  return withSharedSettings(clusters, config)
+}
+
+const clusterVariables = ['ETCDCTL_ENDPOINTS', 'ETCDCTL_DISCOVERY_SRV', 'ETCDSCOPE_KUBECONFIG', 'ETCDSCOPE_IN_CLUSTER']
+
+function environmentClusters(env: Environment, cwd: string): readonly ClusterSettings[] {
   const name = readText(env, 'ETCDSCOPE_CLUSTER') ?? clusterDefaults.name
   if (!clusterNamePattern.test(name)) {
     throw badSetting('ETCDSCOPE_CLUSTER', `ETCDSCOPE_CLUSTER must be ${clusterNameRule}.`)
-  }
-  if (config !== null && configPath !== null) {
-    const other = ['ETCDCTL_ENDPOINTS', 'ETCDCTL_DISCOVERY_SRV', 'ETCDSCOPE_KUBECONFIG', 'ETCDSCOPE_IN_CLUSTER'].find(
-      (variable) => readText(env, variable) !== null,
-    )
-    if (other !== undefined) {
-      throw badSetting('ETCDSCOPE_CONFIG', `ETCDSCOPE_CONFIG and ${other} both define clusters. Unset one of them.`)
-    }
-    return configClusters(config, { env, folder: dirname(localPath(configPath, cwd)) })
   }
   const etcd = etcdctlCluster(env, name, cwd)
   const kubernetes = environmentKubernetes(env, cwd)

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -26,6 +26,36 @@ export function localPath(typed: string, folder: string, home = homedir()): stri
   return /^(localhost)?\//i.test(rest) && URL.canParse(path) ? fileURLToPath(path) : localPath(rest, folder, home)
 }
 
+/** File contents by absolute path. Null stands for a file that could not be read. */
+export type FileContents = Map<string, Uint8Array | null>
+
+let remembered: FileContents | null = null
+
+/**
+ * While the synchronous `work` runs, files come from `contents`, and other files that it reads are added to it. Another
+ * process can then repeat the work with the same result, whatever has happened to the files since.
+ */
+export function withFileContents<T>(contents: FileContents, work: () => T): T {
+  remembered = contents
+  try {
+    return work()
+  } finally {
+    remembered = null
+  }
+}
+
+const maxFileMiB = 8
+
+function contentsOf(path: string): Buffer {
+  const known = remembered?.get(path)
+  if (known) return Buffer.from(known)
+  remembered?.set(path, null)
+  if (statSync(path).size > maxFileMiB * 2 ** 20) throw Object.assign(new RangeError(path), { code: 'EFBIG' })
+  const bytes = readFileSync(path)
+  remembered?.set(path, bytes)
+  return bytes
+}
+
 export function readNamedFile(file: NamedFile, folder: string): Buffer {
   // What stands where a path belongs may be the secret itself: it is told only when it looks like a path.
   if (/-----BEGIN|[\r\n]/.test(file.path)) {
@@ -35,7 +65,7 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
     )
   }
   try {
-    return readFileSync(localPath(file.path, folder))
+    return contentsOf(localPath(file.path, folder))
   } catch (error) {
     const named = /[\\/.]/.test(file.path) || !/(password|secret|token|key|url)File$/i.test(file.subject)
     const what = named ? `${file.path}, which cannot be read` : 'a file that cannot be read'
@@ -59,6 +89,7 @@ export function readSecretFile(file: NamedFile, folder: string): string {
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'no such file',
   EACCES: 'permission denied',
+  EFBIG: `it is larger than ${maxFileMiB} MiB`,
   EISDIR: 'it is a directory',
   ENOTDIR: 'part of the path is not a directory',
 }

@@ -15,6 +15,8 @@ export interface TlsSettings {
   readonly key: Buffer | null
   /** Why the files cannot be used at present. The last valid contents apply meanwhile. */
   readonly reloadError?: string | undefined
+  /** The paths of the CA, certificate and key. A reload must notice a new path, even if the contents are equal. */
+  readonly paths?: readonly (string | null)[]
   /** Name to check in the server's certificate when it is not the endpoint's host. */
   readonly serverName: string | null
   /** True: the server's certificate is not checked at all, as with etcdctl's own switch. */
@@ -51,12 +53,17 @@ export interface ClusterSettings {
    * the source of the record.
    */
   readonly endpoints: readonly string[]
-  /** Looked up at the start of each process (lib/config/discovery.ts), which fills in the endpoints. */
+  /** Looked up at startup and on each reload (lib/config/discovery.ts), which fills in the endpoints. */
   readonly discovery?: DiscoverySettings | null
   /** Null for plain http. */
   readonly tls: TlsSettings | null
   /** A password from a file is reloaded like the TLS files. */
-  readonly auth: { readonly user: string; readonly password: string; readonly reloadError?: string | undefined } | null
+  readonly auth: {
+    readonly user: string
+    readonly password: string
+    readonly passwordFile?: string | undefined
+    readonly reloadError?: string | undefined
+  } | null
   /** Base URLs of `/metrics` when it is not served on the client URLs; empty: the members' client URLs. */
   readonly metricsUrls: readonly string[]
   readonly statusIntervalMs: number

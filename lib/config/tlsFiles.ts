@@ -29,6 +29,7 @@ export function readTls(files: TlsFiles, folder: string): TlsSettings {
     get reloadError() {
       return current().error
     },
+    paths: [files.ca, files.cert, files.key].map((file) => file?.path ?? null),
     serverName: files.serverName,
     insecureSkipVerify: files.insecureSkipVerify,
   }

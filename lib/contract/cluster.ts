@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from './common'
 
-/** Where a cluster's collector is: each word is shown as it is. `archived`: imported from snapshots, never collected. */
+/** Where a cluster's collector is: each word is shown as it is. `archived`: imported, or no longer configured. */
 export const backfill = z.object({
   keys: z
     .object({ read: z.number().int(), total: z.number().int().nullable() })

@@ -71,6 +71,7 @@ import { connectionAnswer, connectionInput, etcdUsersAnswer, leasesAnswer } from
 import { fightsAnswer, fightsQuery } from './fight'
 import { kindItem } from './kind'
 import { leaseHoldersAnswer } from './leaseHolder'
+import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from './lifecycle'
 import { leaderChange, member, memberState } from './member'
 import { operatorLogAnswer, operatorLogQuery } from './operatorLog'
 import { podConfigAnswer, podConfigQuery } from './podConfig'
@@ -212,6 +213,19 @@ export const endpoints = {
     searchClustersAnswer,
   ),
   cluster: atCluster(routes.cluster, 'Get a cluster', none, cluster),
+  renameCluster: {
+    ...routes.renameCluster,
+    ...atCluster(routes.renameCluster, 'Rename a cluster and keep its history', none, clusterChanged),
+    body: renameClusterInput,
+  },
+  archiveCluster: {
+    ...routes.archiveCluster,
+    ...atCluster(routes.archiveCluster, 'Archive a cluster that is no longer configured', none, clusterChanged),
+  },
+  deleteCluster: {
+    ...routes.deleteCluster,
+    ...atCluster(routes.deleteCluster, 'Delete a cluster and its history', deleteClusterQuery, clusterChanged),
+  },
   members: atCluster(routes.members, 'List cluster members', none, pageOf(member)),
   memberStates: atCluster(
     routes.memberStates,
@@ -643,6 +657,7 @@ export const endpoints = {
     answer: connectionAnswer,
     place: 'costly',
   },
+  configuration: at(routes.configuration, 'Get the result of the last configuration reload', none, configurationStatus),
   about: at(routes.about, 'Get the etcdscope version and database location', none, aboutAnswer),
 } as const satisfies Record<string, Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
 

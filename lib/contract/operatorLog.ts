@@ -8,7 +8,7 @@ export const operatorLogEntry = z.object({
   seq: z.number().int(),
   at: time,
   by: z.string().nullable().describe('Null if authentication was disabled.'),
-  kind: z.enum(['alert rule', 'alert', 'silence', 'channel', 'retention', 'user', 'token', 'purge']),
+  kind: z.enum(['alert rule', 'alert', 'silence', 'channel', 'retention', 'user', 'token', 'purge', 'cluster']),
   name: z.string(),
   note: z.string().nullable().describe('Details that are not visible in before and after.'),
   before: z

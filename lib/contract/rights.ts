@@ -11,9 +11,10 @@ export interface Rights {
    * What somebody gets who is limited to some clusters or namespaces:
    * - `filtered`: what is theirs;
    * - `byCluster`: what is of their clusters, and nothing where they may see only some namespaces;
-   * - `refused`: the same under `/clusters/{cluster}`, and elsewhere nothing.
+   * - `refused`: the same under `/clusters/{cluster}`, and elsewhere nothing;
+   * - `never`: nothing, not even for their own clusters.
    */
-  readonly limited: 'filtered' | 'byCluster' | 'refused'
+  readonly limited: 'filtered' | 'byCluster' | 'refused' | 'never'
 }
 
 const whoMay = {
@@ -44,6 +45,7 @@ export function refusalOf({ needs, limited, path }: Rights & { readonly path: st
   if (!reaches(of.role, needs)) return `Only ${whoMay[needs]} may do this, and you are ${whatIs[of.role]}.`
   if (limited === 'filtered') return null
   if (of.namespaces !== null) return ofAllNamespaces
+  if (limited === 'never' && of.clusters !== null) return 'Only an admin of all clusters may do this.'
   const isByCluster = limited === 'byCluster' || path.includes('{cluster}')
   return of.clusters !== null && !isByCluster ? ofAllClusters : null
 }

@@ -20,6 +20,8 @@ const editor = { needs: 'editor', limited: 'filtered' } as const
 const editorByCluster = { needs: 'editor', limited: 'byCluster' } as const
 const editorOfAll = { needs: 'editor', limited: 'refused' } as const
 const adminOfAll = { needs: 'admin', limited: 'refused' } as const
+/** Changing a cluster affects other people's grants and rules. */
+const unlimitedAdmin = { needs: 'admin', limited: 'never' } as const
 
 export const routes = {
   livez: { path: '/livez', ...anyone },
@@ -34,6 +36,9 @@ export const routes = {
   allChanges: { path: '/api/v1/changes', ...viewer },
   searchClusters: { path: '/api/v1/search', ...viewer },
   cluster: { path: '/api/v1/clusters/{cluster}', ...viewer },
+  renameCluster: { method: 'POST', path: '/api/v1/clusters/{cluster}/rename', ...unlimitedAdmin },
+  archiveCluster: { method: 'POST', path: '/api/v1/clusters/{cluster}/archive', ...unlimitedAdmin },
+  deleteCluster: { method: 'DELETE', path: '/api/v1/clusters/{cluster}', ...unlimitedAdmin },
   members: { path: '/api/v1/clusters/{cluster}/members', ...viewerOfAll },
   memberStates: { path: '/api/v1/clusters/{cluster}/member-states', ...viewerOfAll },
   leaderChanges: { path: '/api/v1/clusters/{cluster}/leader-changes', ...viewerOfAll },
@@ -120,6 +125,7 @@ export const routes = {
   createToken: { method: 'POST', path: '/api/v1/tokens', ...adminOfAll },
   deleteToken: { method: 'DELETE', path: '/api/v1/tokens/{id}', ...adminOfAll },
   checkConnection: { method: 'POST', path: '/api/v1/connection-check', ...adminOfAll },
+  configuration: { path: '/api/v1/configuration', ...adminOfAll },
   about: { path: '/api/v1/about', ...viewer },
 } as const satisfies Record<string, Route>
 

@@ -1,3 +1,4 @@
+import { on } from 'node:events'
 import { isTransient, ScopeError, sentenceOf } from '../core/errors'
 import type { ChildReport } from './messages'
 
@@ -5,14 +6,14 @@ import type { ChildReport } from './messages'
 export interface ChildContext {
   readonly signal: AbortSignal
   readonly report: (report: ChildReport) => void
-  /** The first message from the parent. */
-  readonly greeting: Promise<unknown>
+  /** The next message from the parent, or null after the signal. */
+  readonly nextMessage: () => Promise<unknown>
 }
 
 /**
  * Runs the main of a child process. It ends with its parent: SIGTERM or a closed IPC channel (the parent died, even
- * by SIGKILL) aborts the signal. SIGINT is the parent's: a terminal's Ctrl-C reaches the whole group, and the parent
- * stops its children in order.
+ * by SIGKILL) aborts the signal. SIGINT and SIGHUP can reach the whole process group. The parent handles them, and
+ * stops or reconfigures its children.
  */
 export function runChild(main: (context: ChildContext) => Promise<void>): void {
   const abort = new AbortController()
@@ -25,8 +26,13 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
   process.on('disconnect', () => abort.abort())
   process.stdout.on('error', () => {})
   process.stderr.on('error', () => {})
-  const greeting = new Promise<unknown>((resolve) => process.once('message', resolve))
-  main({ signal: abort.signal, report, greeting }).then(
+  const messages = on(process, 'message', { signal: abort.signal })
+  const nextMessage = () =>
+    messages.next().then(
+      ({ value }) => value?.[0] ?? null,
+      () => null,
+    )
+  main({ signal: abort.signal, report, nextMessage }).then(
     () => process.exit(0),
     (error: unknown) => {
       // A database that is down or full recovers without a restart of the whole instance.

@@ -9,29 +9,25 @@ import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock } from '../core/steadyClock'
 import { openCollectorStores, type RecordWriter } from '../store'
 import { runChild } from './childEntry'
+import { receiveSettings } from './childSettings'
 import { loadFingerprintKey } from './dataFolder'
 import { keepAddressesBy } from './keptAddresses'
-import { collectorStart } from './messages'
-import { discoverEndpoints, readSettings } from './readSettings'
 import { startTracing } from './startTracing'
 
 /** On a machine shared with etcd the watched goes before the watcher; on any other it changes nothing. */
 const niceness = 10
 
 /**
- * The collector's process: decoding, compressing and writing stay off the web server's event loop. It reads the same
- * environment as its parent; what only the parent knows, the demo's endpoints, comes with the first message.
+ * The collector's process: decoding, compressing and writing stay off the web server's event loop.
  */
-runChild(async ({ signal, report, greeting }) => {
+runChild(async (child) => {
   openLog('collector', logFormat(process.env))
   // Only root may raise its priority, so a collector that was started at a lower one keeps that.
   setPriority(Math.max(niceness, getPriority()))
-  const settings = await discoverEndpoints(readSettings(process.env).settings)
+  const received = await receiveSettings(child)
+  if (received === null) return
+  const { settings, demoEndpoints } = received
   const endTracing = await startTracing('collector', process.env)
-  const aborted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }))
-  const first = await Promise.race([greeting, aborted])
-  if (first === null) return
-  const { demoEndpoints } = collectorStart.parse(first)
   const clusters =
     demoEndpoints === null ? settings.clusters : [demoCluster(demoEndpoints, join(settings.dataDir, 'demo'))]
 
@@ -43,17 +39,17 @@ runChild(async ({ signal, report, greeting }) => {
   const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)
   await checkFingerprintKey(writer, fingerprintKey)
-  const audit = { store: keepAddressesBy(clusters, stores.audit), reader }
   const collector = startCollector({
-    audit,
+    audit: (watched) => ({ store: keepAddressesBy(watched, stores.audit), reader }),
+    managesLifecycle: true,
     clusters,
     writer,
     fingerprintKey,
     clock,
     log,
   })
-  report({ type: 'ready' })
-  await aborted
+  child.report({ type: 'ready' })
+  await received.follow((next) => collector.configure(next.clusters))
   await collector.stop()
   await stores.close()
   await endTracing()

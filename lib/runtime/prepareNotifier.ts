@@ -3,7 +3,7 @@ import { compilePolicy } from '../alerts/notify/addressRules'
 import { systemResolve } from '../alerts/notify/checkedTarget'
 import { createDeliver, type Deliver, sendTimeoutMs } from '../alerts/notify/deliver'
 import { loadChannels } from '../alerts/notify/loadChannels'
-import { startNotifier } from '../alerts/notify/startNotifier'
+import { type Notifier, startNotifier } from '../alerts/notify/startNotifier'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
@@ -16,6 +16,8 @@ export interface PreparedNotifier {
   run(ownership: () => Ownership, signal: AbortSignal): Promise<void>
   /** Steps of alerts were stored. */
   wake(): void
+  /** Applies reloaded channels and target rules. Messages that are being sent are not interrupted. */
+  configure(settings: Settings): void
 }
 
 /** The process has a little more than this until it is killed. */
@@ -34,17 +36,17 @@ export function prepareNotifier(options: {
   log: Log
 }): PreparedNotifier {
   const { reader, writer, clock, log } = options
-  const settings = options.settings.alerts.notify
+  let settings = options.settings.alerts.notify
   const keys = loadSecretKeys(options.settings)
-  const deliver = deliverOf(options.settings, clock)
-  let wake = () => {}
+  let deliver = deliverOf(options.settings, clock)
+  let running: Notifier | null = null
   return {
     async run(ownership, signal) {
       const notifier = startNotifier({
         reader,
         writer,
         loadChannels: () => loadChannels(reader, keys, settings.channels),
-        deliver,
+        deliver: (...message) => deliver(...message),
         ownership: () => (signal.aborted ? null : ownership()),
         externalUrl: settings.externalUrl,
         clock,
@@ -52,15 +54,20 @@ export function prepareNotifier(options: {
         newKey: randomUUID,
         log,
       })
-      wake = notifier.wake
+      running = notifier
       await new Promise<void>((resolve) => {
         if (signal.aborted) resolve()
         signal.addEventListener('abort', () => resolve(), { once: true })
       })
-      wake = () => {}
+      running = null
       // What is cut off here is tried again by the next process, with the same key.
       await Promise.race([notifier.stop(), clock.sleep(stopWithinMs)])
     },
-    wake: () => wake(),
+    wake: () => running?.wake(),
+    configure(next) {
+      settings = next.alerts.notify
+      deliver = deliverOf(next, clock)
+      running?.reloadChannels()
+    },
   }
 }

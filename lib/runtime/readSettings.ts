@@ -9,17 +9,23 @@ import { loadSettings } from '../config/loadSettings'
 import type { Settings } from '../config/settings'
 import { logLine } from '../core/log'
 
-/**
- * The settings of this process: from its environment, the `.env` file of the working folder and the YAML file. Each
- * process reads them itself. `onEnvFile` is told what the file set, before anything in it can be refused.
- */
-export function readSettings(env: NodeJS.ProcessEnv, onEnvFile: (names: readonly string[]) => void = () => {}) {
+/** What {@link loadSettings} needs from this process: its environment with the `.env` file, and its directories. */
+export function readEnvironment(env: NodeJS.ProcessEnv, onEnvFile: (names: readonly string[]) => void = () => {}) {
   const cwd = process.cwd()
   const file = readEnvFile(env, cwd)
   if (file.used.length > 0) onEnvFile(file.used)
   const place = { cwd, env, platform: process.platform, home: homedir(), isCheckout, exists: existsSync }
-  const settings = loadSettings({ ...file.others, ...file.env }, { cwd, defaultDatabase: defaultDatabasePath(place) })
-  return { settings, env: { ...env, ...file.env } }
+  const context = { variables: { ...file.others, ...file.env }, cwd, defaultDatabase: defaultDatabasePath(place) }
+  return { context, env: { ...env, ...file.env } }
+}
+
+/**
+ * Reads the environment, the `.env` file of the working directory and the configuration file. `onEnvFile` is called with
+ * the names that the `.env` file sets, before they are validated.
+ */
+export function readSettings(given: NodeJS.ProcessEnv, onEnvFile?: (names: readonly string[]) => void) {
+  const { context, env } = readEnvironment(given, onEnvFile)
+  return { settings: loadSettings(context.variables, context), env }
 }
 
 /** For commands whose output is a log: a file that changes what runs must not do so silently. */

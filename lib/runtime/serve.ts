@@ -13,13 +13,14 @@ import { createOwnNames } from '../http/ownNames'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
-import { provideServing } from '../query/service/serving'
-import { openServerStores, type ServerStores } from '../store'
+import { provideServing, updateServing } from '../query/service/serving'
+import { openServerStores, type RecordReader, type ServerStores } from '../store'
 import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './announce'
-import { checkSettingsRules } from './checkSettingsRules'
+import type { Configuration } from './configuration'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
 import { createEtcdNow } from './etcdNow'
 import { keepAddressesBy } from './keptAddresses'
+import type { ConfigureMessage } from './messages'
 import { prepareDatabase } from './prepareDatabase'
 import { renewSecrets } from './renewSecrets'
 import { type SupervisedChild, superviseChild } from './supervisedChild'
@@ -28,7 +29,7 @@ import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
 
 export interface ServeOptions {
-  readonly settings: Settings
+  readonly configuration: Configuration
   readonly env: NodeJS.ProcessEnv
   /** Where `.next` and `dist` lie. */
   readonly projectDir: string
@@ -43,18 +44,20 @@ export interface ServeOptions {
 export interface Service {
   /** The pages, then the collector, the demo and the alert engine. Idempotent, about five seconds at most. */
   stop(): Promise<void>
+  reload(): void
 }
 
-/** The clusters with their addresses, as they are known now: the demo's comes when it has started. */
-interface Watched {
-  clusters: readonly ClusterSettings[]
+/** The demo's endpoints are known only after it has started. */
+interface Demo {
+  endpoints: string[] | null
 }
 
 /** Starts what the role asks for, in an order in which each part finds what it needs. */
 export async function serve(options: ServeOptions): Promise<Service> {
-  const { settings, clock, log } = options
+  const { configuration, clock, log } = options
+  const { settings } = configuration
   const closers: (() => Promise<void>)[] = []
-  const watched: Watched = { clusters: settings.clusters }
+  const demo: Demo = { endpoints: null }
   let stopped: Promise<void> | null = null
   const stop = () => {
     stopped ??= (async () => {
@@ -63,25 +66,49 @@ export async function serve(options: ServeOptions): Promise<Service> {
     return stopped
   }
   try {
-    checkSettingsRules(settings)
     prepareDataFolder(settings.dataDir)
     loadFingerprintKey(settings)
     await prepareDatabase(settings, clock, log)
     const stores = await openServerStores({ databaseUrl: settings.databaseUrl })
     closers.push(stores.close)
     await renewSecrets(stores, loadSecretKeys(settings), log)
-    if (settings.role !== 'web') closers.push(startAlerts(options), ...startCollection(options, watched))
+    // An instance that started without clusters gives its first ones the recommended retention too.
+    configuration.onReload(async (next, before) => {
+      if (before.clusters.length === 0 && next.clusters.length > 0) await prepareDatabase(next, clock, log)
+    })
     if (settings.role !== 'web') {
       const { reader } = stores
-      closers.push(tellRedaction({ ...settings, reader, clock, log }), watchStorage({ settings, reader, clock, log }))
+      closers.push(startAlerts(options), ...startCollection(options, demo), checkRedaction(options, reader))
+      closers.push(watchStorage({ configuration, reader, clock, log }))
     }
-    if (settings.role !== 'collector') closers.push(...(await startWeb(options, watched, stores)))
+    if (settings.role !== 'collector') closers.push(...(await startWeb(options, demo, stores)))
     else log(dataLine(settings))
-    return { stop }
+    const watching = new AbortController()
+    void configuration.watch(watching.signal)
+    closers.push(async () => watching.abort())
+    return { stop, reload: () => void (stopped ?? configuration.reload()) }
   } catch (error) {
     await stop()
     throw error
   }
+}
+
+const newClusters = (next: Settings, before: Settings) => next.clusters.filter((one) => !before.clusters.includes(one))
+
+/** Logs redaction rules that match nothing, at startup and for each cluster that a reload changes. */
+function checkRedaction({ configuration, clock, log }: ServeOptions, reader: RecordReader): () => Promise<void> {
+  const stops = new Map<ClusterSettings, () => Promise<void>>()
+  function check({ clusters }: Settings): void {
+    for (const [cluster, stop] of stops) {
+      if (!clusters.includes(cluster) && stops.delete(cluster)) void stop()
+    }
+    for (const cluster of clusters) {
+      if (!stops.has(cluster)) stops.set(cluster, tellRedaction({ clusters: [cluster], reader, clock, log }))
+    }
+  }
+  check(configuration.settings)
+  configuration.onReload(check)
+  return async () => void (await Promise.all([...stops.values()].map((stop) => stop())))
 }
 
 /** The engine of the alert rules. It outlives the collector, whose silence it tells of. */
@@ -91,7 +118,7 @@ function startAlerts(options: ServeOptions): () => Promise<void> {
     script: join(options.projectDir, 'dist/alerts.js'),
     // Names are resolved in threads that wait for dead name servers: enough of them, so that no channel waits for another.
     env: { ...options.env, UV_THREADPOOL_SIZE: '16' },
-    greeting: () => null,
+    message: (): ConfigureMessage => ({ ...options.configuration.inputs, demoEndpoints: null }),
     onReport: (report) => {
       if (report.type !== 'failed') return
       if (report.permanent) options.onFatal(new ScopeError('INTERNAL', report.message))
@@ -101,14 +128,15 @@ function startAlerts(options: ServeOptions): () => Promise<void> {
     log: options.log,
     stopWithinMs: 2500,
   })
+  options.configuration.onReload(alerts.configure)
   return alerts.stop
 }
 
 /** The demo, where asked for, and the collector, which waits for the demo's endpoints. */
-function startCollection(options: ServeOptions, watched: Watched): (() => Promise<void>)[] {
-  const { settings, clock, log } = options
+function startCollection(options: ServeOptions, running: Demo): (() => Promise<void>)[] {
+  const { configuration, clock, log } = options
+  const { settings } = configuration
   let collector: SupervisedChild | null = null
-  let demoEndpoints: string[] | null = null
 
   const startCollector = (clusters: readonly ClusterSettings[]) => {
     for (const cluster of clusters) log(clusterLine(cluster))
@@ -116,7 +144,7 @@ function startCollection(options: ServeOptions, watched: Watched): (() => Promis
       name: 'collector',
       script: join(options.projectDir, 'dist/collector.js'),
       env: options.env,
-      greeting: () => ({ type: 'start', demoEndpoints }),
+      message: (): ConfigureMessage => ({ ...configuration.inputs, demoEndpoints: running.endpoints }),
       onReport: (report) => {
         if (report.type !== 'failed') return
         if (report.permanent) options.onFatal(new ScopeError('INTERNAL', report.message))
@@ -130,22 +158,24 @@ function startCollection(options: ServeOptions, watched: Watched): (() => Promis
   const stopCollector = async () => collector?.stop()
   if (!settings.demo) {
     startCollector(settings.clusters)
+    configuration.onReload((next, before) => {
+      for (const cluster of newClusters(next, before)) log(clusterLine(cluster))
+      collector?.configure()
+    })
     return [stopCollector]
   }
   const demo = superviseChild({
     name: 'demo',
     script: join(options.projectDir, 'dist/demo.js'),
     env: { ...options.env, ETCDSCOPE_DEMO_DIR: join(settings.dataDir, 'demo') },
-    greeting: () => null,
     onReport: (report) => {
       if (report.type === 'failed') {
         if (report.permanent) options.onFatal(new ScopeError('UNSUPPORTED', report.message))
         else log(`demo: ${report.message}`, 'error')
       } else if (report.endpoints !== undefined) {
         // A demo that was started again may have other ports; the collector learns them at its own next start.
-        const moved = demoEndpoints !== null && demoEndpoints.join() !== report.endpoints.join()
-        demoEndpoints = report.endpoints
-        watched.clusters = [demoCluster(report.endpoints)]
+        const moved = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
+        running.endpoints = report.endpoints
         if (moved) void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))
         else if (collector === null) startCollector([demoCluster(report.endpoints)])
       }
@@ -157,37 +187,43 @@ function startCollection(options: ServeOptions, watched: Watched): (() => Promis
   return [demo.stop, stopCollector]
 }
 
-async function startWeb(
-  options: ServeOptions,
-  watched: Watched,
-  stores: ServerStores,
-): Promise<(() => Promise<void>)[]> {
-  const { settings, clock, log } = options
-  const reader = maskedReader(stores.reader, settings.clusters, loadFingerprintKey(settings))
+async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores): Promise<(() => Promise<void>)[]> {
+  const { configuration, clock, log } = options
+  const { settings } = configuration
+  const { reader } = stores
   const { operator, access: accessStore, audit: auditStore } = await stores.openForWeb()
-  const audit = keepAddressesBy(settings.clusters, auditStore)
+  const [fingerprintKey, keys] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
+  const databaseUrl = settings.databaseUrl.startsWith('file:')
+    ? settings.databaseUrl
+    : shownDatabase(settings.databaseUrl)
+  // Queries cache by reader, so a new reader also drops results from before a new redaction rule.
+  const reloadable = ({ clusters, alerts }: Settings) => ({
+    reader: maskedReader(reader, clusters, fingerprintKey),
+    audit: keepAddressesBy(clusters, auditStore),
+    notify: { keys, settings: alerts.notify },
+    settings: {
+      databaseUrl,
+      clusters: settings.demo ? [{ name: demoClusterName, endpoints: [] }] : clusters,
+      groups: settings.access.groups,
+    },
+  })
+  const watched = () => (demo.endpoints === null ? configuration.settings.clusters : [demoCluster(demo.endpoints)])
   const names = createOwnNames({ ...settings, machineName: hostname() })
   const rejected = new RejectedBatches(log)
   const externalUrl = settings.externalUrls.find((url) => url.startsWith('https:')) ?? settings.externalUrls[0] ?? null
   const withdraw = provideServing({
     webhook: { externalUrl, needsToken: settings.access.signIn, rejected },
-    reader,
+    ...reloadable(settings),
+    configuration: () => configuration.status,
     cancellable: stores.cancellable,
     operator,
-    audit,
     access: createAccess({ store: accessStore, operator, clock, settings: settings.access, log }),
-    etcd: createEtcdNow(() => watched.clusters, clock, reader),
-    notify: { keys: loadSecretKeys(settings), settings: settings.alerts.notify },
+    etcd: createEtcdNow(watched, clock, reader),
     version: options.version,
     startedAtMs: clock.nowMs(),
-    settings: {
-      databaseUrl: settings.databaseUrl.startsWith('file:')
-        ? settings.databaseUrl
-        : shownDatabase(settings.databaseUrl),
-      clusters: settings.demo ? [{ name: demoClusterName, endpoints: [] }] : settings.clusters,
-    },
     names,
   })
+  configuration.onReload((next) => updateServing(reloadable(next)))
   try {
     const web = await startWebServer({
       ...settings,

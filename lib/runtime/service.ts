@@ -3,7 +3,8 @@ import { logFormat } from '../config/logFormat'
 import { ScopeError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/steadyClock'
-import { discoverEndpoints, readSettings, tellEnvFile } from './readSettings'
+import { openConfiguration } from './configuration'
+import { readEnvironment, tellEnvFile } from './readSettings'
 import { type Service, serve } from './serve'
 import { startTracing } from './startTracing'
 import { onStopSignals } from './stopSignals'
@@ -34,11 +35,11 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
     NEXT_TELEMETRY_DISABLED: '1',
     ...(role === null ? {} : { ETCDSCOPE_ROLE: role }),
   }
-  // What Node says of libraries is for those who build this, not for the log of who runs it.
-  if (!dev) process.noDeprecation = true
   openLog('web', logFormat(readEnvFile(given, process.cwd()).env))
-  const { settings: read, env } = readSettings(given, tellEnvFile)
-  const settings = await discoverEndpoints(read)
+  // Without a handler, a SIGHUP during startup would end the process. The watch finds any change that it announced.
+  process.on('SIGHUP', () => {})
+  const { context, env } = readEnvironment(given, tellEnvFile)
+  const configuration = await openConfiguration(context, steadyClock, logLine)
   Object.assign(process.env, { NODE_ENV: env.NODE_ENV, NEXT_TELEMETRY_DISABLED: '1' })
 
   const endTracing = await startTracing('web', process.env)
@@ -57,10 +58,11 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
       stop(0)
     },
     onForce: () => process.exit(130),
+    onReload: () => service?.reload(),
   })
   logLine(`etcdscope ${version}`)
   service = await serve({
-    settings,
+    configuration,
     env,
     projectDir,
     version,

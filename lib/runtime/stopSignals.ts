@@ -1,8 +1,17 @@
+import { isatty } from 'node:tty'
+
 /** Signals nearer together than this are one: a terminal's Ctrl-C reaches us directly and once more through npm. */
 const sameKeystrokeMs = 700
 
-/** Calls `onStop` at the first SIGINT, SIGTERM or SIGHUP and `onForce` at a second one. */
-export function onStopSignals(handlers: { onStop: () => void; onForce: () => void }): void {
+interface Handlers {
+  readonly onStop: () => void
+  readonly onForce: () => void
+  /** Without it, SIGHUP stops the process too. */
+  readonly onReload?: () => void
+}
+
+/** Calls `onStop` at the first SIGINT or SIGTERM, and `onForce` at a second one. */
+export function onStopSignals(handlers: Handlers): void {
   let firstMs: number | null = null
   const receive = () => {
     const nowMs = performance.now()
@@ -13,5 +22,8 @@ export function onStopSignals(handlers: { onStop: () => void; onForce: () => voi
       handlers.onForce()
     }
   }
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, receive)
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, receive)
+  // Closing a terminal also sends SIGHUP. That must not leave the service running unseen.
+  const hadTerminal = isatty(1)
+  process.on('SIGHUP', () => (hadTerminal && !isatty(1) ? receive() : (handlers.onReload ?? receive)()))
 }

@@ -9,8 +9,8 @@ export interface ChildOptions {
   readonly name: string
   readonly script: string
   readonly env: NodeJS.ProcessEnv
-  /** Sent after each start; null sends nothing. */
-  readonly greeting: () => unknown
+  /** Sent after each start and by `configure`. */
+  readonly message?: () => object
   readonly onReport: (report: ChildReport) => void
   readonly clock: Clock
   readonly log: Log
@@ -21,6 +21,8 @@ export interface ChildOptions {
 export interface SupervisedChild {
   /** SIGTERM, wait, SIGKILL; resolves when the process is gone. Idempotent. */
   stop(): Promise<void>
+  /** Sends the current message. A child that is down gets it when it restarts. */
+  configure(): void
 }
 
 /** A child that ran this long was well: the next failure waits little again. */
@@ -41,8 +43,10 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
       const ending = await endOf(child)
       child = null
       // A signal to the whole process group can end the child before this process has begun to stop it.
-      if (ending === 'exit code 0') await clock.sleep(groupStopMs, abort.signal)
+      if (ending === 'exit code 0' || ending === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
+      // SIGHUP ends a child that is still loading its code and has no handler yet.
+      if (ending === 'SIGHUP') continue
       if (clock.nowMs() - startedMs > wellAfterMs) backoff.reset()
       const delayMs = backoff.next()
       log(`The ${name} exited unexpectedly (${ending}). Restarting in ${(delayMs / 1000).toFixed(1)} s.`, 'error')
@@ -52,6 +56,7 @@ export function superviseChild(options: ChildOptions): SupervisedChild {
 
   let stopped: Promise<void> | null = null
   return {
+    configure: () => send(child, options),
     stop() {
       stopped ??= (async () => {
         abort.abort()
@@ -73,16 +78,20 @@ function startChild(options: ChildOptions): ChildProcess {
   const child = fork(options.script, [], {
     env: options.env,
     execArgv: ['--no-deprecation'],
+    serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   child.on('message', (message) => {
     const report = childReport.safeParse(message)
     if (report.success) options.onReport(report.data)
   })
-  const greeting = options.greeting()
-  // The child may be gone before the message is; its exit is what counts then.
-  if (greeting !== null) child.send(greeting as object, () => {})
+  send(child, options)
   return child
+}
+
+function send(child: ChildProcess | null, { message }: ChildOptions): void {
+  // The child can exit before the message arrives. Its exit is handled elsewhere.
+  if (message !== undefined) child?.send(message(), () => {})
 }
 
 function endOf(child: ChildProcess): Promise<string> {

@@ -11,7 +11,7 @@ import { formatBytes } from '../words/format'
 import { loadSecretKeys } from './dataFolder'
 
 interface Options {
-  readonly settings: Settings
+  readonly configuration: { readonly settings: Settings }
   readonly reader: Pick<RecordReader, 'engine' | 'writeTrouble' | 'channels'>
   readonly clock: Clock
   readonly log: Log
@@ -22,14 +22,16 @@ const checkEveryMs = 10_000
 const failingForMs = 20_000
 
 /** Notifies when etcdscope's own database fails or its disk is nearly full. Returns a function that stops it. */
-export function watchStorage({ settings, reader, clock, log }: Options): () => Promise<void> {
+export function watchStorage({ configuration, reader, clock, log }: Options): () => Promise<void> {
+  const { settings } = configuration
   const stop = new AbortController()
-  const { externalUrl, channels: configured } = settings.alerts.notify
+  const { externalUrl } = settings.alerts.notify
   const instance = hostname()
   const alerts = new DirectAlerts({
     ...{ instance, externalUrl, log },
     // Most processes never send one of these, so they do not load the senders.
-    deliver: async (...message) => (await import('./prepareNotifier')).deliverOf(settings, clock)(...message),
+    deliver: async (...message) =>
+      (await import('./prepareNotifier')).deliverOf(configuration.settings, clock)(...message),
   })
   const keys = loadSecretKeys(settings)
   let stored: ChannelRow[] = []
@@ -52,7 +54,11 @@ export function watchStorage({ settings, reader, clock, log }: Options): () => P
     }
     if (reader.engine === 'sqlite')
       firing.push(...lowSpace(await statfs(settings.dataDir).catch(() => null), settings.dataDir))
-    const channels = await loadChannels({ channels: async () => stored }, keys, configured)
+    const channels = await loadChannels(
+      { channels: async () => stored },
+      keys,
+      configuration.settings.alerts.notify.channels,
+    )
     if (!stop.signal.aborted) await alerts.update(firing, channels, clock.nowMs())
   }
 

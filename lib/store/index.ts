@@ -2,6 +2,7 @@
 export type * from './access'
 export type * from './alerts'
 export type * from './audit'
+export type * from './clusterLifecycle'
 export { openAccessStore } from './metadata/accessStore'
 export { openOperatorWriter } from './metadata/operatorWriter'
 export type * from './metricImport'

@@ -1,5 +1,6 @@
 import type { AccessOperator } from './access'
 import type { AlertOperator } from './alerts'
+import type { ClusterOperator } from './clusterLifecycle'
 import type { NotifyOperator } from './notify'
 import type { RetentionOperator } from './retention'
 
@@ -8,7 +9,12 @@ import type { RetentionOperator } from './retention'
  * collector writes the record, so every verb is one short transaction and none touches a change; each leaves an entry in
  * the log (operatorLog.ts). Each capability declares its verbs in an interface of its own, which this one extends.
  */
-export interface OperatorWriter extends AccessOperator, AlertOperator, NotifyOperator, RetentionOperator {
+export interface OperatorWriter
+  extends AccessOperator,
+    AlertOperator,
+    ClusterOperator,
+    NotifyOperator,
+    RetentionOperator {
   /** The same verbs, in whose entries of the log this name stands; null: nobody had to sign in. */
   as(name: string | null): OperatorWriter
   close(): Promise<void>

@@ -9,6 +9,7 @@ export const operatorKinds = [
   'user',
   'token',
   'purge',
+  'cluster',
 ] as const
 /** What was changed. */
 export type OperatorKind = (typeof operatorKinds)[number]

@@ -47,7 +47,7 @@ export interface RetentionWriter {
   /** Removes what lies before the cutoffs, in short steps. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<Retained>
   /** Deletes values that no change needs any more; returns their bytes. For all clusters. */
-  sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number }>
+  sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
   /** Clusters that have a policy of their own, set on the screen. */
   screenPolicies(): Promise<{ cluster: ClusterRef; policy: unknown }[]>

@@ -64,6 +64,10 @@ export interface GapRow extends GapInput {
 export interface ClusterRow extends ClusterRef {
   readonly source: 'etcd' | 'apiserver'
   readonly demo: boolean
+  /** When it was removed from a configuration or archived by an admin. */
+  readonly archivedMs?: number | null
+  /** After a rename, the name that the configuration still uses. */
+  readonly renamedFrom?: string | null
   /** Newest last. Never empty. */
   readonly epochs: readonly EpochRow[]
   readonly gaps: readonly GapRow[]

@@ -5,6 +5,7 @@ import type { AlertReader } from './alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './apiResources'
 import type { AuditReader } from './audit'
 import type { ChangeInput, GapInput } from './change'
+import type { ClusterLifecycleWriter } from './clusterLifecycle'
 import type { ClusterRef, Ownership } from './identity'
 import type { MemberStateInput, MetricImporter } from './metricImport'
 import type { NotifyReader } from './notify'
@@ -115,9 +116,10 @@ export interface RecordWriter
   extends MetricImporter,
     ResourceCursorWriter,
     ApiResourceWriter,
+    ClusterLifecycleWriter,
     RetentionWriter,
     WorkloadWriter {
-  /** Finds or creates the cluster; its first epoch is 1. */
+  /** Finds or creates the cluster, whose first epoch is 1. Rejects with NOT_FOUND for the old name of a renamed cluster. */
   ensureCluster(name: string, source: 'etcd' | 'apiserver', demo: boolean): Promise<ClusterRef>
   /**
    * Takes or renews the cluster's lease; null while another owner's lease is alive. `isGone` may say that an owner is
@@ -138,8 +140,8 @@ export interface RecordWriter
    * Always, where the key lies beside the record.
    */
   isKeyOfRecord(check: number): Promise<boolean>
-  /** Notes that this collector lives for `ttlMs` more, and counts those that do. One, where the record is a file. */
-  presentCollectors(owner: string, ttlMs: number, nowMs: number): Promise<number>
+  /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
+  presentCollectors(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
   /** Names the etcd cluster of the present epoch; only while it is unnamed. */

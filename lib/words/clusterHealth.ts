@@ -24,7 +24,7 @@ const nearlyFullShare = 0.8
 /** The most severe problem, or the member count if there is none. */
 export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
   const { quorum, state, error, source } = cluster
-  if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'imported from snapshots' }
+  if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'history only, not recorded' }
   const [worst] = clusterProblems(cluster, nowMs)
   if (worst !== undefined) return { tone: worst.tone, words: worst.words, detail: worst.detail }
   if (source === 'apiserver') {

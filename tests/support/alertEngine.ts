@@ -33,16 +33,15 @@ export async function startAlerts(
   const store = await openAlertStore({ databaseUrl, clock: systemClock })
   const abort = new AbortController()
   const log: string[] = []
+  const settings = { clusters: [testClusterName], rules, intervalMs }
   const running = runAlertEngine({
     reader,
     store,
     clock: systemClock,
     signal: abort.signal,
     owner: ownerName(),
-    clusters: [testClusterName],
     builtins: builtInRules,
-    settingsRules: rules,
-    intervalMs,
+    settings: () => settings,
     openView: (cluster) => openClusterView(reader, cluster),
     log: (message) => log.push(message),
   })

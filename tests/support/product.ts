@@ -23,7 +23,8 @@ export interface Product {
   dispose(): Promise<void>
 }
 
-export async function startProduct(env: Readonly<Record<string, string>>): Promise<Product> {
+/** With `ownGroup`, the product leads a process group, so that a test can signal all of its processes at once. */
+export async function startProduct(env: Readonly<Record<string, string>>, { ownGroup = false } = {}): Promise<Product> {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-product-'))
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const output: string[] = []
@@ -42,6 +43,7 @@ export async function startProduct(env: Readonly<Record<string, string>>): Promi
         PORT: port,
         ...env,
       },
+      detached: ownGroup,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     child = started

@@ -2,6 +2,7 @@
 
 import { endpointHref } from '@/app/_client/api'
 import { useAbout } from '@/app/_client/queries'
+import { useConfiguration } from '@/app/_client/useConfiguration'
 import { Bytes, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
@@ -11,6 +12,7 @@ const engines = { sqlite: 'SQLite', postgresql: 'PostgreSQL' } as const
 /** What runs here, and where it keeps what it records. */
 export function AboutPanel() {
   const about = useAbout()
+  const configuration = useConfiguration()
   return (
     <Panel title="About" className="col-span-12 lg:col-span-7">
       {about.data === undefined ? (
@@ -29,6 +31,14 @@ export function AboutPanel() {
           <dd>
             <Time value={about.data.startedAt} as="moment" />
           </dd>
+          {configuration?.file && (
+            <>
+              <dt>Configuration</dt>
+              <dd>
+                <code>{configuration.file}</code>, loaded <Time value={configuration.loadedAt} as="moment" />
+              </dd>
+            </>
+          )}
           <dt>Database</dt>
           <dd>
             {engines[about.data.store.engine]}, <Bytes value={about.data.store.databaseBytes} />

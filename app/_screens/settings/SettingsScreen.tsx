@@ -6,6 +6,7 @@ import { Verdict } from '@/app/_ui/Verdict'
 import { AboutPanel } from './AboutPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
+import { LifecyclePanels } from './LifecyclePanels'
 import { ProbableCredentialsPanel } from './ProbableCredentialsPanel'
 import { retentionSentence } from './prepareRetention'
 import { RedactionPanel } from './RedactionPanel'
@@ -43,6 +44,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
         <LastRunPanel answer={answer} />
         <AboutPanel />
       </div>
+      <LifecyclePanels cluster={name} />
     </div>
   )
 }

@@ -20,7 +20,11 @@ export function clusterGlyph(name: string | null): string {
 }
 
 const shownOf = (clusters: readonly Cluster[]) =>
-  clusters.map((one) => ({ name: one.name, version: one.version, words: sourceWords(one) }))
+  clusters.map((one) => ({
+    name: one.name,
+    note: one.state === 'archived' ? 'archived' : one.version,
+    words: sourceWords(one),
+  }))
 
 export function ClusterSwitcher({ cluster, place }: { cluster: string | null; place: Place | null }) {
   const search = useSharedSearch()
@@ -54,7 +58,7 @@ export function ClusterSwitcher({ cluster, place }: { cluster: string | null; pl
       {clusters.map((one) => (
         <MenuItem
           key={one.name}
-          note={one.version ?? ''}
+          note={one.note ?? ''}
           onSelect={() => target !== undefined && goTo(`${placePath(target, one.name)}${search}`)}
         >
           {one.name}

@@ -17,6 +17,7 @@ import { loadScreen, Screen } from '@/app/_screens/Screen'
 import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
+import { ConfigurationNote } from './ConfigurationNote'
 import { ContactNote } from './ContactNote'
 import { Header } from './Header'
 import { PlaceTabs } from './PlaceTabs'
@@ -89,6 +90,7 @@ export function Frame() {
               />
               <Title cluster={cluster} place={place} />
               <ContactNote />
+              <ConfigurationNote />
               <main id="main">
                 {landing === undefined ? <LoadingState /> : <Content found={found} place={place} />}
               </main>

@@ -14,18 +14,24 @@ export class ClusterShare {
   leased: readonly LeasedCluster[] = []
   latest: AlertShare | null = null
   #known: readonly ClusterRef[] = []
+  /** What `#known` was looked up for. Renaming or deleting a cluster raises the revision of the rules. */
+  #lookedUp: { readonly names: readonly string[]; readonly rulesRevision: number } | null = null
 
   constructor(private readonly options: EngineOptions) {}
 
   /** False until the collector has added every configured cluster to the database. */
   get knowsAll(): boolean {
-    return this.#known.length >= this.options.clusters.length
+    const { clusters } = this.options.settings()
+    return clusters === this.#lookedUp?.names && this.#known.length >= clusters.length
   }
 
   async renew(ttlMs: number, report: EvaluationReport): Promise<AlertShare> {
-    const { reader, store, owner, clusters } = this.options
-    if (!this.knowsAll) {
-      const rows = (await reader.clusters()).filter((row) => clusters.includes(row.name))
+    const { reader, store, owner } = this.options
+    const { rulesRevision } = await reader.alertEngine()
+    if (!this.knowsAll || rulesRevision !== this.#lookedUp?.rulesRevision) {
+      const names = this.options.settings().clusters
+      const rows = (await reader.clusters()).filter((row) => names.includes(row.name))
+      this.#lookedUp = { names, rulesRevision }
       this.#known = rows.map(({ id, name }) => ({ id, name }))
     }
     const share = await store.shareAlerts(
@@ -38,7 +44,9 @@ export class ClusterShare {
     this.leased = this.#known.flatMap((cluster) => {
       const lease = share.leases.find(({ clusterId }) => clusterId === cluster.id)
       if (lease === undefined) return []
-      const kept = this.leased.find((one) => one.cluster.id === cluster.id && one.lease.token === lease.token)
+      const kept = this.leased.find(
+        (one) => one.cluster.id === cluster.id && one.cluster.name === cluster.name && one.lease.token === lease.token,
+      )
       return kept ?? { cluster, lease, faults: new FaultList() }
     })
     return share

@@ -3,7 +3,7 @@ import type { Troubles } from '../../core/troubles'
 import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
 import type { ClusterShare } from './clusterShare'
-import { type EngineOptions, leaseRenewMs, leaseTtlMs } from './options'
+import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
 import { endedAlert, stepOf } from './outcome'
 
 /** One alert process per database is the coordinator. It stores the file's rules, sends notifications and deletes old alerts. */
@@ -65,6 +65,23 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
     const error = reports.find((report) => report.error !== null)?.error ?? null
     await store.reportEngine(ownership, { evaluatedMs, error, ttlMs: leaseTtlMs })
     options.troubles.over(notEvaluated)
+    await followConfiguration()
+  }
+
+  let storedRules: EngineSettings['rules'] | null = null
+  let configured: string | null = null
+  /** Runs at first and after a reload. Another instance's reload shows as a change in the configured clusters. */
+  async function followConfiguration() {
+    const { rules } = options.settings()
+    if (rules !== storedRules) {
+      const rows = rules.map((rule) => ({ id: settingsId(rule.name), name: rule.name, document: rule }))
+      await store.replaceSettingsRules(ownership, rows)
+      storedRules = rules
+    }
+    const configuredNow = () => share.latest?.configured.toSorted().join() ?? ''
+    if (configured === configuredNow()) return
+    await endOrphans(ownership, options)
+    configured = configuredNow()
   }
 
   async function cleanUp() {
@@ -75,9 +92,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
   }
 
   try {
-    const rules = options.settingsRules.map((rule) => ({ id: settingsId(rule.name), name: rule.name, document: rule }))
-    await store.replaceSettingsRules(ownership, rules)
-    await endOrphans(ownership, options)
+    await followConfiguration()
     options.onRules()
     // The first part that fails stops the others. The lease is released after all have stopped.
     const parts = [

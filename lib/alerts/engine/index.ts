@@ -2,11 +2,11 @@ import { Troubles } from '../../core/troubles'
 import type { EvaluationReport } from '../../store'
 import { ClusterShare } from './clusterShare'
 import { notEvaluated, runCoordinator } from './coordinator'
-import { type EngineOptions, leaseRenewMs, leaseTtlMs } from './options'
+import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
 import { RuleBook, type RuleGroup } from './ruleBook'
 import { runRuleLoop } from './ruleLoop'
 
-export type { EngineOptions }
+export type { EngineOptions, EngineSettings }
 
 /** Rules about changes have their own loop, so that slow rules do not delay them. */
 const loops = {

@@ -4,17 +4,22 @@ import type { Log } from '../../core/log'
 import type { AlertStore, ClusterRef, Ownership, RecordReader } from '../../store'
 import type { ClusterView } from '../evaluation/view'
 
+export interface EngineSettings {
+  /** The names of the configured clusters. */
+  readonly clusters: readonly string[]
+  readonly rules: readonly AlertRuleInput[]
+  readonly intervalMs: number
+}
+
 export interface EngineOptions {
   readonly reader: RecordReader
   readonly store: AlertStore
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly owner: string
-  /** The names of the configured clusters. */
-  readonly clusters: readonly string[]
   readonly builtins: readonly AlertRuleInput[]
-  readonly settingsRules: readonly AlertRuleInput[]
-  readonly intervalMs: number
+  /** Returns the same object until the configuration is reloaded. */
+  readonly settings: () => EngineSettings
   readonly openView: (cluster: ClusterRef) => ClusterView
   /** Runs while this process is the coordinator. It sends the notifications. */
   readonly alongside?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>

@@ -62,7 +62,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
     const tookMs = performance.now() - fromMs
     await clock.sleep(Math.max(options.spacingMs, tookMs * (busyShare - 1)), signal)
     // If the database cannot be read, the next evaluation reports it.
-    await movements.next(startedMs + silenceIntervals * options.intervalMs, signal).catch(() => undefined)
+    await movements.next(startedMs + silenceIntervals * options.settings().intervalMs, signal).catch(() => undefined)
   }
 }
 
@@ -95,7 +95,8 @@ async function evaluate(
   { cluster, lease, faults }: LeasedCluster,
   held: HeldRules,
 ): Promise<void> {
-  const { clock, signal, store, intervalMs, group } = options
+  const { clock, signal, store, group } = options
+  const { intervalMs } = options.settings()
   const wanted = await options.book.rules(group, cluster)
   if (wanted !== held.used) held.rules.use(wanted)
   held.used = wanted

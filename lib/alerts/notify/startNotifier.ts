@@ -29,6 +29,8 @@ export interface NotifierOptions {
 export interface Notifier {
   /** Alerts have moved: look now. */
   wake(): void
+  /** Call it when `loadChannels` returns something else without a change in the database. */
+  reloadChannels(): void
   /** Waits for tries under way. Idempotent. */
   stop(): Promise<void>
 }
@@ -46,7 +48,9 @@ export function startNotifier(options: NotifierOptions): Notifier {
   const troubles = new Troubles(log)
   const part = 'cannot queue notifications'
   const stop = new AbortController()
-  const planner = new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, troubles), ...options })
+  const newPlanner = () => new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, troubles), ...options })
+  let planner = newPlanner()
+  let isOutdated = false
   const workers = new Map<string, ChannelWorker>()
   let wake = () => {}
   let woken = false
@@ -56,6 +60,8 @@ export function startNotifier(options: NotifierOptions): Notifier {
     const owner = ownership()
     if (owner === null) return lookMs
     const nowMs = clock.nowMs()
+    if (isOutdated) planner = newPlanner()
+    isOutdated = false
     const planned = await planner.plan(nowMs, owner)
     keepWorkers(planned.channelIds)
     if (planned.more) return 0
@@ -107,6 +113,11 @@ export function startNotifier(options: NotifierOptions): Notifier {
 
   return {
     wake() {
+      woken = true
+      wake()
+    },
+    reloadChannels() {
+      isOutdated = true
       woken = true
       wake()
     },

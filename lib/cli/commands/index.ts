@@ -5,6 +5,7 @@ import { backup, copy } from './backup'
 import { blame } from './blame'
 import { changes } from './changes'
 import { check } from './check'
+import { checkConfig } from './checkConfig'
 import { collector } from './collector'
 import { compare } from './compare'
 import { completeLine, completion } from './completion'
@@ -28,6 +29,7 @@ export const commands: readonly Command[] = [
   serve,
   collector,
   check,
+  checkConfig,
   status,
   alerts,
   workloads,

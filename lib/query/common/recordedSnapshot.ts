@@ -14,6 +14,22 @@ export interface RecordedSnapshot {
 export const staleAfterMs = 5_000
 
 export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
+  const stored = storedSnapshot(row, nowMs)
+  const { archivedMs = null } = row
+  if (archivedMs === null) return stored
+  // A cluster that another instance records is not archived, and an imported one already is.
+  if (stored?.fresh && stored.document.state !== 'stopped') return stored
+  if (stored !== null && stored.atMs > archivedMs + rolloutMs) return stored
+  return archivedSnapshot(stored?.document, stored?.atMs ?? archivedMs)
+}
+
+/**
+ * Replicas get a new configuration one after the other. An instance that records a removed cluster for longer than this
+ * is meant to, so its failure must be shown.
+ */
+const rolloutMs = 15 * 60_000
+
+function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
   if (!row.snapshot) return null
   const parsed = clusterSnapshot.safeParse(row.snapshot.document)
   if (!parsed.success) return null
@@ -21,8 +37,22 @@ export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | n
   return { document: parsed.data, atMs: row.snapshot.atMs, fresh }
 }
 
+/** Keeps what identifies the cluster and its history. Nothing is known about its current health. */
+function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): RecordedSnapshot {
+  const { version = null, clusterId = null, storedRevision = null, labels = {} } = last ?? {}
+  const document: ClusterSnapshot = {
+    ...{ state: 'archived', since: timeOf(atMs), version, clusterId, storedRevision, revision: storedRevision, labels },
+    ...{ error: null, leader: null, raftTerm: null, compactRevision: null, lagMs: null, eventsPerSecond: null },
+    ...{ healthy: null, members: [], alarms: [], alarmsKnown: false, endpoint: null, restrictions: [] },
+  }
+  return { document, atMs, fresh: true }
+}
+
 /** Why there is nothing fresh, as one sentence for people; null while there is. */
 export function silenceOf(row: ClusterRow, snapshot: RecordedSnapshot | null, nowMs: number): string | null {
+  if (row.renamedFrom) {
+    return `The cluster was renamed. Change "${row.renamedFrom}" to "${row.name}" in the configuration to resume recording.`
+  }
   if (snapshot?.fresh) return null
   if (snapshot) {
     const seconds = Math.round((nowMs - snapshot.atMs) / 1000)

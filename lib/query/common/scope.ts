@@ -1,6 +1,6 @@
 import type { Access, Caller } from '../../access'
 import type { NotifySettings, RedactSettings } from '../../config/settings'
-import type { AnswerOf, ConnectionInput, RetentionPolicy } from '../../contract'
+import type { AnswerOf, ConnectionInput, Grant, RetentionPolicy } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/operator'
@@ -37,6 +37,8 @@ export interface WriteScope extends Scope {
   readonly access: Access
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
+  /** The cluster names and group grants in this instance's configuration. */
+  readonly configured?: { readonly clusters: readonly string[]; readonly groups: readonly Grant[] }
   /** Absent: this process has no connections. */
   readonly etcd?: EtcdNow | undefined
 }

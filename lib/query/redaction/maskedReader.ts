@@ -7,15 +7,20 @@ import { outdatedQuotes } from './outdatedQuotes'
 /** Applies today's redaction rules to everything that is read, so that a new rule also hides what is already stored. */
 export function maskedReader(
   reader: RecordReader,
-  clusters: readonly ClusterSettings[],
+  configured: readonly ClusterSettings[] | (() => readonly ClusterSettings[]),
   fingerprintKey: Uint8Array,
 ): RecordReader {
   const maskers = new Map<string, Masker>()
+  let used: readonly ClusterSettings[] | null = null
   function maskerOf(cluster: ClusterRef): Masker {
-    const { name } = cluster
+    const clusters = typeof configured === 'function' ? configured() : configured
+    if (clusters !== used) maskers.clear()
+    used = clusters
+    // After a rename or a deletion, the same name can belong to another cluster.
+    const key = `${cluster.id} ${cluster.name}`
     const masker =
-      maskers.get(name) ?? createMasker(reader, cluster, redactionOfCluster(clusters, name), fingerprintKey)
-    maskers.set(name, masker)
+      maskers.get(key) ?? createMasker(reader, cluster, redactionOfCluster(clusters, cluster.name), fingerprintKey)
+    maskers.set(key, masker)
     return masker
   }
 

@@ -4,6 +4,10 @@ import { timeOf } from '../common/instant'
 import type { WriteScope } from '../common/scope'
 import type { ServingInput } from './serving'
 
+export function configurationStatus({ configuration, startedAtMs }: ServingInput): AnswerOf<'configuration'> {
+  return configuration?.() ?? { file: null, loadedAt: timeOf(startedAtMs), error: null, needsRestart: [] }
+}
+
 /** What runs here. `serving`: the composition root's word, free of credentials. */
 export async function about(
   scope: Pick<WriteScope, 'reader' | 'version' | 'caller'>,

@@ -1,6 +1,6 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { type Access, actorOf, type Caller, limitedOperator, limitedReader } from '../../access'
-import type { RetentionPolicy } from '../../contract'
+import type { ConfigurationStatus, Grant, RetentionPolicy } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { steadyClock } from '../../core/steadyClock'
 import { Admission } from '../../http/admission'
@@ -34,7 +34,11 @@ export interface ServingInput {
     /** For people: free of credentials. */
     readonly databaseUrl: string
     readonly clusters: readonly ServedCluster[]
+    /** The grants in the configuration file. */
+    readonly groups?: readonly Grant[]
   }
+  /** Absent if this process cannot reload. */
+  readonly configuration?: () => ConfigurationStatus
   /** Under which names requests are let in; absent: those of loopback. */
   readonly names?: OwnNames
 }
@@ -87,6 +91,11 @@ export function provideServing(input: ServingInput): () => void {
   }
 }
 
+/** Applies a reloaded configuration to later requests. Open streams stay connected. */
+export function updateServing(changed: Pick<ServingInput, 'reader' | 'audit' | 'notify' | 'settings'>): void {
+  Object.assign(serving(), changed)
+}
+
 export function servingIfProvided(): Serving | null {
   return shared[place] ?? null
 }
@@ -131,6 +140,7 @@ export function scopeOf(provided: Served, signal?: AbortSignal): WriteScope {
     signal,
     filePolicies: Object.fromEntries(policies),
     redacted,
+    configured: { clusters: Object.keys(redacted), groups: settings.groups ?? [] },
     webhook: provided.webhook,
   }
 }

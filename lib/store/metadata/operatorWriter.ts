@@ -4,6 +4,7 @@ import type { RetentionOperator } from '../retention'
 import { createAccessOperator } from './accessOperator'
 import { createAlertOperator } from './alertOperator'
 import { createMetadataClient, type Models } from './client'
+import { createClusterOperator } from './clusterOperator'
 import { type LoggedChanges, loggedChanges } from './loggedChanges'
 import { createNotifyOperator } from './notifyOperator'
 
@@ -15,6 +16,7 @@ export async function openOperatorWriter(options: { databaseUrl: string; clock: 
     return {
       ...createAccessOperator(changes),
       ...createAlertOperator(changes),
+      ...createClusterOperator(changes),
       ...createNotifyOperator(changes),
       ...createRetentionOperator(changes),
       as,

@@ -165,7 +165,7 @@ function createQueries(db: Database): Queries {
     async pulses() {
       const rows = statements
         .select({ cluster: text('name'), topic: text, seq: int, cursor: text })
-        .from('pulse JOIN cluster ON cluster.id = pulse.cluster_id ORDER BY seq')
+        .from('pulse JOIN cluster ON cluster.id = pulse.cluster_id AND NOT cluster.deleted ORDER BY seq')
         .all()
       return rows.flatMap((row) => {
         const topic = topics.find((known) => known === row.topic)

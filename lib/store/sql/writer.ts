@@ -14,12 +14,14 @@ import { appendResyncInTransaction } from './changes/resync'
 import { addFilters } from './changes/summaryFilters'
 import { createSummaryWriter } from './changes/summaryWriter'
 import { putApiResources } from './clusters/apiResources'
+import { applyClusterList } from './clusters/clusterList'
 import { createEpochTable, cursorOf } from './clusters/epochs'
+import { eraseDeletedClusters } from './clusters/eraseClusters'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createPulseWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
-import { int, json } from './engine/columns'
+import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { madeAnew } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
@@ -156,18 +158,36 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     }
   }
 
+  const retention = createRetentionWriter({
+    ...{ statements, chain, keys, owners, pulses, values, write },
+    nowMs: () => agreed(clock.nowMs()),
+  })
+
+  /** A collector that holds an outdated reference must look the cluster up again. */
+  function checkName({ id, name }: ClusterRef): void {
+    if (statements.select(text('name')).from('cluster WHERE id = ?').get(id) === name) return
+    throw new ScopeError('NOT_OWNER', `Cluster "${name}" was renamed or deleted.`)
+  }
+
   return {
-    ...createRetentionWriter({
-      ...{ statements, chain, keys, owners, pulses, values, write },
-      nowMs: () => agreed(clock.nowMs()),
-    }),
+    ...retention,
+    applyClusterList: async (list, previousId) =>
+      write(() => applyClusterList({ statements, pulses }, list, previousId, clock.nowMs())),
+    eraseDeletedClusters: (pause, signal) =>
+      eraseDeletedClusters(
+        { statements, write, tables: () => db.tables(), sweepValues: retention.sweepValues },
+        { pause, signal },
+      ),
     ensureCluster: async (name, source, demo) => write(() => ({ id: ensureCluster(name, source, demo), name })),
     renew: (cluster, ownership, ttlMs, nowMs) =>
       writeStatus(() => owners.renew(cluster.id, ownership, agreed(nowMs) + ttlMs), cluster),
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
       // A standby must not wait for the owner's transactions.
       if (!owners.isAvailable(cluster.id, owner, agreed(nowMs), isGone)) return null
-      const taken = write(() => owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone), cluster)
+      const taken = write(() => {
+        checkName(cluster)
+        return owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone)
+      }, cluster)
       if (taken === null || taken.token === tokens.get(cluster.id)) return taken
       // Whoever had it meanwhile may have changed its keys, and removed some.
       if (tokens.has(cluster.id)) {
@@ -184,15 +204,18 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
         return statements.select(int('value')).from('upkeep WHERE name = ?').get(keyCheck) === check
       })
     },
-    async presentCollectors(owner, ttlMs, nowMs) {
+    async presentCollectors(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1
       return write(
         () => {
           const now = agreed(nowMs)
-          statements.upsert('upkeep', 'name', 'value').run(`${presence}${owner}`, now + ttlMs)
+          const group = `${presence}${listId} `
+          statements.upsert('upkeep', 'name', 'value').run(`${group}${owner}`, now + ttlMs)
           const ours = `substr(name, 1, ${presence.length}) = '${presence}'`
           statements.run(`DELETE FROM upkeep WHERE ${ours} AND value <= ?`).run(now)
-          return statements.select(int('count(*)')).from(`upkeep WHERE ${ours}`).get() ?? 0
+          return (
+            statements.select(int('count(*)')).from('upkeep WHERE instr(name, CAST(? AS TEXT)) = 1').get(group) ?? 0
+          )
         },
         { id: HEARTBEAT_SCOPE },
       )
@@ -293,6 +316,13 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
       if (chain.isEmpty(id)) adoptRecord(statements, chain, { id, name })
       return id
+    }
+    const renamed = statements.select(text('name')).from('cluster WHERE renamed_from = ?').get(name)
+    if (renamed !== undefined) {
+      throw new ScopeError(
+        'NOT_FOUND',
+        `Cluster "${name}" was renamed to "${renamed}". Change its name in the configuration to resume recording.`,
+      )
     }
     const insert = statements.run('INSERT INTO cluster (name, source, demo) VALUES (?, ?, ?)')
     const id = Number(insert.run(name, source, demo ? 1 : 0).lastInsertRowid)

@@ -16,7 +16,8 @@ export async function openThreadWriter(options: WriterOptions) {
     // A call can wait in the queue, so a lease counts from the time at which the call runs.
     acquire: (cluster: ClusterRef, owner: string, ttlMs: number) => writer.acquire(cluster, owner, ttlMs, nowMs()),
     renew: (cluster: ClusterRef, held: Ownership, ttlMs: number) => writer.renew(cluster, held, ttlMs, nowMs()),
-    presentCollectors: (owner: string, ttlMs: number) => writer.presentCollectors(owner, ttlMs, nowMs()),
+    presentCollectors: (owner: string, ttlMs: number, _queuedMs: number, listId?: string) =>
+      writer.presentCollectors(owner, ttlMs, nowMs(), listId),
     retain: (cluster: ClusterRef, held: Ownership, cutoffs: Cutoffs, pause: Pause, signal: AbortSignal) =>
       writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
     sweepValues: (pause: Pause, signal: AbortSignal) => writer.sweepValues({ pause, signal }),

@@ -81,6 +81,7 @@ export async function engineHarness(): Promise<EngineHarness> {
       const told: string[] = []
       const used = options.store ?? store
       let dead = false
+      const settings = { clusters: options.clusters ?? ['prod'], rules: options.settingsRules ?? [], intervalMs }
       const running = runAlertEngine({
         reader,
         // One that died writes no more, not even that it is gone.
@@ -91,10 +92,8 @@ export async function engineHarness(): Promise<EngineHarness> {
         clock,
         signal: abort.signal,
         owner: options.owner ?? 'one',
-        clusters: options.clusters ?? ['prod'],
         builtins: options.builtins ?? [rule()],
-        settingsRules: options.settingsRules ?? [],
-        intervalMs,
+        settings: () => settings,
         openView: (cluster) => viewOf(harness, cluster.name),
         log: (message) => told.push(message),
       })

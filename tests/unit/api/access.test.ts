@@ -206,9 +206,10 @@ describe('who is limited to another cluster', () => {
   const who: Known = 'admin of another cluster'
   it.each(names.filter(isOfCluster))('gets of %s what a cluster that does not exist gets', async (name) => {
     const [theirs, ghost] = [await asked(name, who, 'prod'), await asked(name, who, 'ghost')]
-    expect(theirs.status).toBe(404)
+    const isNeverAllowed = endpoints[name].limited === 'never'
+    expect(theirs.status).toBe(isNeverAllowed ? 403 : 404)
     expect(theirs.text.replaceAll('prod', 'ghost')).toBe(ghost.text)
-    expect([200, 404]).toContain((await asked(name, who, 'other')).status)
+    expect(isNeverAllowed ? [403] : [200, 404]).toContain((await asked(name, who, 'other')).status)
   })
 
   it.each(names.filter((name) => !isOfCluster(name)))('sees nothing of others in %s', async (name) => {

@@ -98,6 +98,9 @@ async function answerOf(request: MadeRequest) {
   if (operation === 'stream') await response.body?.cancel()
   const text = operation === 'stream' ? '' : await response.text()
   if (response.status === 200 && type === 'application/json') learn(request, text)
+  // Later requests need the cluster under its known name.
+  if (response.status === 200 && operation === 'renameCluster')
+    await ask('renameCluster', {}, { cluster: JSON.parse(text).name, body: { name: 'prod' } })
   return { status: response.status, type, text: text.slice(0, 300) }
 }
 

@@ -16,6 +16,7 @@ import * as testChannel from '@/app/api/v1/channels/[id]/test/route'
 import * as channels from '@/app/api/v1/channels/route'
 import * as activity from '@/app/api/v1/clusters/[cluster]/activity/route'
 import * as applications from '@/app/api/v1/clusters/[cluster]/applications/route'
+import * as archiveCluster from '@/app/api/v1/clusters/[cluster]/archive/route'
 import * as sendAuditEvents from '@/app/api/v1/clusters/[cluster]/audit-events/route'
 import * as author from '@/app/api/v1/clusters/[cluster]/author/route'
 import * as blame from '@/app/api/v1/clusters/[cluster]/blame/route'
@@ -46,6 +47,7 @@ import * as probableCredentials from '@/app/api/v1/clusters/[cluster]/probable-c
 import * as redaction from '@/app/api/v1/clusters/[cluster]/redaction/route'
 import * as release from '@/app/api/v1/clusters/[cluster]/release/route'
 import * as releases from '@/app/api/v1/clusters/[cluster]/releases/route'
+import * as renameCluster from '@/app/api/v1/clusters/[cluster]/rename/route'
 import * as requests from '@/app/api/v1/clusters/[cluster]/requests/route'
 import * as previewRetention from '@/app/api/v1/clusters/[cluster]/retention/preview/route'
 import * as retention from '@/app/api/v1/clusters/[cluster]/retention/route'
@@ -58,6 +60,7 @@ import * as workloadSummary from '@/app/api/v1/clusters/[cluster]/workload-summa
 import * as workload from '@/app/api/v1/clusters/[cluster]/workloads/[kind]/[namespace]/[name]/route'
 import * as workloads from '@/app/api/v1/clusters/[cluster]/workloads/route'
 import * as clusters from '@/app/api/v1/clusters/route'
+import * as configuration from '@/app/api/v1/configuration/route'
 import * as checkConnection from '@/app/api/v1/connection-check/route'
 import * as grafanaDashboard from '@/app/api/v1/grafana-dashboard/route'
 import * as health from '@/app/api/v1/health/route'
@@ -162,6 +165,10 @@ const routes = {
   probableCredentials,
   retention,
   setRetention: retention,
+  renameCluster,
+  archiveCluster,
+  deleteCluster: cluster,
+  configuration,
   previewRetention,
   operatorLog,
   session,

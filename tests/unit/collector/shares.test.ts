@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { createShares } from '@/lib/collector/shares'
 
 it('concurrent attempts take no more clusters than the share', async () => {
-  const shares = createShares({ clusters: 2 })
+  const shares = createShares({ list: () => ({ id: 'two', names: ['a', 'b'] }) })
   const leases = await Promise.all(['a', 'b', 'c', 'd'].map((name) => shares.take(name, async () => name)))
   expect(leases).toEqual(['a', 'b', null, null])
   shares.ended('a')

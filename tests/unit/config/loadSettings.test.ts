@@ -538,7 +538,7 @@ role: collector
       'clusters: [{ name: a, endpoints: [a:1] }]\nretention: { heartbeat: 7d }\n',
       /retention\.heartbeat is not a known setting\. Did you mean heartbeats\?/,
     ],
-    ['an empty list', 'clusters: []\n', /line 1 column 11, clusters must not be empty/],
+    ['a list that was cut off', 'clusters:\n', /line 1 column 10, clusters must be a list/],
     ['clusters is text', 'clusters: prod\n', /clusters must be a list/],
     ['a missing name', 'clusters:\n  - endpoints: [a:1]\n', /line 2 column 5, clusters\[0\]\.name is missing/],
     [

@@ -48,7 +48,7 @@ export const alertColumns = {
   newestChange: mapped(json('alert.state'), newestChangeOf),
   acknowledged: optional(ofTable('acked', { atMs: int, by: text, note: text })),
 }
-export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id
+export const alertTables = `alert JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
   LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
 export const stepColumns = {
@@ -65,7 +65,8 @@ export const stepColumns = {
   }),
 }
 export const stepTables = `alert_transition AS step JOIN alert ON alert.id = step.alert_id
-  JOIN cluster ON cluster.id = alert.cluster_id LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
+  JOIN cluster ON cluster.id = alert.cluster_id AND NOT cluster.deleted
+  LEFT JOIN alert_acknowledgement AS acked ON acked.alert_id = alert.id`
 
 export function saveAlert(statements: Statements, alert: AlertInput): void {
   const cells = {

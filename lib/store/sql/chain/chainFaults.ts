@@ -1,4 +1,3 @@
-import type { ClusterRef } from '../../store'
 import { type ThinningTrail, thinningFault, thinningTrail } from '../retention/verifyThinning'
 import { epochEntry, namedBody } from './chainActions'
 import type { EpochFacts } from './recordHead'
@@ -55,19 +54,20 @@ export function takeAction(
   trail: EpochTrail,
   kind: 'epoch' | 'named' | 'gap',
   body: string,
-  cluster: ClusterRef,
+  clusterNames: readonly string[],
 ): string | null {
   if (kind === 'gap') {
     const from = /^\{"from":"(\d+)"/.exec(body)?.[1]
     if (from !== undefined) trail.gaps.set(from, body)
     return null
   }
-  const now = epochEntry(cluster, trail.facts.identity)
   if (kind === 'epoch') {
+    const { identity } = trail.facts
+    const states = (stated: typeof identity) =>
+      clusterNames.some((name) => body === JSON.stringify(epochEntry({ name }, stated)))
     trail.opened = true
-    trail.isNamed = body === JSON.stringify(now)
-    const asOpened = { ...now, etcdClusterId: null }
-    return trail.isNamed || body === JSON.stringify(asOpened) ? null : 'the epoch was altered after it began'
+    trail.isNamed = states(identity)
+    return trail.isNamed || states({ ...identity, etcdClusterId: null }) ? null : 'the epoch was altered after it began'
   }
   trail.isNamed = body === JSON.stringify(namedBody(trail.facts.identity.etcdClusterId ?? ''))
   return trail.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"

@@ -19,6 +19,7 @@ import {
   readingAhead,
   rowsAPage,
 } from './chainRows'
+import { namesOf } from './formerNames'
 import type { RecordHead } from './recordHead'
 
 /** Between as many links the event loop gets a turn, and after each page of changes. */
@@ -101,6 +102,7 @@ interface LinkWalker {
 function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
   const { cluster, signal, onChange, onLink, onPurge } = walk
   const purgedDigestOf = createPurgedDigests(statements, cluster.id)
+  const clusterNames = namesOf(statements, cluster)
   const hasher = createLinkHasher()
   const rows = createChainRows(statements)
   const inOrder = readingAhead(rows)
@@ -126,7 +128,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
     let lastOfThinnedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {
       if (kind === 'epoch') position = beforeAll
-      const fault = takeAction(trail, kind, body ?? '', cluster)
+      const fault = takeAction(trail, kind, body ?? '', clusterNames)
       if (fault !== null) return findingAt(trail, trail.through, fault)
     } else if (kind === 'horizon' || kind === 'retention') {
       const fault = takeThinning(trail.thinning, kind, seq, body ?? '')

@@ -36,7 +36,7 @@ const gapColumns = mapped(
 )
 
 const clusterColumns = {
-  ...ofTable('c', { id: int, name: text, demo: flag }),
+  ...ofTable('c', { id: int, name: text, demo: flag, archivedMs: int.orNull, renamedFrom: text.orNull }),
   source: mapped(text('c.source'), (source): ClusterRow['source'] => (source === 'apiserver' ? source : 'etcd')),
   snapshot: optional(ofTable('s', { document: json, atMs: int })),
 }
@@ -62,7 +62,7 @@ const leaderChangeColumns = mapped(
 export function createClusterReader(statements: Statements): ClusterReader {
   /** Three statements for however many clusters. */
   function read(name: string | null): ClusterRow[] {
-    const [here, values] = name === null ? ['', []] : ['WHERE c.name = ?', [name]]
+    const [here, values] = name === null ? ['WHERE NOT c.deleted', []] : ['WHERE c.name = ?', [name]]
     const epochRows = statements
       .select({ clusterId: int('c.id'), row: epochColumns })
       .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id ${here} ORDER BY e.epoch`)

@@ -244,7 +244,7 @@ export function createDerivationReader(parts: {
     async underived() {
       return statements
         .select(ofTable('c', { id: int, name: text }), 'SELECT DISTINCT')
-        .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id
+        .from(`cluster AS c JOIN epoch AS e ON e.cluster_id = c.id AND NOT c.deleted
            LEFT JOIN derivation AS d ON d.epoch_id = e.id
            WHERE e.cursor_revision > coalesce(d.through, 0) OR (d.through > 0 AND d.rules IS NULL) ORDER BY c.id`)
         .all()

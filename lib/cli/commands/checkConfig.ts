@@ -1,0 +1,48 @@
+import { ScopeError } from '../../core/errors'
+import { plural } from '../../words/format'
+import { command } from '../command'
+import { visibleText } from '../terminal/visibleText'
+
+export const checkConfig = command(
+  {
+    name: 'check-config',
+    summary: 'validate a configuration file without connecting to anything',
+    about:
+      'Runs the same validation as startup and a reload, and reports the first error with its line. The files and ' +
+      'environment variables that the configuration names must exist. The command does not need a database.',
+    arguments: {
+      file: {
+        shown: 'FILE',
+        help: 'the file to validate (default: ETCDSCOPE_CONFIG)',
+        optional: true,
+        completes: 'file',
+      },
+    },
+    examples: [{ line: 'etcdscope check-config etcdscope.yaml', does: 'validate a file before you deploy it' }],
+    exitCodes: { 1: 'the configuration is invalid' },
+  },
+  async ({ file }, { terminal, env }) => {
+    const { readText } = await import('../../config/environment')
+    const { loadSettings } = await import('../../config/loadSettings')
+    const { readTextFile } = await import('../../config/namedFile')
+    const { checkSettingsRules } = await import('../../runtime/checkSettingsRules')
+    const { readEnvironment } = await import('../../runtime/readSettings')
+    const { context } = readEnvironment(env)
+    const path = file ?? readText(context.variables, 'ETCDSCOPE_CONFIG')
+    if (path === null) {
+      throw new ScopeError('BAD_REQUEST', 'FILE is missing. Name a file, or set ETCDSCOPE_CONFIG.', { subject: 'FILE' })
+    }
+    // An error should name the argument, not a variable that the user did not set.
+    if (file !== undefined) readTextFile({ subject: 'FILE', path }, context.cwd)
+    // The demo would skip the file's clusters.
+    const settings = loadSettings({ ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' }, context)
+    checkSettingsRules(settings)
+    const { clusters, alerts } = settings
+    const counts = [
+      plural(clusters.length, 'cluster'),
+      plural(alerts.rules.length, 'alert rule'),
+      plural(alerts.notify.channels.length, 'channel'),
+    ]
+    await terminal.write(`${visibleText(path)} is valid: ${counts.join(', ')}.\n`)
+  },
+)

@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto'
+import type { Clock } from '../core/clock'
+import type { Log } from '../core/log'
+import { Troubles } from '../core/troubles'
+import type { ClusterLifecycleWriter, ClusterList } from '../store'
+
+/** Archives the clusters that left the configuration, and erases those that an admin deleted (ADR 0029). */
+export interface Lifecycle {
+  /** Never rejects. A failure is retried by `run`. */
+  apply(list: ClusterList): Promise<void>
+  /** Resolves after the signal. */
+  run(): Promise<void>
+}
+
+const listRetryMs = 1_000
+const eraseEveryMs = 5_000
+/** Recording goes first between two steps of erasing. */
+const pauseMs = 20
+
+export function clusterListOf(clusters: readonly { readonly name: string }[]): ClusterList {
+  const names = clusters.map(({ name }) => name).sort()
+  return { id: createHash('sha256').update(names.join()).digest('hex').slice(0, 16), names }
+}
+
+export function createLifecycle(options: {
+  readonly writer: ClusterLifecycleWriter
+  readonly clock: Clock
+  readonly log: Log
+  readonly signal: AbortSignal
+}): Lifecycle {
+  const { writer, clock, log, signal } = options
+  const troubles = new Troubles(log)
+  let pending: ClusterList | null = null
+  let storedId: string | null = null
+  let queue = Promise.resolve()
+
+  function storeList(): Promise<void> {
+    queue = queue.then(() =>
+      troubles.during('failed to archive removed clusters', async () => {
+        const list = pending
+        if (list === null) return
+        const isComplete = await writer.applyClusterList(list, storedId)
+        storedId = list.id
+        if (isComplete && pending === list) pending = null
+      }),
+    )
+    return queue
+  }
+
+  async function erase(): Promise<void> {
+    await troubles.during('failed to erase a deleted cluster', async () => {
+      const erased = await writer.eraseDeletedClusters(() => clock.sleep(pauseMs, signal), signal)
+      if (erased > 0) log(`erased the history of ${erased} deleted ${erased === 1 ? 'cluster' : 'clusters'}`)
+    })
+  }
+
+  async function every(intervalMs: number, work: () => Promise<void>): Promise<void> {
+    while (!signal.aborted) {
+      await clock.sleep(intervalMs, signal)
+      if (!signal.aborted) await work()
+    }
+  }
+
+  return {
+    apply(list) {
+      pending = list
+      return storeList()
+    },
+    run: async () => void (await Promise.all([every(listRetryMs, storeList), every(eraseEveryMs, erase)])),
+  }
+}

@@ -1,0 +1,84 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { ClusterSettings, Settings } from './settings'
+
+/** Compares two configurations, and decides which part of the new one applies without a restart. */
+
+/** Fields that only hold a position in the file or a message. Moving a line does not change a setting. */
+const ignoredFields: ReadonlySet<string> = new Set(['subject', 'at', 'reloadError'])
+
+function comparable(value: unknown, field?: string): unknown {
+  if (Array.isArray(value)) return value.map((item) => comparable(item))
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value
+  // The names of labels are user data.
+  if (field === 'labels') return value
+  const fields = Object.entries(value).filter(([name, item]) => item !== undefined && !ignoredFields.has(name))
+  return Object.fromEntries(fields.map(([name, item]) => [name, comparable(item, name)]))
+}
+
+/** Compares every field, so a new setting needs no code here. */
+export const isSameSetting = (a: unknown, b: unknown): boolean => isDeepStrictEqual(comparable(a), comparable(b))
+
+/** The settings in effect after a reload. A cluster that did not change stays the same object. */
+export function reloadedSettings(running: Settings, read: Settings): Settings {
+  const before = new Map(running.clusters.map((cluster) => [cluster.name, cluster]))
+  const clusters = read.clusters.map((cluster) => {
+    const old = before.get(cluster.name)
+    return old !== undefined && isSameSetting(old, cluster) ? old : cluster
+  })
+  // Links must keep pointing to an address that the web server accepts.
+  const notify = { ...read.alerts.notify, externalUrl: running.alerts.notify.externalUrl }
+  return { ...running, clusters, alerts: { ...read.alerts, notify } }
+}
+
+/** The file's names for settings that are named differently in the code. */
+const namesInFile: Readonly<Record<string, string>> = {
+  externalUrls: 'externalUrl',
+  secretKeys: 'secretKeyFile',
+  portGiven: 'port',
+  dataDir: 'databaseUrl',
+} satisfies Partial<Record<keyof Settings, string>>
+
+/** The settings in which `read` differs from the result of {@link reloadedSettings}. */
+export function settingsNeedingRestart(running: Settings, read: Settings): string[] {
+  const { clusters: _clusters, alerts, ...fixed } = read
+  const names = Object.entries(fixed)
+    .filter(([name, value]) => !isSameSetting(value, Reflect.get(running, name)))
+    .map(([name]) => namesInFile[name] ?? name)
+  // It defaults to the server's own address, so it also changes with `host`, `port` and `externalUrl`.
+  if (names.length === 0 && alerts.notify.externalUrl !== running.alerts.notify.externalUrl)
+    return ['alerts.externalUrl']
+  return [...new Set(names)]
+}
+
+/** For the log, such as `added prod` and `changed alerts.rules`. `after` comes from {@link reloadedSettings}. */
+export function describeChanges(before: Settings, after: Settings): string[] {
+  const without = (all: readonly ClusterSettings[], others: readonly ClusterSettings[]) => {
+    const names = new Set(others.map(({ name }) => name))
+    return all.filter(({ name }) => !names.has(name))
+  }
+  const added = without(after.clusters, before.clusters)
+  const notChanged = new Set([...before.clusters, ...added])
+  const clusters = {
+    added,
+    changed: after.clusters.filter((cluster) => !notChanged.has(cluster)),
+    removed: without(before.clusters, after.clusters),
+  }
+  const alertsOf = ({ alerts: { intervalMs, rules, notify } }: Settings) => {
+    const { channels, allowPrivateTargets, allowTargets, ca } = notify
+    return { interval: intervalMs, rules, channels, allowPrivateTargets, allowTargets, caFile: ca }
+  }
+  const oldAlerts = alertsOf(before)
+  return [
+    ...Object.entries(clusters).flatMap(([verb, list]) => (list.length === 0 ? [] : `${verb} ${namesOf(list)}`)),
+    ...Object.entries(alertsOf(after)).flatMap(([name, value]) =>
+      isSameSetting(value, Reflect.get(oldAlerts, name)) ? [] : `changed alerts.${name}`,
+    ),
+  ]
+}
+
+const maxNamed = 10
+
+function namesOf(clusters: readonly ClusterSettings[]): string {
+  if (clusters.length > maxNamed) return `${clusters.length} clusters`
+  return `${clusters.length === 1 ? 'cluster' : 'clusters'} ${clusters.map(({ name }) => name).join(', ')}`
+}

@@ -1,0 +1,82 @@
+import { type Document, isAlias, isCollection, isMap, isNode, isPair, isScalar, Lexer, type Node } from 'yaml'
+
+/** Limits that keep the time and memory for one YAML document bounded, whatever it contains. */
+
+/** The parser needs up to 400 bytes of memory for each token. 2,000 clusters with TLS and labels have about 200,000. */
+const maxTokens = 500_000
+const maxDepth = 64
+/** The library resolves each alias with a linear search. */
+const maxAliases = 10_000
+/** Counts an anchor's values once for each alias to it. */
+const maxValues = 1_000_000
+
+const count = (limit: number) => limit.toLocaleString('en-US')
+
+export interface YamlFault {
+  readonly offset: number
+  readonly reason: string
+}
+
+/** Runs before the parser, and needs almost no memory. */
+export function lengthFault(text: string): YamlFault | null {
+  let [tokens, offset] = [0, 0]
+  for (const token of new Lexer().lex(text)) {
+    // The lexer marks scalars and documents with control characters that are not in the text.
+    if (text.startsWith(token, offset)) offset += token.length
+    if (++tokens > maxTokens) return { offset, reason: `the file is too long (more than ${count(maxTokens)} tokens)` }
+  }
+  return null
+}
+
+export const tooDeep = `the content is nested more than ${maxDepth} levels deep`
+
+/** What a node amounts to when its aliases are expanded. */
+interface Extent {
+  readonly values: number
+  readonly depth: number
+}
+
+/** Finds what would crash the conversion to plain values or make it slow. It takes linear time. */
+export function structureFault(document: Document): YamlFault | null {
+  const anchors = new Map<string, Node>()
+  const extents = new Map<Node, Extent>()
+  let aliases = 0
+  let fault: YamlFault | null = null
+
+  function reject(node: Node, reason: string): Extent {
+    fault ??= { offset: node.range?.[0] ?? 0, reason }
+    return { values: 0, depth: 0 }
+  }
+
+  function measure(node: unknown, level: number): Extent {
+    if (!isNode(node) || fault !== null) return { values: 1, depth: 0 }
+    if (level > maxDepth) return reject(node, tooDeep)
+    if (isAlias(node)) {
+      const target = anchors.get(node.source)
+      if (target === undefined) return reject(node, 'an alias has no anchor. Quote strings that begin with *')
+      if (++aliases > maxAliases) return reject(node, `the file has more than ${count(maxAliases)} aliases`)
+      const extent = extents.get(target) ?? reject(node, 'an alias refers to a value that contains it')
+      return level + extent.depth > maxDepth ? reject(node, tooDeep) : extent
+    }
+    if (node.anchor !== undefined) anchors.set(node.anchor, node)
+    const keys = new Set<unknown>()
+    let [values, depth] = [1, 0]
+    for (const item of isCollection(node) ? node.items : []) {
+      if (isMap(node) && isPair(item) && isScalar(item.key)) {
+        if (keys.has(item.key.value)) return reject(item.key, 'duplicate key')
+        keys.add(item.key.value)
+      }
+      for (const child of isPair(item) ? [item.key, item.value] : [item]) {
+        const extent = measure(child, level + 1)
+        values += extent.values
+        depth = Math.max(depth, extent.depth + 1)
+      }
+    }
+    if (values > maxValues) return reject(node, `its aliases expand to more than ${count(maxValues)} values`)
+    if (node.anchor !== undefined) extents.set(node, { values, depth })
+    return { values, depth }
+  }
+
+  measure(document.contents, 0)
+  return fault
+}

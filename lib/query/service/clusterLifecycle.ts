@@ -1,0 +1,47 @@
+import type { AnswerOf, InputOf } from '../../contract'
+import { ScopeError } from '../../core/errors'
+import type { ClusterRow } from '../../store'
+import { snapshotOf } from '../common/recordedSnapshot'
+import { clusterOf, type WriteScope } from '../common/scope'
+
+/** Renames, archives and deletes a cluster (ADR 0029). */
+
+const refusal = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const isConfigured = ({ configured }: WriteScope, name: string) => configured?.clusters.includes(name) ?? false
+const isArchived = ({ nowMs }: WriteScope, row: ClusterRow) => snapshotOf(row, nowMs)?.document.state === 'archived'
+
+function checkNotConfigured(scope: WriteScope, { name }: ClusterRow): void {
+  if (!isConfigured(scope, name)) return
+  throw refusal(`Cluster "${name}" is still configured. Remove it from the configuration first.`, 'cluster')
+}
+
+export async function renameCluster(
+  scope: WriteScope,
+  { cluster, body: { name } }: InputOf<'renameCluster'>,
+): Promise<AnswerOf<'renameCluster'>> {
+  const row = await clusterOf(scope, cluster)
+  if (name === row.name) throw refusal(`The cluster is already named "${name}".`, 'name')
+  if (row.demo && isConfigured(scope, row.name)) throw refusal('The running demo cannot be renamed.', 'cluster')
+  const context = { isArchived: isArchived(scope, row), groups: scope.configured?.groups ?? [] }
+  return { name, notes: await scope.operator.renameCluster(row, name, context) }
+}
+
+export async function archiveCluster(
+  scope: WriteScope,
+  { cluster }: InputOf<'archiveCluster'>,
+): Promise<AnswerOf<'archiveCluster'>> {
+  const row = await clusterOf(scope, cluster)
+  if (isArchived(scope, row)) return { name: row.name, notes: [] }
+  checkNotConfigured(scope, row)
+  return { name: row.name, notes: await scope.operator.archiveCluster(row) }
+}
+
+export async function deleteCluster(
+  scope: WriteScope,
+  { cluster, confirm }: InputOf<'deleteCluster'>,
+): Promise<AnswerOf<'deleteCluster'>> {
+  const row = await clusterOf(scope, cluster)
+  if (confirm.trim() !== row.name) throw refusal(`confirm must be "${row.name}". Deleting cannot be undone.`, 'confirm')
+  checkNotConfigured(scope, row)
+  return { name: row.name, notes: await scope.operator.deleteCluster(row) }
+}

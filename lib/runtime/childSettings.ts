@@ -1,0 +1,31 @@
+import { reloadedSettings } from '../config/changedSettings'
+import type { Settings } from '../config/settings'
+import type { ChildContext } from './childEntry'
+import { settingsFrom } from './configuration'
+import { configureMessage } from './messages'
+
+export interface ChildSettings {
+  readonly settings: Settings
+  readonly demoEndpoints: readonly string[] | null
+  /** Calls `apply` after each reload, and resolves after the signal. */
+  follow(apply: (settings: Settings) => void): Promise<void>
+}
+
+/** Waits for the settings from the main process. Null if the process is stopped first. */
+export async function receiveSettings({ nextMessage }: ChildContext): Promise<ChildSettings | null> {
+  const first = await nextMessage()
+  if (first === null) return null
+  const { started, reloaded, demoEndpoints } = configureMessage.parse(first)
+  let settings = await settingsFrom(started)
+  if (reloaded !== null) settings = reloadedSettings(settings, await settingsFrom(reloaded))
+  return {
+    settings,
+    demoEndpoints,
+    async follow(apply) {
+      for (let message = await nextMessage(); message !== null; message = await nextMessage()) {
+        settings = reloadedSettings(settings, await settingsFrom(configureMessage.parse(message).reloaded ?? started))
+        apply(settings)
+      }
+    },
+  }
+}

@@ -1,0 +1,141 @@
+import { resolveSrv } from 'node:dns/promises'
+import { describeChanges, reloadedSettings, settingsNeedingRestart } from '../config/changedSettings'
+import { withDiscoveredEndpoints } from '../config/discovery'
+import { readText } from '../config/environment'
+import { loadSettings } from '../config/loadSettings'
+import { type FileContents, withFileContents } from '../config/namedFile'
+import type { Settings } from '../config/settings'
+import type { ConfigurationStatus } from '../contract'
+import type { Clock } from '../core/clock'
+import { isTransient, sentenceOf } from '../core/errors'
+import type { Log } from '../core/log'
+import { timeOf } from '../query/common/instant'
+import { checkSettingsRules } from './checkSettingsRules'
+import { type FileVersions, versionsOf } from './fileVersions'
+import type { ConfigureMessage, SettingsInput } from './messages'
+
+type Context = Pick<SettingsInput, 'variables' | 'cwd' | 'defaultDatabase'>
+type Listener = (settings: Settings, before: Settings) => void | Promise<void>
+
+/** The configuration of the main process. A reload replaces it only after the whole file has passed validation. */
+export interface Configuration {
+  readonly settings: Settings
+  readonly status: ConfigurationStatus
+  /** Lets a child process compute the same settings. */
+  readonly inputs: Pick<ConfigureMessage, 'started' | 'reloaded'>
+  /** Listeners run in the order in which they were added. */
+  onReload(listener: Listener): void
+  /** Never rejects. Calls that overlap run one after the other. */
+  reload(): Promise<void>
+  /** Reloads when the file, or a file that it names, changes. Resolves after the signal. */
+  watch(signal: AbortSignal): Promise<void>
+}
+
+const pollMs = 1_000
+/** A large fleet has thousands of certificate files, which are checked less often. */
+const pollMsPerFile = 1
+const dnsRetryMs = 30_000
+
+/** Rejects if the configuration is invalid. */
+export async function openConfiguration(context: Context, clock: Clock, log: Log): Promise<Configuration> {
+  const started: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
+  let reloaded: SettingsInput | null = null
+  let settings = await load(started, started.srvRecords)
+  const file = readText(context.variables, 'ETCDSCOPE_CONFIG')
+  let status: ConfigurationStatus = { file, loadedAt: timeOf(clock.nowMs()), error: null, needsRestart: [] }
+  /** The files of the last attempt. After a failure they include the missing file, whose creation is then noticed. */
+  let files: FileContents = started.files
+  let retryAtMs = Number.POSITIVE_INFINITY
+  let queue = Promise.resolve()
+  const listeners: Listener[] = []
+
+  async function tryLoad(input: SettingsInput): Promise<Settings | null> {
+    retryAtMs = Number.POSITIVE_INFINITY
+    try {
+      return await load(input, (reloaded ?? started).srvRecords)
+    } catch (error) {
+      if (isTransient(error)) retryAtMs = clock.nowMs() + dnsRetryMs
+      status = { ...status, error: sentenceOf(error) }
+      log(`The configuration was not reloaded, and the previous one stays in effect: ${status.error}`, 'error')
+      return null
+    } finally {
+      files = input.files
+    }
+  }
+
+  async function reloadNow(): Promise<void> {
+    if (file === null) return log('There is no configuration file to reload. Environment variables need a restart.')
+    const input: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
+    const read = await tryLoad(input)
+    if (read === null) return
+    const before = settings
+    settings = reloadedSettings(before, read)
+    reloaded = input
+    status = { file, loadedAt: timeOf(clock.nowMs()), error: null, needsRestart: settingsNeedingRestart(before, read) }
+    for (const listener of listeners) {
+      try {
+        await listener(settings, before)
+      } catch (error) {
+        log(`A part of the new configuration could not be applied: ${sentenceOf(error)}`, 'error')
+      }
+    }
+    log(`Configuration reloaded: ${describeChanges(before, settings).join('; ') || 'nothing to apply'}.`)
+    if (status.needsRestart.length > 0)
+      log(`Restart etcdscope to apply these settings: ${status.needsRestart.join(', ')}.`, 'warn')
+  }
+
+  const reload = () => {
+    queue = queue.then(reloadNow)
+    return queue
+  }
+
+  /** Polling by path also works for symlink swaps, renames and network file systems, where change events get lost. */
+  async function watch(signal: AbortSignal): Promise<void> {
+    let previous: FileVersions | null = null
+    let compared: FileVersions | null = null
+    while (file !== null && !signal.aborted) {
+      await clock.sleep(pollMs + files.size * pollMsPerFile, signal)
+      const current = await versionsOf([...files.keys()])
+      // A file that is still being written differs from the previous poll.
+      const isSettled = current.id === previous?.id
+      previous = current
+      const isRetry = clock.nowMs() >= retryAtMs
+      if (signal.aborted || !isSettled || (current.id === compared?.id && !isRetry)) continue
+      compared = current
+      await queue
+      if (isRetry || !(await current.match(files))) await reload()
+    }
+  }
+
+  return {
+    get settings() {
+      return settings
+    },
+    get status() {
+      return status
+    },
+    get inputs() {
+      return { started, reloaded }
+    },
+    onReload: (listener) => void listeners.push(listener),
+    reload,
+    watch,
+  }
+}
+
+/** Fills `input` with the files and DNS records that it reads. If DNS fails, the records in `known` are used. */
+async function load(input: SettingsInput, known: SettingsInput['srvRecords']): Promise<Settings> {
+  const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
+  checkSettingsRules(settings)
+  return withDiscoveredEndpoints(settings, async (service) => {
+    const records = await resolveSrv(service).catch((error: unknown) => known.get(service) ?? Promise.reject(error))
+    input.srvRecords.set(service, records)
+    return records
+  })
+}
+
+/** Computes the settings in a child process, without reading a file or asking DNS. */
+export function settingsFrom(input: SettingsInput): Promise<Settings> {
+  const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
+  return withDiscoveredEndpoints(settings, async (service) => input.srvRecords.get(service) ?? [])
+}

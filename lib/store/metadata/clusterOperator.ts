@@ -1,0 +1,103 @@
+import { ScopeError } from '@/lib/core/errors'
+import { isOwnerGone } from '@/lib/core/ownerName'
+import type { ClusterOperator } from '../clusterLifecycle'
+import type { ClusterRef } from '../identity'
+import { type Models, nameTaken } from './client'
+import { grantsNaming, renameReferences } from './clusterReferences'
+import type { Announce, LoggedChanges, Subject } from './loggedChanges'
+
+/** Verification reads `id` and `name` from these entries, to learn the former names of a cluster. */
+const clusterSubject = (id: number, note?: string): Subject => ({
+  kind: 'cluster',
+  note,
+  async describe(db) {
+    const cluster = await db.cluster.findFirst({ where: { id, deleted: false } })
+    return cluster && { id, name: cluster.name }
+  },
+})
+
+const refusal = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+
+async function checkExists(db: Models, { id, name }: ClusterRef) {
+  const row = await db.cluster.findFirst({ where: { id, name } })
+  if (row !== null) return row
+  throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
+}
+
+/** Every instance that collects registers the clusters that it lists in `alert_lease`, even while it stands by. */
+async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Promise<void> {
+  await checkExists(db, cluster)
+  const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }
+  const leases = [...(await db.alertLease.findMany({ where })), ...(await db.lease.findMany({ where }))]
+  const user = leases.find(({ owner }) => !isOwnerGone(owner))
+  if (user === undefined) return
+  throw refusal(
+    `Cluster "${cluster.name}" is in use by ${user.owner}. Remove it from the configuration of every instance, and try again in a few seconds.`,
+    'cluster',
+  )
+}
+
+/** Makes the alert engine, the notifier and open pages read everything again. */
+async function invalidate(db: Models, announce: Announce): Promise<void> {
+  await db.alertEngine.updateMany({ data: { rulesRevision: { increment: 1 } } })
+  await db.notifyState.updateMany({ data: { revision: { increment: 1 } } })
+  announce('state')
+  announce('alerts')
+}
+
+/** The next write of the collector that holds the lease fails. */
+const revokeLease = (db: Models, clusterId: number) =>
+  db.lease.updateMany({ where: { clusterId }, data: { owner: '', expiresMs: 0, token: { increment: 1 } } })
+
+export function createClusterOperator({ change, clock }: LoggedChanges): ClusterOperator {
+  return {
+    renameCluster: (cluster, name, { isArchived, groups }) =>
+      change(clusterSubject(cluster.id), async (db, announce) => {
+        const { id, name: oldName, renamedFrom } = await checkExists(db, cluster)
+        const others = { id: { not: id }, OR: [{ name }, { renamedFrom: name }] }
+        if ((await db.cluster.count({ where: others })) > 0) throw nameTaken('A cluster', name)
+        const gaining = await grantsNaming(db, groups, name, oldName)
+        if (gaining.length > 0) {
+          throw refusal(
+            `The rename would give ${gaining.join(', ')} access to this cluster's history. Remove "${name}" from their clusters, or add "${oldName}".`,
+            'name',
+          )
+        }
+        const configuredName = isArchived ? name : (renamedFrom ?? oldName)
+        await db.cluster.update({
+          where: { id },
+          data: { name, renamedFrom: configuredName === name ? null : configuredName },
+        })
+        await revokeLease(db, id)
+        const notes = await renameReferences(db, groups, oldName, name, clock.nowMs())
+        await invalidate(db, announce)
+        if (configuredName === name) return notes
+        return [
+          `Recording is paused. Change "${configuredName}" to "${name}" in the configuration to resume it.`,
+          ...notes,
+        ]
+      }),
+    archiveCluster: (cluster) =>
+      change(clusterSubject(cluster.id, 'archived'), async (db, announce) => {
+        const nowMs = Math.round(clock.nowMs())
+        await checkUnused(db, cluster, nowMs)
+        await db.cluster.update({ where: { id: cluster.id }, data: { archivedMs: nowMs, renamedFrom: null } })
+        announce('state', cluster.id)
+        return []
+      }),
+    deleteCluster: (cluster) =>
+      change(clusterSubject(cluster.id), async (db, announce) => {
+        const { id, name } = cluster
+        await checkUnused(db, cluster, clock.nowMs())
+        // A colon is not valid in a cluster name, so nothing can refer to this one.
+        await db.cluster.update({ where: { id }, data: { name: `deleted:${id}`, deleted: true, renamedFrom: null } })
+        await revokeLease(db, id)
+        await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
+        await invalidate(db, announce)
+        // The name stays in rules and grants. An empty list would mean all clusters in a rule, and is invalid in a grant.
+        const granted = await grantsNaming(db, [], name, null)
+        if (granted.length === 0) return []
+        return [`Access to a future cluster named "${name}" is still granted to ${granted.join(', ')}.`]
+      }),
+  }
+}

@@ -1,0 +1,31 @@
+import { z } from 'zod'
+import type { ClusterRef } from '../../store'
+import { text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+
+const logged = z.object({ id: z.number(), name: z.string() })
+
+function clusterIn(document: string | null): ClusterRef | undefined {
+  try {
+    return logged.parse(JSON.parse(document ?? 'null'))
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * An epoch's link contains the name that the cluster had at the time. An earlier name counts only if renames in the
+ * operator log, which has its own hash chain, lead from it to the current name.
+ */
+export function namesOf(statements: Statements, cluster: ClusterRef): string[] {
+  const entries = statements
+    .select({ before: text.orNull, after: text.orNull })
+    .from(`operator_log WHERE kind = 'cluster' ORDER BY seq DESC`)
+    .all()
+  const names = [cluster.name]
+  for (const entry of entries) {
+    const [before, after] = [clusterIn(entry.before), clusterIn(entry.after)]
+    if (before?.id === cluster.id && after?.name === names.at(-1)) names.push(before.name)
+  }
+  return names
+}

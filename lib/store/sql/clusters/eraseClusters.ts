@@ -1,0 +1,120 @@
+import type { RetentionWriter } from '../../retention'
+import { int, text } from '../engine/columns'
+import type { Database } from '../engine/database'
+import type { Statements } from '../engine/statements'
+
+/** Erases deleted clusters. Every step can be repeated, so an interrupted run continues after a restart. */
+
+/** A table whose column `by` holds the ID of its owner. The rows in `owns` are erased first. */
+export interface OwnedTable {
+  readonly table: string
+  readonly by: string
+  readonly owns?: readonly OwnedTable[]
+}
+
+const by = (column: string, ...tables: string[]): OwnedTable[] => tables.map((table) => ({ table, by: column }))
+
+/** `pulse` is not here. Live updates count from its highest number, which must never go down. */
+export const clusterTables: readonly OwnedTable[] = [
+  ...by('cluster_id', 'lease', 'alert_lease', 'alert_rule_fault', 'retention_policy', 'retention_state', 'snapshot'),
+  {
+    table: 'alert',
+    by: 'cluster_id',
+    owns: by('alert_id', 'alert_transition', 'alert_acknowledgement', 'notification_alert'),
+  },
+  {
+    table: 'epoch',
+    by: 'cluster_id',
+    owns: [
+      ...by('epoch_id', 'change', 'late_change', 'gap', 'horizon', 'resource_cursor', 'derivation', 'workload'),
+      ...by('epoch_id', 'summary_fresh', 'summary_page', 'summary_filter', 'audit_match'),
+    ],
+  },
+  {
+    table: 'key',
+    by: 'cluster_id',
+    owns: [
+      ...by('key_id', 'key_before', 'removed', 'workload_step', 'workload_insight', 'pod_step', 'rollout'),
+      ...by('owner_id', 'owned_object'),
+    ],
+  },
+  { table: 'series', by: 'cluster_id', owns: by('series_id', 'sample', 'sample_rollup', 'sample_page') },
+  ...by('cluster_id', 'chain_link', 'activity', 'member_state', 'leader_change', 'api_resource'),
+  ...by('cluster_id', 'audit_page', 'audit_notable', 'audit_load'),
+]
+
+/** These bound the time for which one transaction delays other writers. */
+const rowsPerStep = 2_000
+const ownersPerStep = 500
+
+interface Parts {
+  readonly statements: Statements
+  readonly tables: Database['tables']
+  readonly write: <T>(work: () => T, scope?: { readonly id: number }) => T
+  readonly sweepValues: RetentionWriter['sweepValues']
+}
+
+interface Pacing {
+  readonly pause: () => Promise<void>
+  readonly signal: AbortSignal
+}
+
+export async function eraseDeletedClusters(parts: Parts, pacing: Pacing): Promise<number> {
+  const { statements, write } = parts
+  const deleted = statements.select({ id: int }).from('cluster WHERE deleted ORDER BY id').all()
+  if (deleted.length === 0) return 0
+  for (const cluster of deleted) {
+    const erase = createEraser(parts, cluster, pacing)
+    for (const table of clusterTables) await erase(table, JSON.stringify([cluster.id]))
+  }
+  // Clusters share equal values, so only a sweep knows which are now unused.
+  if (pacing.signal.aborted || !(await parts.sweepValues(pacing)).isComplete) return 0
+  const remove = statements.run(`DELETE FROM cluster WHERE id ${statements.dialect.inIntegers}`)
+  return write(() => remove.run(JSON.stringify(deleted.map(({ id }) => id))).changes)
+}
+
+function createEraser({ statements, tables, write }: Parts, cluster: { id: number }, { pause, signal }: Pacing) {
+  const { inIntegers, inTexts } = statements.dialect
+  const primaryKeys = new Map(tables().map(({ table, primaryKey }) => [table, primaryKey]))
+  const isAmong = (table: string, column: string) =>
+    `${column} ${column === 'alert_id' || (table === 'alert' && column === 'id') ? inTexts : inIntegers}`
+
+  async function eraseRows({ table, by: owner }: OwnedTable, owners: string): Promise<void> {
+    const columns = primaryKeys.get(table) ?? []
+    const key = columns.map((column) => `"${column}"`).join(', ')
+    // The order makes PostgreSQL use the index, instead of scanning other clusters' rows again in each step.
+    const order = columns[0] === owner ? `ORDER BY ${key}` : ''
+    const remove = statements.run(`DELETE FROM "${table}" WHERE (${key}) IN
+      (SELECT ${key} FROM "${table}" WHERE ${isAmong(table, owner)} ${order} LIMIT ${rowsPerStep})`)
+    while (!signal.aborted) {
+      const { changes } = write(() => remove.run(owners), cluster)
+      if (changes > 0) await pause()
+      if (changes < rowsPerStep) return
+    }
+  }
+
+  /** SQLite would give the highest key ID out again, although readers have it cached. So that row stays, emptied. */
+  const keepHighestKeyId = (ids: string) =>
+    statements
+      .run(`UPDATE key SET cluster_id = -cluster_id, key = ?, resource_id = NULL, namespace_id = NULL, name_tail = NULL,
+        name = NULL WHERE id ${inIntegers} AND id = (SELECT max(id) FROM key)`)
+      .run(new Uint8Array(), ids)
+
+  return async function erase(owned: OwnedTable, owners: string): Promise<void> {
+    const { table, by: owner, owns } = owned
+    if (owns === undefined) return eraseRows(owned, owners)
+    const isOwned = isAmong(table, owner)
+    const page = statements.select(text('CAST(id AS TEXT)')).from(`"${table}" WHERE ${isOwned} LIMIT ${ownersPerStep}`)
+    const remove = statements.run(`DELETE FROM "${table}" WHERE ${isAmong(table, 'id')} AND ${isOwned}`)
+    for (let found = page.all(owners); found.length > 0; found = page.all(owners)) {
+      const ids = JSON.stringify(found)
+      for (const child of owns) await erase(child, ids)
+      if (signal.aborted) return
+      write(() => {
+        if (table === 'key' && !statements.isRemote) keepHighestKeyId(ids)
+        remove.run(ids, owners)
+      }, cluster)
+      await pause()
+    }
+  }
+}
