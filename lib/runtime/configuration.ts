@@ -64,7 +64,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   }
 
   async function reloadNow(): Promise<void> {
-    if (file === null) return log('There is no configuration file to reload. Environment variables need a restart.')
+    if (file === null) log('There is no configuration file. Changes to environment variables need a restart.')
     const input: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
     const read = await tryLoad(input)
     if (read === null) return

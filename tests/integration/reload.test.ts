@@ -65,7 +65,7 @@ const stateIs = (name: string, state: string, of = product) =>
   )
 const recorded = (name: string, key: string) =>
   until(`${key} in ${name}`, async () => (await api(`/clusters/${name}/value?key=${key}`)).http === 200, 60_000)
-const firing = async () => (await api('/alerts')).items.filter(({ rule }) => rule === 'TokenWritten')
+const firing = async () => (await api('/alerts?state=firing')).items.filter(({ rule }) => rule === 'TokenWritten')
 
 function query(sql: string) {
   const tables = openTables(product.databaseUrl)
@@ -129,8 +129,8 @@ it('SIGHUP to the process group applies redaction and retention, and names what 
   const shown = async (key: string) => JSON.stringify(await api(`/clusters/extra/value?key=${key}`))
   expect(await shown('/tokens/old')).toContain('hunter1')
   expect(
-    await reload(yamlOf([cluster('steady'), redacting()], { role: 'web', databaseUrl: 'file:other.db' }), /Restart/),
-  ).toBe('Restart etcdscope to apply these settings: role, databaseUrl.')
+    await reload(yamlOf([cluster('steady'), redacting()], { role: 'web', access: { signIn: true } }), /Restart/),
+  ).toBe('Restart etcdscope to apply these settings: access, role.')
   expect(await shown('/tokens/old')).not.toContain('hunter1')
   expect((await api('/clusters/extra/retention')).policy.eventsMs).toBe(172_800_000)
   await until('the collector to restart the cluster', () => leaseToken('extra')[0] === 2)

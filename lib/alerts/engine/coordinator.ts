@@ -78,10 +78,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
       await store.replaceSettingsRules(ownership, rows)
       storedRules = rules
     }
-    const configuredNow = () => share.latest?.configured.toSorted().join() ?? ''
-    if (configured === configuredNow()) return
-    await endOrphans(ownership, options)
-    configured = configuredNow()
+    if (configured !== keyOf(share.latest?.configured ?? [])) configured = keyOf(await endOrphans(ownership, options))
   }
 
   async function cleanUp() {
@@ -110,8 +107,10 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
   }
 }
 
-/** Ends the alerts of clusters that no process is configured for. */
-async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Promise<void> {
+const keyOf = (clusterIds: readonly number[]) => clusterIds.toSorted().join()
+
+/** Ends the alerts of clusters that no process is configured for. Returns the IDs of the configured clusters. */
+async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
   const { store, reader, clock, share } = options
   const open = await store.openAlerts()
   // This comes second, so that it includes every process that opened one of these alerts.
@@ -120,7 +119,8 @@ async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Pr
   const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))
   const faults = await reader.ruleFaults()
   const kept = faults.filter(({ clusterId }) => configured.includes(clusterId))
-  if (alerts.length === 0 && kept.length === faults.length) return
+  if (alerts.length === 0 && kept.length === faults.length) return configured
   const steps = alerts.map((alert) => stepOf(alert, alert.phase, atMs))
   await store.writeEvaluation(ownership, { alerts, steps, faults: kept.length === faults.length ? null : kept })
+  return configured
 }

@@ -23,12 +23,15 @@ let record: WorkloadRecord
 let known: Record<string, unknown[]>
 const undo: (() => Promise<void> | void)[] = []
 
+let createSpareCluster = async (): Promise<unknown> => null
+
 beforeAll(async () => {
   record = await openWorkloadRecord()
   const changes = recordedChanges().slice(0, 3_000)
   await record.append(changes)
   await record.derive()
   const { databaseUrl, reader } = record
+  createSpareCluster = () => record.writer.ensureCluster('spare', 'etcd', false)
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const store = await openAccessStore({ databaseUrl })
   const access = createAccess({ store, operator, clock: systemClock, settings: accessSettings(), log: () => {} })
@@ -48,6 +51,7 @@ beforeAll(async () => {
   known = {
     cluster: ['prod'],
     clusters: ['prod'],
+    confirm: ['spare'],
     epoch: [1],
     key: some.map(({ key }) => Buffer.from(key).toString()),
     prefix: ['', '/registry/', '/registry/pods/', '/registry/deployments/shop/'],
@@ -87,11 +91,14 @@ function learn({ collection }: MadeRequest, text: string): void {
 
 async function answerOf(request: MadeRequest) {
   const { operation, method, params, query, body } = request
+  // The configured cluster cannot be archived or deleted.
+  const usesSpare = ['archiveCluster', 'deleteCluster'].includes(operation) && params.cluster === 'prod'
+  if (usesSpare) await createSpareCluster()
   const response = await ask(operation as EndpointName, query, {
     method: method as 'GET',
     ...(params.cluster !== undefined && { cluster: params.cluster }),
     // A channel that is there would send.
-    params: operation === 'testChannel' ? { id: 'none' } : params,
+    params: operation === 'testChannel' ? { id: 'none' } : { ...params, ...(usesSpare && { cluster: 'spare' }) },
     ...(body !== undefined && { body }),
   })
   const type = response.headers.get('content-type')

@@ -175,7 +175,7 @@ it('deleting erases the history in steps, survives an interruption, and leaves o
      VALUES ('one', 'f', 'r', 'R', ?, 'info', 'resolved', 0, 0, 0, '>', 'count', '{}', 's', '{}', 'g', '{}')`,
     cluster.id,
   )
-  await operator.acknowledgeAlert('one', { by: 'ada', note: null })
+  await operator.acknowledgeAlert('one', { by: 'ada', note: '' })
   const highestKeyId = tables.cell('SELECT max(id) FROM key')
 
   await expect(operator.deleteCluster(cluster)).rejects.toThrow('is in use by test')
