@@ -5,6 +5,7 @@ import { snapshotOf } from '@/lib/query/common/recordedSnapshot'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { clusterTables, type OwnedTable } from '@/lib/store/sql/clusters/eraseClusters'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
+import { readRecordedHistory } from '../../support/recordedHistory'
 import { openTables } from '../../support/recordTables'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
 import { change, testRecord } from './recordFixture'
@@ -158,7 +159,9 @@ it('deleting erases the history in steps, survives an interruption, and leaves o
   onTestFinished(record.close)
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
-  const changes = recordedChanges()
+  // More changes than one step erases.
+  const changes = recordedChanges(readRecordedHistory().filter(({ modRevision }) => modRevision < 2_300n))
+  expect(changes.length).toBeGreaterThan(2_000)
   const other = await writer.ensureCluster('other', 'etcd', false)
   const ownership = await writer.acquire(other, 'test', 3_600_000, Date.now())
   const shared = changes.filter(({ revision }) => revision < 200n)
