@@ -78,6 +78,9 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
     useLink: refuse,
     createToken: refuse,
     deleteToken: refuse,
+    renameCluster: refuse,
+    archiveCluster: refuse,
+    deleteCluster: refuse,
   }
 }
 

@@ -107,6 +107,13 @@ function findClusters(
     )
   }
   const isInFile = listed !== undefined && variable === undefined
+  // Ignoring it would record keys that the user meant to leave out.
+  if (isInFile && environmentScope(env) !== undefined) {
+    throw badSetting(
+      'ETCDSCOPE_CONFIG',
+      'The scope variables, such as ETCDSCOPE_EXCLUDE, do not apply to clusters in ETCDSCOPE_CONFIG. Set scope in the file instead.',
+    )
+  }
   const clusters = isInFile ? configClusters(config, { env, folder }) : environmentClusters(env, cwd)
   // A file that was cut off before its clusters must not remove them all.
   if (listed === undefined && clusters.length === 0) {

@@ -39,7 +39,10 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       <Verdict keepsLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
       <RecordingNotes cluster={cluster} />
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
-      <OverviewCharts cluster={name} hasMembers={cluster.source === 'etcd' && cluster.state !== 'archived'} />
+      <OverviewCharts
+        cluster={name}
+        hasMembers={cluster.source === 'etcd' && (cluster.state !== 'archived' || cluster.quorum.voters > 0)}
+      />
       <Below>
         <TakeoversPanel cluster={name} takeovers={takeoversOf(applications ?? [])} limit={5} />
         <div className="grid-12">

@@ -1,4 +1,8 @@
-import { expect, it } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { loadSettings } from '@/lib/config/loadSettings'
 import { environmentScope } from '@/lib/config/scopeSettings'
 import { scopeFilter } from '@/lib/kubernetes'
 
@@ -23,4 +27,17 @@ it.each([
   const keys = ['/registry/pods/shop/a', '/registry/pods/shop-b/a', '/registry/minions/shop', '/app/shop/a']
   const isRecorded = scopeFilter(environmentScope(env), ['/registry'])
   expect(keys.filter((key) => isRecorded(Buffer.from(key)))).toEqual(recorded)
+})
+
+it('applies the variables to the cluster of the environment, and rejects them next to clusters in a file', () => {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'etcdscope-scope-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const load = (yaml: string, env = {}) => {
+    writeFileSync(path.join(cwd, 'a.yaml'), yaml)
+    return loadSettings({ ETCDSCOPE_CONFIG: 'a.yaml', ETCDSCOPE_EXCLUDE: '/a', ...env }, { cwd })
+  }
+  expect(load('profiles: [{ name: p, keys: [{ key: k }] }]', { ETCDCTL_ENDPOINTS: 'a:1' }).clusters).toMatchObject([
+    { scope: { exclude: ['/a'] }, profiles: [{ name: 'p' }] },
+  ])
+  expect(() => load('clusters: [{ name: a, endpoints: "a:1" }]')).toThrow('Set scope in the file instead')
 })
