@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { constants, createReadStream, createWriteStream, type Stats } from 'node:fs'
 import { copyFile, open, readFile, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Readable, Transform } from 'node:stream'
+import { Transform } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createUnzip } from 'node:zlib'
 import { ScopeError, sentenceOf } from '../core/errors'
@@ -166,7 +166,7 @@ async function unpack(format: Packed, from: string, to: string, given: string, o
   try {
     const [packed, decoder] =
       format.kind === 'archive'
-        ? [(await theSnapshot(await archiveEntries(from, format.form))).open(), pass]
+        ? [theSnapshot(await archiveEntries(from, format.form, signal)).open(), pass]
         : [createReadStream(from), decoderOf(format.program, env)]
     const checked = onlySnapshots(await roomOf(options), () => tooLarge(given, options))
     await pipeline(packed, decoder, checked, createWriteStream(to), { signal })
@@ -230,16 +230,11 @@ function onlySnapshots(roomBytes: number, tooMuch: () => ScopeError): Transform 
   })
 }
 
-/** The largest files of an archive are looked into; a data folder's logs are as many as that. */
-const lookedInto = 100
-
-async function theSnapshot(entries: readonly ArchiveEntry[]): Promise<ArchiveEntry> {
-  const largest = [...entries].sort((a, b) => b.bytes - a.bytes).slice(0, lookedInto)
-  const known: { entry: ArchiveEntry; format: SnapshotFormat }[] = []
-  for (const entry of largest) {
-    const format = formatOf(await headOf(entry.open()))
-    if (format !== null) known.push({ entry, format })
-  }
+function theSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
+  const known = entries.flatMap((entry) => {
+    const format = formatOf(entry.head)
+    return format === null ? [] : [{ entry, format }]
+  })
   const databases = known.filter(({ format }) => format.kind === 'database')
   const ofMembers = databases.filter(({ entry }) => /(^|\/)snap\/db$/.test(entry.name))
   const packed = known.filter(({ format }) => format.kind === 'compressed' || format.kind === 'archive')
@@ -257,13 +252,4 @@ async function theSnapshot(entries: readonly ArchiveEntry[]): Promise<ArchiveEnt
   const refusal = known.find(({ format }) => format.kind === 'refused')
   if (refusal?.format.kind !== 'refused') throw new ScopeError('UNSUPPORTED', 'contains no etcd snapshot')
   throw new ScopeError('UNSUPPORTED', `contains ${refusal.entry.name}, which ${refusal.format.why}`)
-}
-
-async function headOf(stream: Readable): Promise<Buffer> {
-  let head = Buffer.alloc(0)
-  for await (const chunk of stream) {
-    head = Buffer.concat([head, chunk])
-    if (head.length >= headBytes) break
-  }
-  return head.subarray(0, headBytes)
 }

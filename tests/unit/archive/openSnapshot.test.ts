@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { deflateSync, gzipSync } from 'node:zlib'
+import { deflateSync, gunzipSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { openSnapshot } from '@/lib/archive/openSnapshot'
 
@@ -32,6 +32,7 @@ const packed = {
   xz: '/Td6WFoAAATm1rRGAgAhARYAAAB0L+Wj4CAfADBdAABtW/gprTEDGtt6QJ/1CfG5MSVG92LsqxgL5CwDHb5hq9bh+dgqK4fzCUQaGwwAAAAuVvKyjhJMswABTKBAAAAAYdn8ULHEZ/sCAAAAAARZWg==',
 }
 const bytesOf = (name: keyof typeof packed) => Buffer.from(packed[name], 'base64')
+const plainTar = gunzipSync(bytesOf('paxTgz'))
 
 let folder: string
 let temporary: string
@@ -61,6 +62,11 @@ it.each<[string, Buffer, Buffer]>([
   ['zip', bytesOf('zip'), snapshot],
   ['zip from a stream', bytesOf('zipStreamed'), snapshot],
   ['zip with 64-bit sizes', bytesOf('zip64'), snapshot],
+  [
+    'zip with an absolute path',
+    Buffer.from(bytesOf('zip').toString('latin1').replaceAll('s.db', '/sdb'), 'latin1'),
+    snapshot,
+  ],
   ['a data folder as tar.gz', bytesOf('folderTgz'), database],
   ['tar.gz with the headers of POSIX', bytesOf('paxTgz'), snapshot],
   ['tar.gz with long names', bytesOf('gnuTgz'), snapshot],
@@ -110,6 +116,19 @@ it.each<[string, Buffer, string | RegExp]>([
   ['a snapshot that is cut off', snapshot.subarray(0, 5000), 'is truncated'],
   ['a packed one that is cut off', gzipSync(snapshot).subarray(0, 30), 'cannot be unpacked: unexpected end of file.'],
   ['a zip that is cut off', bytesOf('zip').subarray(0, 60), 'cannot be unpacked: it is truncated or corrupt.'],
+  ['a truncated tar', plainTar.subarray(0, 6144), 'cannot be unpacked: it is truncated or corrupt.'],
+  [
+    'a tar with a corrupt header',
+    Buffer.from(plainTar).fill('x', 0, 4),
+    'cannot be unpacked: it is truncated or corrupt.',
+  ],
+  ['a zip with corrupt data', bytesOf('zip').fill(0xff, 34, 40), 'cannot be unpacked: it is truncated or corrupt.'],
+  // Method 12 is bzip2.
+  [
+    'a zip with another method',
+    bytesOf('zip').fill(12, 82, 83),
+    'contains s.db, which uses an unsupported compression method',
+  ],
   [
     'several at once',
     bytesOf('twoTgz'),
