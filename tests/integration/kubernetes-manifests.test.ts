@@ -3,41 +3,26 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { V1ClusterRole, V1ConfigMap, V1Service, V1StatefulSet } from '@kubernetes/client-node'
+import type { V1ClusterRole, V1ConfigMap, V1NetworkPolicy, V1Service, V1StatefulSet } from '@kubernetes/client-node'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { smallCluster } from '../support/apiCluster'
 import { createApiRecording } from '../support/apiRecording'
 import { startApiserver } from '../support/apiserver'
 import { makeCertificates } from '../support/etcdCertificates'
-import { type Manifest, renderManifests, schemaErrors } from '../support/kubernetesManifests'
+import {
+  kustomizeFolder as deploy,
+  find,
+  type Manifest,
+  renderOverlay as render,
+  renderManifests,
+  schemaErrors,
+} from '../support/kubernetesManifests'
 import { readRecordedLists } from '../support/recordedHistory'
 
 /** What `kubectl apply -k` would send, from `deploy/kubernetes`. */
 
-const deploy = path.resolve(import.meta.dirname, '../../deploy/kubernetes')
 const monitoring = 'monitoring.coreos.com/v1'
-
-/** The base with the named components, as an overlay of a user names them. */
-async function render(...components: readonly string[]): Promise<Manifest[]> {
-  // Kustomize takes no absolute paths.
-  const folder = mkdtempSync(path.join(deploy, '.test-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  const overlay = {
-    namespace: 'etcdscope',
-    resources: ['../base'],
-    components: components.map((name) => `../components/${name}`),
-  }
-  writeFileSync(path.join(folder, 'kustomization.yaml'), JSON.stringify(overlay))
-  return await renderManifests(folder)
-}
-
-function find<T>(manifests: readonly Manifest[], kind: string): T {
-  const found = manifests.find((manifest) => manifest.kind === kind)
-  if (found === undefined) throw new Error(`there is no ${kind}`)
-  // Held against the schema of its kind in the first test.
-  return found as T
-}
 
 const isAllowed = ({ rules }: V1ClusterRole, verb: string, group: string, resource: string, name?: string) =>
   (rules ?? []).some(
@@ -112,6 +97,28 @@ describe('every manifest', () => {
     )
     expect(service.metadata?.labels).toMatchObject(monitor.spec.selector.matchLabels)
     expect(service.spec?.ports?.[0]?.name).toBe(monitor.spec.endpoints[0]?.port)
+  })
+})
+
+describe('the NetworkPolicy', () => {
+  const egressOf = async (...components: string[]) =>
+    find<V1NetworkPolicy>(await render(...components), 'NetworkPolicy').spec?.egress?.flatMap(({ ports = [] }) =>
+      ports.map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`),
+    )
+
+  it('allows mail, PostgreSQL, Alertmanager, OTLP, Dex, Keycloak and proxies on their default ports', async () => {
+    const ports = [25, 465, 587, 5432, 6432, 9093, 4317, 4318, 5556, 8080, 8443, 3128, 8888]
+    expect(await egressOf()).toEqual(expect.arrayContaining(ports.map((port) => `${port}/TCP`)))
+  })
+
+  it("allows OpenShift's DNS port", async () => {
+    expect(await egressOf('openshift')).toEqual(expect.arrayContaining(['5353/UDP', '5353/TCP']))
+  })
+})
+
+it('the ServiceMonitor keeps the namespace label of alerts', async () => {
+  expect(find(await render('monitoring'), 'ServiceMonitor')).toMatchObject({
+    spec: { endpoints: [{ honorLabels: true }] },
   })
 })
 

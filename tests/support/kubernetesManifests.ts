@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import ts from 'typescript'
@@ -21,6 +22,28 @@ export async function renderManifests(folder: string): Promise<Manifest[]> {
   // It warns of what a later version will refuse.
   if (stderr !== '') throw new Error(stderr)
   return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
+}
+
+export const kustomizeFolder = path.resolve(import.meta.dirname, '../../deploy/kubernetes')
+
+/** Renders the base with these components, as a user's overlay would. */
+export async function renderOverlay(...components: readonly string[]): Promise<Manifest[]> {
+  // Kustomize does not accept absolute paths.
+  const folder = mkdtempSync(path.join(kustomizeFolder, '.test-'))
+  const overlay = {
+    namespace: 'etcdscope',
+    resources: ['../base'],
+    components: components.map((name) => `../components/${name}`),
+  }
+  writeFileSync(path.join(folder, 'kustomization.yaml'), JSON.stringify(overlay))
+  return await renderManifests(folder).finally(() => rmSync(folder, { recursive: true, force: true }))
+}
+
+export function find<T>(manifests: readonly Manifest[], kind: string): T {
+  const found = manifests.find((manifest) => manifest.kind === kind)
+  if (found === undefined) throw new Error(`There is no ${kind}.`)
+  // Other tests check each manifest against the schema of its kind.
+  return found as T
 }
 
 const library = path.resolve(import.meta.dirname, '../../node_modules/@kubernetes/client-node')

@@ -9,6 +9,8 @@ spec:
   template:
     spec:
       serviceAccountName: etcdscope
+      # The variables for a Service named etcdscope would begin with ETCDSCOPE_, like the settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         # Makes the volume writable for the user that the image runs as.

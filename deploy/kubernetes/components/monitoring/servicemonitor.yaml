@@ -9,6 +9,8 @@ spec:
   endpoints:
     - port: http
       path: /metrics
+      # Keeps the `namespace` label of a workload's alert, which the target's label would replace.
+      honorLabels: true
       authorization:
         credentials:
           name: etcdscope-metrics

@@ -8,3 +8,15 @@ patches:
     patch: |
       - op: remove
         path: /spec/template/spec/securityContext/fsGroup
+  # OpenShift's DNS Pods listen on port 5353.
+  - target:
+      kind: NetworkPolicy
+      name: etcdscope
+    patch: |
+      - op: add
+        path: /spec/egress/-
+        value:
+          ports:
+            - port: 5353
+              protocol: UDP
+            - port: 5353

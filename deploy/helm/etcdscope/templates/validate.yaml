@@ -1,0 +1,30 @@
+{{- /* Rules that involve several values. A schema could express them, but not with a useful message. */}}
+{{- with .Values }}
+{{- if not .postgresql.existingSecret }}
+  {{- if gt (int .replicaCount) 1 }}
+    {{- fail "More than one replica needs PostgreSQL. Set postgresql.existingSecret." }}
+  {{- end }}
+  {{- if eq .updateStrategy "RollingUpdate" }}
+    {{- fail "RollingUpdate needs PostgreSQL, because only one Pod can use the SQLite volume. Set postgresql.existingSecret." }}
+  {{- end }}
+{{- else if not .keys.existingSecret }}
+  {{- fail "PostgreSQL needs keys.existingSecret, because the Pods have no volume to keep generated keys." }}
+{{- end }}
+{{- if and (eq .cluster.source "etcd") (not .cluster.etcd.endpoints) }}
+  {{- fail "cluster.source is etcd, but cluster.etcd.endpoints is empty." }}
+{{- end }}
+{{- if and (ne .cluster.source "etcd") (or .cluster.etcd.endpoints .cluster.etcd.existingSecret) }}
+  {{- fail "cluster.etcd is set, but is not used. Set cluster.source to etcd." }}
+{{- end }}
+{{- if and (eq .cluster.source "none") (not .config.clusters) }}
+  {{- fail "cluster.source is none, but config.clusters is empty." }}
+{{- end }}
+{{- if and .ingress.enabled (not .ingress.host) }}
+  {{- fail "ingress.enabled needs ingress.host." }}
+{{- end }}
+{{- range $key, $instead := dict "host" "service" "port" "service.port" "databaseUrl" "postgresql.existingSecret" "tls" "tls.existingSecret" }}
+  {{- if hasKey $.Values.config $key }}
+    {{- fail (printf "config.%s is set by the chart. Use %s instead." $key $instead) }}
+  {{- end }}
+{{- end }}
+{{- end }}
