@@ -1,8 +1,16 @@
-# The package of `npm pack`, installed:
-#   npm pack && docker build --file deploy/Dockerfile --tag etcdscope .
+# Builds the npm package and installs it:
+#   docker build --file deploy/Dockerfile --tag etcdscope .
+# The package is the same for every platform, so it is built without emulation.
+FROM --platform=$BUILDPLATFORM node:24-trixie-slim AS pack
+WORKDIR /source
+COPY . .
+# A sub-path such as /etcdscope. Next.js compiles it into the web UI.
+ARG ETCDSCOPE_BASE_PATH=
+RUN npm pack
+
 FROM node:24-trixie-slim AS build
 WORKDIR /app
-COPY etcdscope-*.tgz etcdscope.tgz
+COPY --from=pack /source/etcdscope-*.tgz etcdscope.tgz
 RUN npm install --omit=dev --no-audit --no-fund ./etcdscope.tgz && rm etcdscope.tgz
 RUN mkdir /data
 
@@ -12,6 +20,8 @@ WORKDIR /app
 COPY --from=build /app .
 COPY --from=build --chown=65532:65532 /data /data
 ENV NODE_ENV=production HOST=0.0.0.0 PORT=4380 DATABASE_URL=file:/data/etcdscope.db
+# With PostgreSQL, generated keys are stored below this directory.
+ENV XDG_DATA_HOME=/data
 USER 65532:65532
 VOLUME /data
 EXPOSE 4380

@@ -1,7 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
   chownSync,
-  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -239,12 +238,10 @@ if (isLongRun)
     tags: ['mount'],
     timeout: installAndBuildMs,
   }, async () => {
-    const context = path.join(folder, 'context')
     const data = path.join(folder, 'data')
     const stages = path.join(folder, 'stages')
-    for (const made of [context, data, stages]) mkdirSync(made)
-    copyFileSync(path.join(folder, pack().filename), path.join(context, 'etcdscope-0.tgz'))
-    const image = await buildImage(path.join(projectDir, 'deploy/Dockerfile'), context, stages)
+    for (const made of [data, stages]) mkdirSync(made)
+    const image = await buildImage(path.join(projectDir, 'deploy/Dockerfile'), clone, stages)
     const size = execFileSync('du', ['--summarize', '--human-readable', image.root], { encoding: 'utf8' })
     process.stderr.write(`image: ${size.split('\t')[0]} with Node\n`)
 

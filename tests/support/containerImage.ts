@@ -33,18 +33,26 @@ interface Stage {
 export type Image = Readonly<Stage>
 
 /** `context` holds what COPY takes; `scratch` gets the stages. */
-export async function buildImage(dockerfile: string, context: string, scratch: string): Promise<Image> {
+export async function buildImage(
+  dockerfile: string,
+  context: string,
+  scratch: string,
+  buildArguments: Readonly<Record<string, string>> = {},
+): Promise<Image> {
   const stages = new Map<string, Stage>()
   let stage: Stage | null = null
   for (const [instruction, text] of instructionsOf(readFileSync(dockerfile, 'utf8'))) {
     if (instruction === 'FROM') {
-      const [base = '', , name = 'last'] = text.split(/\s+/)
+      const [base = '', , name = 'last'] = text.split(/\s+/).filter((word) => !word.startsWith('--platform='))
       stage = await baseOf(base, path.join(scratch, name))
       stages.set(name, stage)
     } else if (stage === null) throw new Error(`${instruction} stands before FROM`)
     else if (instruction === 'RUN') await runStep(stage, text)
-    else if (instruction === 'COPY') copy(stage, text, context, stages)
-    else follow(stage, instruction, text)
+    else if (instruction === 'COPY') copy(stage, text, { context, ignore: `${dockerfile}.dockerignore` }, stages)
+    else if (instruction === 'ARG') {
+      const [name = '', fallback = ''] = text.split('=')
+      stage.env[name] = buildArguments[name] ?? fallback
+    } else follow(stage, instruction, text)
   }
   if (stage === null) throw new Error(`${dockerfile} builds nothing`)
   return stage
@@ -126,7 +134,12 @@ async function runStep(stage: Stage, command: string): Promise<void> {
   await run('unshare', ['--mount', 'sh', '-ec', [...mounts, within].join('\n'), command], { env, maxBuffer: 1 << 24 })
 }
 
-function copy(stage: Stage, text: string, context: string, stages: ReadonlyMap<string, Stage>): void {
+function copy(
+  stage: Stage,
+  text: string,
+  { context, ignore }: { context: string; ignore: string },
+  stages: ReadonlyMap<string, Stage>,
+): void {
   const words = text.split(/\s+/)
   const options = new Map(
     words.filter((word) => word.startsWith('--')).map((word) => word.split('=') as [string, string]),
@@ -137,9 +150,19 @@ function copy(stage: Stage, text: string, context: string, stages: ReadonlyMap<s
   if (root === undefined) throw new Error(`there is no stage ${from}`)
   const found = onlyMatch(path.join(root, source))
   const place = path.join(stage.root, path.resolve(stage.folder, target))
-  cpSync(found, place, { recursive: true, verbatimSymlinks: true })
+  const filter = from === undefined ? (file: string) => isInContext(path.relative(context, file), ignore) : undefined
+  cpSync(found, place, { recursive: true, verbatimSymlinks: true, filter })
   const [uid, gid] = (options.get('--chown') ?? '').split(':').map(Number)
   if (uid !== undefined && gid !== undefined && uid > 0) chownSync(place, uid, gid)
+}
+
+/** The last pattern of the ignore file that matches a path or one of its parents decides. */
+function isInContext(file: string, ignore: string): boolean {
+  const patterns = readFileSync(ignore, 'utf8').match(/^[^#\n].*$/gm) ?? []
+  const last = patterns.findLast((pattern) =>
+    new RegExp(`^${pattern.replace(/^!/, '').replaceAll('.', '\\.').replaceAll('*', '[^/]*')}(/|$)`).test(file),
+  )
+  return file === '' || last === undefined || last.startsWith('!')
 }
 
 /** One file may be named by a star. */

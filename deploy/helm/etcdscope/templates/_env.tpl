@@ -9,7 +9,7 @@
     secretKeyRef:
       name: {{ quote .Values.postgresql.existingSecret }}
       key: {{ quote .Values.postgresql.urlKey }}
-{{- /* The default data directory is on the read-only root file system. */}}
+{{- /* The data directory would otherwise be on the read-only root file system. */}}
 - name: XDG_DATA_HOME
   value: /data
 {{- else }}
