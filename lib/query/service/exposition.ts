@@ -3,6 +3,7 @@ import { gapsWithin } from '../../contract/gaps'
 import type { Scope } from '../common/scope'
 import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'
+import { eventFamilies } from './eventFamilies'
 import { health } from './health'
 import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
 import { loopSampleMs, type Serving } from './serving'
@@ -18,6 +19,7 @@ export async function exposedFamilies(scope: Scope, serving: Serving): Promise<r
   return [
     ...withLabel('cluster', clusterFamilies(clusters)),
     family('etcdscope_leader_changes_total', 'counter', 'Recorded leader changes.', moves, ['cluster', 'planned']),
+    ...(await eventFamilies(scope)),
     ...(await alertFamilies(scope)),
     ...(await channelFamilies(scope)),
     ...processFamilies(scope, serving),

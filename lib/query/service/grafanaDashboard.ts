@@ -1,9 +1,7 @@
+import { leaderChangeMetric, rolloutMetric } from './eventFamilies'
 import type { Family } from './prometheusText'
 
-/**
- * A dashboard for Grafana over our `/metrics`, made of the families that stand there: one panel each, with its help as
- * title, the unit that its name says, and a choice of clusters.
- */
+/** A Grafana dashboard for `/metrics`. Events are annotations, and every other metric has a panel. */
 
 const width = 8
 const height = 7
@@ -11,7 +9,25 @@ const columns = 3
 // biome-ignore lint/suspicious/noTemplateCurlyInString: Grafana fills it in
 const datasource = { type: 'prometheus', uid: '${datasource}' }
 
-export function grafanaDashboard(families: readonly Family[]): object {
+const annotations: Readonly<Record<string, object>> = {
+  [leaderChangeMetric]: {
+    name: 'Leader changes',
+    iconColor: 'orange',
+    titleFormat: '{{leader}} became the leader',
+    textFormat: 'Term {{term}}, planned: {{planned}}',
+    tagKeys: 'cluster',
+  },
+  [rolloutMetric]: {
+    name: 'Rollouts',
+    iconColor: 'blue',
+    titleFormat: 'Rollout of {{resource}}/{{name}}',
+    textFormat: 'Started at revision {{revision}}',
+    tagKeys: 'cluster,namespace',
+  },
+}
+
+export function grafanaDashboard(exposed: readonly Family[]): object {
+  const families = exposed.filter(({ name }) => !(name in annotations))
   const groups = [
     { title: 'Clusters', of: families.filter(isOfCluster) },
     { title: 'etcdscope itself', of: families.filter((one) => !isOfCluster(one)) },
@@ -36,6 +52,7 @@ export function grafanaDashboard(families: readonly Family[]): object {
     editable: true,
     time: { from: 'now-6h', to: 'now' },
     refresh: '30s',
+    annotations: { list: exposed.filter(({ name }) => name in annotations).map(annotationOf) },
     templating: {
       list: [
         { name: 'datasource', label: 'Data source', type: 'datasource', query: 'prometheus' },
@@ -62,6 +79,21 @@ export const queryOf = (family: Family): string => {
   if (family.name === 'ALERTS') return `count by (cluster, alertname, severity, alertstate) (ALERTS${selector})`
   if (family.type === 'counter') return `increase(${family.name}${selector}[$__rate_interval])`
   return `${family.name}${selector}${isMoment(family) ? ' * 1000' : ''}`
+}
+
+/**
+ * `max_over_time` finds a short-lived series also if the step is longer than its life. `max by` merges the series of
+ * several replicas.
+ */
+function annotationOf({ name, labelNames }: Family): object {
+  return {
+    ...annotations[name],
+    datasource,
+    enable: true,
+    expr: `max by (${labelNames.join(', ')}) (max_over_time(${name}{cluster=~"$cluster"}[$__interval])) * 1000`,
+    step: '60s',
+    useValueForTime: true,
+  }
 }
 
 function panelOf(family: Family): object {

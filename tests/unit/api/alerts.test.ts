@@ -378,10 +378,13 @@ describe('rules as code', () => {
   })
 })
 
-it('the dashboard for Grafana has a panel for each family on /metrics', async () => {
+it('the dashboard for Grafana has a panel or an annotation for each family on /metrics', async () => {
   const names = [...(await (await ask('exposition')).text()).matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name)
-  const { panels } = await (await ask('grafanaDashboard')).json()
-  const shown = panels.map(({ description }: { description?: string }) => description)
+  const { panels, annotations } = await (await ask('grafanaDashboard')).json()
+  const shown = [
+    ...panels.map(({ description }: { description?: string }) => description),
+    ...annotations.list.map(({ expr }: { expr: string }) => /etcdscope_\w+/.exec(expr)?.[0]),
+  ]
   expect(names.length).toBeGreaterThan(10)
   for (const name of names) expect(shown).toContain(name)
 })

@@ -1,0 +1,67 @@
+import type { ClusterRow } from '../../store/store'
+import type { Scope } from '../common/scope'
+import { isScaling, rolloutsBy } from '../workloads/rolloutSpans'
+import { type Family, family, type Sample } from './prometheusText'
+
+/** One short-lived series for each leader change and rollout. Its value is the time at which Grafana draws it. */
+
+export const leaderChangeMetric = 'etcdscope_leader_change_timestamp_seconds'
+export const rolloutMetric = 'etcdscope_rollout_start_timestamp_seconds'
+
+/** Long enough for any usual scrape interval, and for a restart of Prometheus. */
+const windowMs = 10 * 60_000
+/** Of each cluster, to bound the number of series. */
+const maxEvents = 100
+
+export async function eventFamilies(scope: Scope): Promise<Family[]> {
+  const clusters = await scope.reader.clusters()
+  const [leaderChanges, rollouts] = await Promise.all([
+    Promise.all(clusters.map((cluster) => recentLeaderChanges(scope, cluster))),
+    Promise.all(clusters.map((cluster) => recentRollouts(scope, cluster))),
+  ])
+  return [
+    family(
+      leaderChangeMetric,
+      'gauge',
+      `Time of each leader change in the last 10 minutes (the newest ${maxEvents} per cluster).`,
+      leaderChanges.flat(),
+      ['cluster', 'term', 'leader', 'planned'],
+    ),
+    family(
+      rolloutMetric,
+      'gauge',
+      `Start time of each rollout in the last 10 minutes (the newest ${maxEvents} per cluster). Scaling is not a rollout.`,
+      rollouts.flat(),
+      ['cluster', 'namespace', 'resource', 'name', 'revision'],
+    ),
+  ]
+}
+
+async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<Sample[]> {
+  const changes = await reader.leaderChanges(cluster, nowMs - windowMs, nowMs)
+  const samples = changes.map(({ term, toName, toMemberId, planned, atMs }) => ({
+    labels: { cluster: cluster.name, term: String(term), leader: toName || toMemberId, planned: String(planned) },
+    value: atMs / 1000,
+  }))
+  // A restored cluster can repeat a term, and imported changes have none. A series must not appear twice.
+  const byLabels = new Map(samples.map((sample) => [JSON.stringify(sample.labels), sample]))
+  return [...byLabels.values()].sort((a, b) => b.value - a.value).slice(0, maxEvents)
+}
+
+async function recentRollouts({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<Sample[]> {
+  const current = cluster.epochs.at(-1)
+  if (current === undefined) return []
+  const { epoch, storedRevision: to } = current
+  const from = (await reader.revisionAt(cluster, epoch, nowMs - windowMs)) ?? 0n
+  if (from >= to) return []
+  const rollouts = rolloutsBy(await reader.rolloutsWithin(cluster, epoch, { from, to }), to)
+    .filter((rollout) => rollout.fromRevision > from && !isScaling(rollout))
+    .sort((a, b) => b.startedMs - a.startedMs)
+    .slice(0, maxEvents)
+  const names = await reader.keyNames(rollouts.map(({ keyId }) => keyId))
+  return rollouts.map(({ keyId, fromRevision, startedMs }) => {
+    const { namespace, resource, name } = names.get(keyId) ?? {}
+    const workload = { namespace: namespace ?? '', resource: resource ?? '', name: name ?? '' }
+    return { labels: { cluster: cluster.name, ...workload, revision: String(fromRevision) }, value: startedMs / 1000 }
+  })
+}
