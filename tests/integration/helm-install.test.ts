@@ -15,7 +15,7 @@ import { openReader } from '@/lib/store'
 import { type ControlPlane, startControlPlane } from '../support/controlPlane'
 import { chart, helm } from '../support/helmChart'
 import { type LocalPod, runPod } from '../support/localPod'
-import { isLongRun } from '../support/longRun'
+import { byRun, isLongRun } from '../support/longRun'
 import { startPostgres } from '../support/postgresServer'
 import { allChanges } from '../support/recordReading'
 import { until } from '../support/until'
@@ -23,7 +23,8 @@ import { until } from '../support/until'
 /** Installs the chart on a real control plane under Pod Security `restricted`, and runs the Pods that it creates. */
 
 let plane: ControlPlane
-const claimsFolder = () => path.join(plane.etcd.folder, 'claims')
+const claimsFolder = (namespace = '') => path.join(plane.etcd.folder, 'claims', namespace)
+const sqliteOf = (namespace: string) => `file:${claimsFolder(namespace)}/etcdscope/etcdscope.db`
 
 beforeAll(async () => {
   plane = await startControlPlane()
@@ -59,7 +60,7 @@ async function createNamespace(name: string) {
 }
 
 async function start(pod: V1Pod | undefined): Promise<LocalPod> {
-  const running = await runPod(plane, pod ?? {}, claimsFolder())
+  const running = await runPod(plane, pod ?? {}, claimsFolder(pod?.metadata?.namespace))
   onTestFinished(async () => void (await running.stop()))
   return running
 }
@@ -100,7 +101,7 @@ async function recordedKeys(databaseUrl: string, clusterName: string, key: strin
 
 it('installs, records its own cluster, upgrades, and keeps the history after an uninstall', async () => {
   const namespace = await createNamespace('etcdscope')
-  const databaseUrl = `file:${claimsFolder()}/etcdscope/etcdscope.db`
+  const databaseUrl = sqliteOf('etcdscope')
   expect(await namespace.helm('install', {})).toContain('port-forward service/etcdscope 4380:80')
   const [first] = await namespace.pods()
   const running = await start(first)
@@ -135,6 +136,22 @@ it('installs, records its own cluster, upgrades, and keeps the history after an 
   )
   expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
 })
+
+// The short run starts fewer Pods.
+for (const [name, rbac] of Object.entries(
+  byRun<object>({ role: {} }, { role: {}, view: { existingClusterRole: 'view' } }),
+))
+  it(`records one namespace without cluster-wide permissions (${name})`, async () => {
+    const [namespace, team] = await Promise.all([createNamespace(name), createNamespace(`${name}-team`)])
+    await namespace.helm('install', { cluster: { namespaces: [`${name}-team`] }, rbac })
+    const account = `--as=system:serviceaccount:${name}:etcdscope`
+    expect((await plane.tryKubectl(['auth', 'can-i', 'list', 'pods', '--all-namespaces', account])).out).toBe('no\n')
+    const [pod] = await namespace.pods()
+    await passesProbes(pod, await start(pod))
+    await team.kubectl('create', 'configmap', 'settings')
+    const keys = await recordedKeys(sqliteOf(name), 'kubernetes', `/registry/configmaps/${name}-team/settings`)
+    expect(keys.filter((key) => !key.includes(`/${name}-team/`))).toEqual([])
+  })
 
 it('is checked by Pod Security', async () => {
   const namespace = await createNamespace('privileged')
