@@ -1,5 +1,5 @@
-import { JSONParser } from '@streamparser/json'
-import { type Json, parsedOrNull } from '../audit/json'
+import { JSONParser, TokenType } from '@streamparser/json'
+import { type Json, maxEventLength, maxValues, parsedOrNull } from '../audit/json'
 import { eventLists, eventsIn } from '../audit/unwrap'
 import { ScopeError } from '../core/errors'
 import { textChunks, textLines } from './textLines'
@@ -14,8 +14,8 @@ export interface AuditRun {
 
 /** This much of the file decides its format. */
 const sampleLength = 4 * 1024 * 1024
-/** No event is this long: the API server limits a request to 3 MiB. */
-const maxItemLength = 64 * 1024 * 1024
+/** Go's JSON decoder, and so the API server, accepts 10,000 levels. The parser needs memory for each. */
+const maxDepth = 20_000
 
 export async function* auditRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
   let count = 0
@@ -38,10 +38,11 @@ async function hasEventLines(file: string, signal: AbortSignal): Promise<boolean
   return sample.split('\n').some((line) => eventsOfLine(line).length > 0)
 }
 
-/** Rotation can cut a line, and a container log has other lines between the events. Both are skipped and counted. */
+/** Skips and counts lines that rotation has cut, that exceed a limit, or that a container logged between the events. */
 async function* lineRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
   let leftOut = 0
-  for await (const lines of textLines(file, signal)) {
+  const skip = { longerThan: maxEventLength, onSkipped: () => leftOut++ }
+  for await (const lines of textLines(file, signal, { skip })) {
     const events = lines.flatMap((line) => {
       const found = eventsOfLine(line)
       if (found.length === 0 && !/^[[\],\s]*$/.test(line) && parsedOrNull(line) === null) leftOut++
@@ -49,6 +50,8 @@ async function* lineRuns(file: string, signal: AbortSignal): AsyncGenerator<Audi
     })
     yield { events, leftOut }
   }
+  // The last line may have been skipped.
+  yield { events: [], leftOut }
 }
 
 /** A container log has the time and stream before the event, and a list item has a comma after it. */
@@ -59,16 +62,26 @@ function eventsOfLine(line: string): readonly Json[] {
 
 /** Amazon Data Firehose writes documents back to back, so there can be any number of them. */
 async function* documentRuns(file: string, signal: AbortSignal): AsyncGenerator<AuditRun> {
-  const parser = new JSONParser({ separator: '' })
+  // Without buffers, the parser builds a string from single characters, which needs 30 bytes for each.
+  const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })
   let events: Json[] = []
-  let [total, pendingLength] = [0, 0]
+  let [total, pendingLength, pendingValues, depth] = [0, 0, 0, 0]
+  parser.onToken = ({ token }) => {
+    if (token === TokenType.LEFT_BRACE || token === TokenType.LEFT_BRACKET) depth++
+    if (token === TokenType.RIGHT_BRACE || token === TokenType.RIGHT_BRACKET) depth--
+    if (depth > maxDepth) throw badFile(`${file} is nested more than ${maxDepth.toLocaleString('en-US')} levels deep.`)
+  }
   parser.onValue = ({ value, parent, stack }) => {
-    const depth = stack.length
-    const isItem = Array.isArray(parent) && (depth === 1 || (depth === 2 && eventLists.includes(String(stack[1]?.key))))
-    if (depth > 0 && !isItem) return
+    const level = stack.length
+    const isItem = Array.isArray(parent) && (level === 1 || (level === 2 && eventLists.includes(String(stack[1]?.key))))
+    if (++pendingValues > maxValues) {
+      throw badFile(`${file} contains an event with more than ${maxValues.toLocaleString('en-US')} JSON values.`)
+    }
+    if (level > 0 && !isItem) return
     for (const event of eventsIn(value)) events.push(event)
     if (isItem) parent.length = 0
     pendingLength = 0
+    pendingValues = 0
   }
   const invalid = (problem: string) =>
     total + events.length === 0
@@ -78,10 +91,11 @@ async function* documentRuns(file: string, signal: AbortSignal): AsyncGenerator<
         )
   for await (const chunk of textChunks(file, signal)) {
     pendingLength += chunk.length
-    if (pendingLength > maxItemLength) throw badFile(`${file} contains an event larger than 64 MiB.`)
+    if (pendingLength > maxEventLength) throw badFile(`${file} contains an event larger than 64 MiB.`)
     try {
       parser.write(chunk)
-    } catch {
+    } catch (error) {
+      if (error instanceof ScopeError) throw error
       // The parser's message quotes the input, which may contain a secret.
       throw invalid('stops being valid JSON')
     }

@@ -6,26 +6,43 @@ import { ScopeError } from '../core/errors'
 /** What is taken of a last line that has no line break; empty: it is left out. */
 export type OpenEnd = (line: string) => readonly string[]
 
-/** No metric has a line as long; a file without line breaks is no text. */
-const lineLimit = 1024 * 1024
-/** JSON has a series a line, or all in one. */
-const jsonLimit = 256 * 1024 * 1024
+const mebibyte = 1024 * 1024
+
+export interface LineOptions {
+  readonly openEnd?: OpenEnd
+  /** Skips longer lines instead of failing. */
+  readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
+}
 
 /** The lines of a text file, plain or gzipped, in runs as they are read: of any size, in bounded memory. */
 export async function* textLines(
   file: string,
   signal: AbortSignal,
-  openEnd: OpenEnd = (line) => [line],
+  { openEnd = (line) => [line], skip }: LineOptions = {},
 ): AsyncGenerator<readonly string[]> {
   let rest = ''
+  // Reading a character of `rest` would copy all of it, for every chunk.
+  let start = ''
+  let isSkipping = false
   for await (const chunk of textChunks(file, signal)) {
-    const lines = (rest + chunk).split('\n')
-    rest = lines.pop() ?? ''
-    if (rest.length > (rest.startsWith('{"') ? jsonLimit : lineLimit)) {
-      const message = `${file} has a line longer than 1 MiB. Check that the file is in a supported text format.`
-      throw new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+    const [first = '', ...others] = chunk.split('\n')
+    if (!isSkipping) rest += first
+    if (start.length < 2) start = rest.slice(0, 2)
+    // A line of JSON can hold a whole series, or all of them.
+    const limit = skip?.longerThan ?? (start === '{"' ? 256 : 1) * mebibyte
+    if (rest.length > limit) {
+      const message = `${file} has a line longer than ${limit / mebibyte} MiB. Check that the file is in a supported text format.`
+      if (skip === undefined) throw new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+      skip.onSkipped()
+      rest = ''
+      isSkipping = true
     }
-    if (lines.length > 0) yield lines
+    if (others.length === 0) continue
+    const lines = [rest, ...others]
+    rest = lines.pop() ?? ''
+    start = ''
+    isSkipping = false
+    yield lines
   }
   if (rest !== '') yield openEnd(rest)
 }

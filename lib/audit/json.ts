@@ -1,4 +1,6 @@
-/** Reading what others have written as JSON: what is not there, or of another type, is empty. */
+import { measureJson } from '../core/measureJson'
+
+/** Reads JSON from other programs. A field that is missing or has another type is empty. */
 
 export type Json = Readonly<Record<string, unknown>>
 
@@ -23,8 +25,17 @@ export const listIn = (value: Json, name: string): readonly unknown[] => {
 export const textsIn = (value: Json, name: string): string[] =>
   listIn(value, name).filter((one): one is string => typeof one === 'string')
 
-/** Null when it is no JSON. */
+/** Parsing needs about 70 bytes for each value. Real events have one value for every 10 to 30 bytes of text. */
+export const maxValues = 2_000_000
+/** The API server limits a request to 3 MiB, but a response can be larger. */
+export const maxEventLength = 64 * 1024 * 1024
+
+export const hasTooManyValues = (text: string): boolean =>
+  text.length > maxValues && measureJson(text).values > maxValues
+
+/** Null if the text is not JSON or has too many values. */
 export function parsedOrNull(text: string): unknown {
+  if (hasTooManyValues(text)) return null
   try {
     return JSON.parse(text)
   } catch {

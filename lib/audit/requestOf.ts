@@ -27,7 +27,7 @@ export function requestOf(event: Json): AuditRequest | null {
   const isWrite = writeVerbs.has(textIn(event, 'verb'))
   const cut = (text: string) => (text.length > longest ? `${text.slice(0, longest)}…` : text)
   return {
-    id,
+    id: cut(id),
     stage: stage === 'ResponseStarted' ? 'started' : 'complete',
     atMs,
     tookMs: Number.isNaN(endMs) ? 0 : Math.max(0, endMs - atMs),
@@ -37,7 +37,7 @@ export function requestOf(event: Json): AuditRequest | null {
     actingAs: cut(textIn(objectIn(event, 'impersonatedUser'), 'username')),
     from: textsIn(event, 'sourceIPs').slice(0, 20).map(cut),
     agent: cut(textIn(event, 'userAgent')),
-    resource: plural === '' ? '' : recordedResource({ group: textIn(object, 'apiGroup'), plural }),
+    resource: plural === '' ? '' : cut(recordedResource({ group: textIn(object, 'apiGroup'), plural })),
     subresource: cut(textIn(object, 'subresource')),
     // Of a Namespace the log gives its own name as the namespace that it lies in.
     namespace: plural === 'namespaces' ? '' : cut(textIn(object, 'namespace')),

@@ -12,7 +12,7 @@ export async function* metricLines(
 ): AsyncGenerator<readonly string[]> {
   let form: 'text' | 'series' | 'answer' | null = null
   const answer: string[] = []
-  for await (const lines of textLines(file, signal, openEnd)) {
+  for await (const lines of textLines(file, signal, { openEnd })) {
     form ??= formOf(lines.find((line) => line.trim() !== '') ?? '', file)
     if (form === 'text') yield lines
     else if (form === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))

@@ -3,7 +3,7 @@ import { type FileHandle, open, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { constants, createGunzip } from 'node:zlib'
-import { isJson, parsedOrNull } from '../../audit/json'
+import { hasTooManyValues, isJson, maxEventLength, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn } from '../../audit/unwrap'
 import type { Clock } from '../../core/clock'
@@ -21,20 +21,21 @@ export interface FollowOptions {
   readonly signal: AbortSignal
   /** Resolves when they are stored. */
   readonly onRequests: (requests: readonly AuditRequest[]) => Promise<void>
+  /** A line was skipped because it is too long or has too many values. */
+  readonly onSkipped?: (() => void) | undefined
 }
 
 const lookMs = 1_000
 const bytesAtOnce = 4 * 1024 * 1024
-/** No event is as long: the apiserver's own limit for an object is 1.5 MiB. */
-const longestLine = 64 * 1024 * 1024
 
 /** Rejects when the file cannot be read; resolves after the signal. */
-export async function followLog({ file, sinceMs, clock, signal, onRequests }: FollowOptions): Promise<void> {
-  for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests })
+export async function followLog({ file, sinceMs, clock, signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
+  for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests, onSkipped })
   while (!signal.aborted) {
     await readOn(file, {
       signal,
       onRequests,
+      onSkipped,
       // Renamed or replaced: what is left of it is read, and then the new one.
       async isOver(inode) {
         await clock.sleep(lookMs, signal)
@@ -44,9 +45,12 @@ export async function followLog({ file, sinceMs, clock, signal, onRequests }: Fo
   }
 }
 
-async function readRotated(file: string, { signal, onRequests }: Omit<ReadOptions, 'isOver'>): Promise<void> {
+async function readRotated(
+  file: string,
+  { signal, onRequests, onSkipped }: Omit<ReadOptions, 'isOver'>,
+): Promise<void> {
   const source = createReadStream(file, { highWaterMark: bytesAtOnce })
-  const lines = new LineBuffer()
+  const lines = new LineBuffer(onSkipped)
   const store = async (chunks: AsyncIterable<Buffer>) => {
     for await (const bytes of chunks) {
       if (signal.aborted) return
@@ -59,16 +63,16 @@ async function readRotated(file: string, { signal, onRequests }: Omit<ReadOption
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }
 
-interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests'> {
+interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests' | 'onSkipped'> {
   /** Asked at the end of the file. */
   readonly isOver: (inode: number) => Promise<boolean>
 }
 
-async function readOn(file: string, { signal, onRequests, isOver }: ReadOptions): Promise<void> {
+async function readOn(file: string, { signal, onRequests, onSkipped, isOver }: ReadOptions): Promise<void> {
   const handle = await open(file)
   try {
     const { ino } = await handle.stat()
-    const lines = new LineBuffer()
+    const lines = new LineBuffer(onSkipped)
     for (let [at, over] = [0, false]; !signal.aborted; ) {
       const bytes = await readAt(handle, at)
       at += bytes.byteLength
@@ -93,20 +97,34 @@ async function readAt(handle: FileHandle, at: number): Promise<Buffer> {
   return buffer.subarray(0, bytesRead)
 }
 
-/** Whole lines; the last one is kept until its end has come. */
+/** Returns complete lines, and keeps the last one until its end arrives. */
 class LineBuffer {
   #rest: Buffer = Buffer.alloc(0)
+  #isSkipping = false
+  readonly #onSkipped: () => void
+
+  constructor(onSkipped: () => void = () => {}) {
+    this.#onSkipped = onSkipped
+  }
 
   take(bytes: Buffer): string[] {
-    const all = Buffer.concat([this.#rest, bytes])
+    const start = this.#isSkipping ? bytes.indexOf(0x0a) : 0
+    if (start === -1) return []
+    const all = Buffer.concat([this.#rest, bytes.subarray(start)])
     const end = all.lastIndexOf(0x0a)
-    this.#rest = Buffer.from(all.subarray(end + 1))
-    if (this.#rest.byteLength > longestLine) this.clear()
-    return end === -1 ? [] : all.toString('utf8', 0, end).split('\n')
+    this.#isSkipping = all.byteLength - end - 1 > maxEventLength
+    if (this.#isSkipping) this.#onSkipped()
+    this.#rest = this.#isSkipping ? Buffer.alloc(0) : Buffer.from(all.subarray(end + 1))
+    return (end === -1 ? [] : all.toString('utf8', 0, end).split('\n')).filter((line) => {
+      if (!hasTooManyValues(line)) return true
+      this.#onSkipped()
+      return false
+    })
   }
 
   clear(): void {
     this.#rest = Buffer.alloc(0)
+    this.#isSkipping = false
   }
 }
 

@@ -95,6 +95,7 @@ async function follow(name: string, file: string, troubles: Troubles, options: A
         clock,
         signal,
         onRequests: async (requests) => void (await store.append(cluster, requests)),
+        onSkipped: () => options.log(`${name}: skipped an event in ${file} because it is too large`, 'warn'),
       })
     })
     await clock.sleep(retryMs, signal)

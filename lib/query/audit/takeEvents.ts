@@ -1,4 +1,4 @@
-import { parsedOrNull } from '../../audit/json'
+import { hasTooManyValues, maxValues, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn, sourceClusterOf } from '../../audit/unwrap'
 import type { AnswerOf } from '../../contract'
@@ -13,9 +13,10 @@ export async function takeEvents(
 ): Promise<AnswerOf<'sendAuditEvents'>> {
   const events = [...eventsIn(parsedOrNull(text))]
   if (events.length === 0) {
-    throw new ScopeError('BAD_REQUEST', 'The request body contains no audit events. Send an audit.k8s.io EventList.', {
-      subject: 'body',
-    })
+    const message = hasTooManyValues(text)
+      ? `The request body has more than ${maxValues.toLocaleString('en-US')} JSON values. Send smaller batches.`
+      : 'The request body contains no audit events. Send an audit.k8s.io EventList.'
+    throw new ScopeError('BAD_REQUEST', message, { subject: 'body' })
   }
   if (new Set(events.map(sourceClusterOf)).size > 1) {
     throw new ScopeError('BAD_REQUEST', 'The request body contains audit events from several clusters.', {
