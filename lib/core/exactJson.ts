@@ -1,4 +1,5 @@
 import { parse, stringify } from 'lossless-json'
+import { writeJson } from './writeJson'
 
 /** JSON in which an integer above 2^53 keeps its digits, as a bigint. All other values are what `JSON.parse` returns. */
 
@@ -19,7 +20,20 @@ export function parseExactJson(text: string): unknown {
   }
 }
 
+/** A value that is too deep for the stack is written without indentation. */
 export function stringifyExactJson(value: unknown, indent?: number): string {
+  try {
+    return stringifyRecursively(value, indent)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    return writeJson(value, {
+      namesOf: (object) => Object.keys(object).filter((name) => object[name] !== undefined),
+      scalar: (scalar) => (typeof scalar === 'bigint' ? String(scalar) : (JSON.stringify(scalar) ?? 'null')),
+    })
+  }
+}
+
+function stringifyRecursively(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, null, indent) ?? 'null'
   } catch (error) {

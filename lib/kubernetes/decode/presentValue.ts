@@ -1,10 +1,13 @@
 /** A stored value as a person reads it: recognised, decoded, printed. Neither function throws, whatever the bytes. */
 import { codeText } from '../../core/codeLine'
+import { stringifyExactJson } from '../../core/exactJson'
 import { printJson } from '../../core/printJson'
 import { printYaml } from '../../core/printYaml'
-import { isJsonObject, type JsonObject } from './decodeObject'
+import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { hexDump } from './hexDump'
-import { recogniseValue } from './recogniseValue'
+import { plainText } from './plainText'
+import { type Recognised, recogniseValue } from './recogniseValue'
+import { exceededLimit } from './structureLimits'
 
 export interface PresentedValue {
   readonly encoding: 'text' | 'json' | 'kubernetes' | 'encrypted' | 'binary'
@@ -21,8 +24,24 @@ export interface PresentedValue {
 /** `modRevision` becomes a Kubernetes object's resourceVersion, which storage does not hold. */
 export function presentValue(_key: Uint8Array, value: Uint8Array, modRevision: bigint): PresentedValue {
   const recognised = recogniseValue(value)
+  const exceeded = exceededLimit(jsonOf(recognised, value))
+  if (exceeded !== null) return asStored(value, exceeded)
   if (recognised.encoding !== 'kubernetes') return { ...recognised, bytes: value }
   return { ...recognised, object: inKubernetesOrder(recognised.object, modRevision), bytes: value }
+}
+
+/** Empty if the value has no structure. */
+function jsonOf(recognised: Recognised, value: Uint8Array): string {
+  if (recognised.encoding === 'json') return recognised.text
+  if (recognised.encoding !== 'kubernetes') return ''
+  return isKubernetesProtobuf(value) ? stringifyExactJson(recognised.object) : bufferOf(value).toString()
+}
+
+function asStored(bytes: Uint8Array, reason: string): PresentedValue {
+  const text = isKubernetesProtobuf(bytes) ? null : plainText(bufferOf(bytes))
+  return text === null
+    ? { encoding: 'binary', bytes, note: `The value ${reason}, so it is not decoded.` }
+    : { encoding: 'text', text, bytes, note: `The value ${reason}, so it is shown as plain text.` }
 }
 
 const metadataOrder = [

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { writeJson } from '../../core/writeJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from './fields'
 
@@ -22,10 +23,10 @@ function hashOf(value: unknown): number {
 }
 
 function canonical(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(canonical).join()}]`
-  if (!isJsonObject(value)) return JSON.stringify(value, bigAsText) ?? 'null'
-  const names = Object.keys(value).sort()
-  return `{${names.map((name) => `${JSON.stringify(name)}:${canonical(value[name])}`).join()}}`
+  return writeJson(value, {
+    namesOf: (object) => Object.keys(object).sort(),
+    scalar: (scalar) => JSON.stringify(scalar, bigAsText) ?? 'null',
+  })
 }
 
 /** Decoded objects may hold a 64-bit number. */

@@ -37,11 +37,15 @@ function textHolds(text: string, depth: number): boolean {
   return parsed === undefined ? yamlKind.test(text) && yamlData.test(text) : isOrHolds(parsed, depth + 1)
 }
 
-function isOrHolds(part: unknown, depth = 0): boolean {
-  if (typeof part === 'string') return textHolds(part, depth)
-  if (typeof part !== 'object' || part === null) return false
-  if (isJsonObject(part) && isSecret(part)) return true
-  return Object.values(part).some((inner) => isOrHolds(inner, depth))
+/** A loop instead of recursion, because a value can be nested thousands of levels deep. */
+function isOrHolds(root: unknown, depth = 0): boolean {
+  const pending = [root]
+  while (pending.length > 0) {
+    const part = pending.pop()
+    if (typeof part === 'string' ? textHolds(part, depth) : isJsonObject(part) && isSecret(part)) return true
+    if (typeof part === 'object' && part !== null) for (const inner of Object.values(part)) pending.push(inner)
+  }
+  return false
 }
 
 /** The items of a list do not repeat their kind. */

@@ -6,6 +6,7 @@ import { timeOf } from '../common/instant'
 import { keyFieldsOf, keyOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { plainLines, printedLines } from './blamePrinted'
+import { firstLines, lineLimit } from './blameText'
 import { ascribeAll, type BlameNode, blameTree, showOlder } from './blameTree'
 import { blamedVersion, isCreation, relationOf } from './blameVersions'
 import { shownBytesLimit, versionAt } from './value'
@@ -34,7 +35,8 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answ
   const root = blameTree<Origin>(newest.value)
   const walked = await walkBack(scope, cluster, newest, root)
   const whole = newest.text()
-  const text = whole.slice(0, shownBytesLimit)
+  const shownBytes = whole.slice(0, shownBytesLimit)
+  const text = firstLines(shownBytes)
   const structured = newest.language === 'yaml' || newest.language === 'json'
   const printed = structured ? printedLines(text, newest.language, root) : plainLines(text, root)
   const origins = new Set(printed.flatMap(({ node, line: own }) => (own ? own.origin : node?.origin)?.row ?? []))
@@ -45,7 +47,10 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answ
     ...originFields(own ? own.origin : (node?.origin ?? null), byOf),
   }))
   const { items, more } = itemsOf(root)
-  const notes = [walked.note, text.length < whole.length ? 'Only the first 2 MiB are shown.' : null]
+  const notes = [newest.note ?? null, walked.note]
+  if (text.length < shownBytes.length)
+    notes.push(`Only the first ${lineLimit.toLocaleString('en-US')} lines are shown.`)
+  else if (text.length < whole.length) notes.push('Only the first 2 MiB are shown.')
   if (more) notes.push(`Only the first ${itemLimit.toLocaleString('en-US')} fields are listed.`)
   if (printed.some((line) => line.node === null))
     notes.push('The value is too long to attribute each line to a change.')

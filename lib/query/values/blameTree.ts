@@ -1,5 +1,5 @@
-import { matchLines, textLines } from './blameText'
-import { identityOf, isFields, join, own } from './structuralDiff'
+import { lineLimit, matchLines, textLines } from './blameText'
+import { element, identityOf, isFields, join, own } from './structuralDiff'
 
 /**
  * Who changed which part of a value last. The newest version is laid out as a tree; older versions are then shown to
@@ -29,13 +29,15 @@ export interface LineBlame<Origin> {
   place: number
 }
 
+const noChildren: ReadonlyMap<never, never> = new Map<never, never>()
+
 export function blameTree<Origin>(value: unknown, path = '', place = 0): BlameNode<Origin> {
   const kind = kindOf(value)
   return {
     path,
     kind,
     value,
-    children: new Map(kind === 'leaf' ? [] : childrenOf<Origin>(value, path)),
+    children: kind === 'leaf' ? noChildren : new Map(childrenOf<Origin>(value, path)),
     lines: typeof value === 'string' && value.includes('\n') ? lineBlames(value) : null,
     origin: null,
     open: true,
@@ -54,7 +56,7 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
     const identity = identityOf(value, value)
     return value.map((item, i) => [
       i,
-      blameTree(item, identity === null ? `${path}[${i}]` : `${path}[${identity.name}=${identity.of(item)}]`, i),
+      blameTree(item, element(path, identity === null ? i : `${identity.name}=${identity.of(item)}`), i),
     ])
   }
   const fields = isFields(value) ? Object.entries(value).filter(([, field]) => field !== undefined) : []
@@ -62,7 +64,9 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
 }
 
 function lineBlames<Origin>(text: string): LineBlame<Origin>[] {
-  return textLines(text).map((line, place) => ({ text: line, origin: null, place }))
+  return textLines(text)
+    .slice(0, lineLimit)
+    .map((line, place) => ({ text: line, origin: null, place }))
 }
 
 /**

@@ -10,6 +10,8 @@ export interface BlamedVersion {
   /** Of a redacted value its entries are known, which older records do not hold. */
   readonly withEntries: boolean
   readonly value: unknown
+  /** Why a structured value is compared as text. */
+  readonly note?: string | null
 }
 
 /** The version itself, and its printed text, which only the newest needs. */
@@ -24,7 +26,14 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
     return { row, language, withEntries: false, value: shown.object, text: () => printValue(shown).text }
   }
   const { text, language } = printValue(shown)
-  return { row, language, withEntries: false, value: text, text: () => text }
+  return {
+    row,
+    language,
+    withEntries: false,
+    value: text,
+    text: () => text,
+    note: language === 'text' ? shown.note : null,
+  }
 }
 
 /**

@@ -40,13 +40,13 @@ function compareLists(before: readonly unknown[], after: readonly unknown[], pat
   const identity = identityOf(before, after)
   if (identity === null) {
     const length = Math.max(before.length, after.length)
-    for (let i = 0; i < length; i++) compare(before[i], after[i], `${path}[${i}]`, steps)
+    for (let i = 0; i < length; i++) compare(before[i], after[i], element(path, i), steps)
     return
   }
   const old = new Map(before.map((item) => [identity.of(item), item]))
   const now = new Map(after.map((item) => [identity.of(item), item]))
   for (const id of new Set([...old.keys(), ...now.keys()])) {
-    compare(old.get(id), now.get(id), `${path}[${identity.name}=${id}]`, steps)
+    compare(old.get(id), now.get(id), element(path, `${identity.name}=${id}`), steps)
   }
 }
 
@@ -82,7 +82,8 @@ function idOf(item: unknown, fields: readonly string[]): string | null {
   if (!isFields(item)) return null
   const [first, ...rest] = fields.map((field) => own(item, field))
   if (typeof first !== 'string' && typeof first !== 'number') return null
-  return [first, ...rest.map((part) => part ?? '')].join(',')
+  // An object with a field named `toString` cannot be converted to a string.
+  return [first, ...rest.map((part) => (typeof part === 'object' ? '' : (part ?? '')))].join(',')
 }
 
 export function isFields(value: unknown): value is Fields {
@@ -93,8 +94,17 @@ export function own(fields: Fields, name: string): unknown {
   return Object.hasOwn(fields, name) ? fields[name] : undefined
 }
 
-/** Names with dots, as annotations have, stand in brackets so that a path reads one way only. */
+/** A name with dots, such as an annotation's, is put in brackets so that the path is unambiguous. */
 export function join(path: string, name: string): string {
-  if (/^[A-Za-z_$][\w$-]*$/.test(name)) return path === '' ? name : `${path}.${name}`
-  return `${path}[${JSON.stringify(name)}]`
+  if (/^[A-Za-z_$][\w$-]*$/.test(name)) return shortened(path === '' ? name : `${path}.${name}`)
+  return element(path, JSON.stringify(name))
 }
+
+export const element = (path: string, selector: string | number): string => shortened(`${path}[${selector}]`)
+
+/** A response repeats a long name in the path of every field below it. */
+const maxPathLength = 600
+const keptLength = maxPathLength / 2
+
+const shortened = (path: string) =>
+  path.length <= maxPathLength ? path : `${path.slice(0, keptLength - 1)}…${path.slice(-keptLength)}`

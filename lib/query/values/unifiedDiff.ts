@@ -41,13 +41,16 @@ export function plainDiff(before: string, after: string, sides: Sides): string {
     `--- ${headerOf(sides.before)}`,
     `+++ ${headerOf(sides.after)}`,
     `@@ -${hunkStart(start, oldCount)},${oldCount} +${hunkStart(start, newCount)},${newCount} @@`,
-    ...old.slice(start, head).map((line) => ` ${line}`),
-    ...old.slice(head, old.length - tail).map((line) => `-${line}`),
-    ...now.slice(head, now.length - tail).map((line) => `+${line}`),
-    ...old.slice(old.length - tail, old.length - tail + keep).map((line) => ` ${line}`),
+    ...marked(' ', old.slice(start, head)),
+    ...marked('-', old.slice(head, old.length - tail)),
+    ...marked('+', now.slice(head, now.length - tail)),
+    ...marked(' ', old.slice(old.length - tail, old.length - tail + keep)),
     '',
   ].join('\n')
 }
+
+/** One string for all lines, because a value can have a million. */
+const marked = (mark: string, lines: readonly string[]) => (lines.length === 0 ? [] : [mark + lines.join(`\n${mark}`)])
 
 function headerOf({ name, version }: DiffSide): string {
   return version === undefined ? name : `${name}\t${version}`
