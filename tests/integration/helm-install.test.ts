@@ -114,6 +114,8 @@ it('installs, records its own cluster, upgrades, and keeps the history after an 
   const clusters = [{ name: 'second', kubernetes: { inCluster: true } }]
   await namespace.helm('upgrade', { config: { clusters } })
   expect((await namespace.pods())[0]?.metadata?.uid).toBe(first?.metadata?.uid)
+  await running.syncVolumes()
+  await recordedKeys(databaseUrl, 'second', '/registry/configmaps/etcdscope/before')
 
   const ingress = { enabled: true, host: 'etcdscope.example', tlsSecret: 'certificate' }
   const proxy = { httpsProxy: 'http://127.0.0.1:1' }

@@ -157,3 +157,30 @@ describe('the audit webhook', () => {
     })
   })
 })
+
+describe('importing rules', () => {
+  const send = (yaml: string) => ask('/api/v1/alert-rule-code', {}, JSON.stringify({ yaml, check: true }))
+  const aliases = (levels: number) =>
+    Array.from({ length: levels }, (_, n) => `a${n}: &a${n} ${list(9, n === 0 ? 'x' : `*a${n - 1}`)}\n`).join('')
+
+  it('accepts many rules that share an anchor', async () => {
+    const measure = '&measure {kind: metric, metric: up, agg: last}'
+    const rule = (n: number) =>
+      `{name: Rule${n}, measure: ${n === 0 ? measure : '*measure'}, comparison: '>', thresholds: [{severity: info, value: 1}]}`
+    const { status, body } = await send(`alerts: {rules: [${Array.from({ length: 111 }, (_, n) => rule(n))}]}`)
+    expect([status, JSON.parse(body).created?.length]).toEqual([200, 111])
+  })
+
+  it.each([
+    ['aliases expand to more than', aliases(10)],
+    ['alerts.rules[0] has more than 20000 values', `${aliases(5)}alerts: {rules: [{thresholds: *a4}]}`],
+    ['an alias refers to a value that contains it', 'alerts: &a {rules: [*a]}'],
+    ['nested more than 64 levels deep', `alerts: {rules: ${'['.repeat(50_000)}${']'.repeat(50_000)}}`],
+    ['has 2001 rules. The maximum is 2000', `alerts: {rules: ${list(2_001, '{}')}}`],
+    ['alerts.rules[0] is invalid at name', 'alerts: {rules: [{name: {toString: 1}}]}'],
+    ['line 1: remove the Markdown code fence', '```yaml\nalerts:\n  rules: []\n```'],
+    ['line 2: the line contains a non-breaking', 'alerts:\n\u00a0\u00a0rules: []'],
+  ])('responds "%s"', async (message, yaml) => {
+    expect(await send(yaml)).toEqual({ status: 400, body: expect.stringContaining(message) })
+  })
+})

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { parseDocument } from 'yaml'
 import { z } from 'zod'
+import { parseYaml } from '../../config/configFile'
 import { type AlertRuleInput, type AnswerOf, alertRuleInput, type InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { printYaml } from '../../core/printYaml'
@@ -30,7 +30,11 @@ function withoutDefaults(rule: AlertRuleInput): object {
   )
 }
 
-const ruleCode = z.object({ alerts: z.object({ rules: z.array(z.unknown()).max(2_000) }) })
+const ruleCode = z.object({ alerts: z.object({ rules: z.array(z.unknown()) }) })
+const named = z.object({ name: z.string().max(200) })
+const maxRules = 2_000
+/** Validation needs memory for each mistake, and aliases can make a short text a million of them. */
+const maxValuesOfRule = 20_000
 
 /** Nothing is changed unless every rule can be; with `check` nothing is changed at all. */
 export async function importAlertRules(
@@ -62,9 +66,9 @@ export async function importAlertRules(
     const id = there?.id ?? (source === 'builtin' ? builtinId(rule.name) : `rule-${randomUUID()}`)
     saves.push(() => scope.operator.saveAlertRule({ id, name: rule.name, source, document: rule }))
   }
-  const named = new Set(wanted.map(({ name }) => name))
+  const names = new Set(wanted.map(({ name }) => name))
   for (const one of body.replace ? present.values() : []) {
-    if (!isOfPeople(one) || named.has(one.rule.name)) continue
+    if (!isOfPeople(one) || names.has(one.rule.name)) continue
     answer.removed.push(one.rule.name)
     saves.push(() => scope.operator.deleteAlertRule(one.id))
   }
@@ -73,16 +77,19 @@ export async function importAlertRules(
 }
 
 function rulesOf(text: string): AlertRuleInput[] {
-  const document = parseDocument(text)
-  const [broken] = document.errors
-  if (broken !== undefined) throw bad(`Invalid YAML: ${broken.message.split('\n')[0]}`)
-  const read = ruleCode.safeParse(document.toJS({ maxAliasCount: 50 }))
+  const { value, fault } = parseYaml(text)
+  if (fault !== null) throw bad(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
+  const read = ruleCode.safeParse(value)
   if (!read.success) throw bad('The YAML must contain an alerts.rules list, as in an export or the configuration file.')
+  const { length } = read.data.alerts.rules
+  if (length > maxRules) throw bad(`alerts.rules has ${length} rules. The maximum is ${maxRules}.`)
   const rules = read.data.alerts.rules.map((written, at) => {
+    if (valuesIn(written) > maxValuesOfRule) throw bad(`alerts.rules[${at}] has more than ${maxValuesOfRule} values.`)
     const rule = alertRuleInput.safeParse(written)
     if (rule.success) return rule.data
     const [issue] = rule.error.issues
-    const name = typeof written === 'object' && written !== null && 'name' in written ? ` (${written.name})` : ''
+    const { data } = named.safeParse(written)
+    const name = data === undefined ? '' : ` (${data.name})`
     throw bad(
       `alerts.rules[${at}]${name} is invalid at ${issue?.path.join('.') || 'the top level'}: ${issue?.message}.`,
     )
@@ -90,6 +97,12 @@ function rulesOf(text: string): AlertRuleInput[] {
   const twice = rules.find(({ name }, at) => rules.findIndex((one) => one.name === name) !== at)
   if (twice !== undefined) throw bad(`alerts.rules has two rules named ${twice.name}.`)
   return rules
+}
+
+/** `parseYaml` limits the depth. */
+function valuesIn(value: unknown): number {
+  const parts = typeof value === 'object' && value !== null ? Object.values(value) : []
+  return parts.reduce<number>((sum, part) => sum + valuesIn(part), 1)
 }
 
 function refuse(rule: AlertRuleInput, there: EffectiveRule | undefined, clusters: ReadonlySet<string>): void {
