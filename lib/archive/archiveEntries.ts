@@ -77,8 +77,10 @@ async function* tarFiles(path: string, signal: AbortSignal): AsyncIterable<OpenF
   source.once('error', (error) => archive.destroy(error)).pipe(archive)
   try {
     for await (const entry of archive) {
+      // tar-stream's types do not say that an entry yields Buffers.
+      const content = entry as AsyncIterable<Buffer>
       if (entry.header.type !== 'file') entry.resume()
-      else yield { name: entry.header.name, read: async () => entry, skip: () => entry.resume() }
+      else yield { name: entry.header.name, read: async () => content, skip: () => entry.resume() }
     }
   } finally {
     source.destroy()

@@ -9,7 +9,7 @@ export type OpenEnd = (line: string) => readonly string[]
 const mebibyte = 1024 * 1024
 
 export interface LineOptions {
-  readonly openEnd?: OpenEnd
+  readonly openEnd?: OpenEnd | undefined
   /** Skips longer lines instead of failing. */
   readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
 }
