@@ -83,7 +83,11 @@ function request(pod: LocalPod, target: string, scheme = 'HTTP', host = '127.0.0
 async function passesProbes(pod: V1Pod | undefined, running: LocalPod): Promise<void> {
   const { startupProbe, livenessProbe, readinessProbe } = pod?.spec?.containers[0] ?? {}
   for (const { path = '', scheme } of [startupProbe, livenessProbe, readinessProbe].map((one) => one?.httpGet ?? {})) {
-    await until(`${path} to succeed`, async () => (await request(running, path, scheme)).status === 200)
+    await until(`${path} to succeed`, async () => (await request(running, path, scheme)).status === 200).catch(
+      (cause) => {
+        throw new Error(`The probe ${path} failed. The Pod's log:\n${running.log()}`, { cause })
+      },
+    )
   }
 }
 
