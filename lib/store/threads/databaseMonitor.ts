@@ -7,13 +7,15 @@ const probeEveryMs = 2_000
 const followForMs = 5_000
 /** Longer than a busy machine delays a trivial query. */
 const hungAfterMs = 10_000
+/** Loading a store takes seconds of CPU, which a throttled container does not get at once. */
+const openingMs = 60_000
 
 export interface DatabaseMonitor extends Pick<RecordReader, 'version' | 'nextCommit' | 'close'> {
   isHung(): boolean
 }
 
 /** Follows commits through a thread, and notices a database that accepts connections but does not respond. */
-export function monitorDatabase(thread: StoreThread, onHung = () => {}): DatabaseMonitor {
+export function monitorDatabase(thread: StoreThread, onHung = () => {}, isOpening = () => false): DatabaseMonitor {
   const stop = new AbortController()
   const call = (method: string, ...args: unknown[]) => thread.call({ store: 'reader', method }, args)
   const wakers = new Set<AbortController>()
@@ -27,7 +29,10 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
 
   const running = (async () => {
     for (let seen: unknown = null, probedMs = Number.NEGATIVE_INFINITY; !stop.signal.aborted; ) {
-      const timer = setTimeout(() => {
+      let waitedMs = 0
+      const timer = setInterval(() => {
+        waitedMs += hungAfterMs
+        if (isHung || ((seen === null || isOpening()) && waitedMs < openingMs)) return
         isHung = true
         onHung()
       }, hungAfterMs)
@@ -51,7 +56,7 @@ export function monitorDatabase(thread: StoreThread, onHung = () => {}): Databas
         // A database that fails quickly is not hung. Every call reports that error itself.
         await systemClock.sleep(probeEveryMs, stop.signal)
       } finally {
-        clearTimeout(timer)
+        clearInterval(timer)
         isHung = false
       }
     }

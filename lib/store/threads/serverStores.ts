@@ -38,11 +38,16 @@ export function openServerStores({ databaseUrl }: { databaseUrl: string }): Prom
   // Prisma's calls do not block each other, so they share the monitor's thread.
   const shared = new StoreThread(databaseUrl)
   const waiting = new Set<(error: unknown) => void>()
+  let isOpening = false
   const hung = () => unavailable('The database is not responding.')
-  const monitor = monitorDatabase(shared, () => {
-    pool.rejectAll(hung())
-    for (const reject of waiting) reject(hung())
-  })
+  const monitor = monitorDatabase(
+    shared,
+    () => {
+      pool.rejectAll(hung())
+      for (const reject of waiting) reject(hung())
+    },
+    () => isOpening,
+  )
   const requests = new AsyncLocalStorage<AbortSignal>()
 
   const threads: Caller = {
@@ -94,11 +99,14 @@ export function openServerStores({ databaseUrl }: { databaseUrl: string }): Prom
   }
 
   async function openForWeb() {
+    isOpening = true
     const [operator, audit, access] = await Promise.all([
       remoteStore<OperatorWriter>(databaseUrl, 'operator', caller),
       remoteStore<AuditStore>(databaseUrl, 'audit', caller),
       remoteStore<AccessStore>(databaseUrl, 'access', caller),
-    ])
+    ]).finally(() => {
+      isOpening = false
+    })
     const operatorAs = (actor?: string | null): OperatorWriter => ({ ...operator(actor), as: operatorAs })
     return { operator: operatorAs(), audit: audit(), access: access() }
   }
