@@ -41,7 +41,7 @@ export function existingFingerprintKey(
     return checked(readFileSync(path), path)
   } catch (error) {
     if (!isRequired) return randomBytes(keyBytes)
-    const advice = "Set ETCDSCOPE_DATA_DIR or ETCDSCOPE_FINGERPRINT_KEY to the collector's value."
+    const advice = "Use the collector's data directory, or set ETCDSCOPE_FINGERPRINT_KEY to its key."
     throw new ScopeError('BAD_SETTING', `The fingerprint key ${path} cannot be read. ${advice}`, { cause: error })
   }
 }

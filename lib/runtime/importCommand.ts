@@ -73,7 +73,7 @@ export async function importAuditFile(wanted: Wanted & { readonly sourceCluster?
       const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
       const { stored, doubles, leftOut, isJoined } = result
       log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
-      if (leftOut > 0) log(`Skipped ${leftOut} lines that are not complete events. Log rotation can cause this.`)
+      if (leftOut > 0) log(`Skipped ${leftOut} lines that are incomplete or too large. Log rotation can cut a line.`)
       if (!isJoined) log('The requests will be matched to changes when the collector runs.')
     } finally {
       await store.close()

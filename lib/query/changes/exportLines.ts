@@ -58,7 +58,9 @@ export function restorePart(
   if (recorded?.kind === 'Secret') return withheld(row, at, live.isThere, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
-    const what = shown.encoding === 'encrypted' ? 'encrypted' : 'not a Kubernetes object'
+    const isOverLimit = shown.encoding === 'text' && shown.note !== null
+    const other = isOverLimit ? 'too large or too deeply nested' : 'not a Kubernetes object'
+    const what = shown.encoding === 'encrypted' ? 'encrypted' : other
     return {
       kind: 'other',
       text: comment(

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadChannels } from '@/lib/alerts/notify/loadChannels'
 import { redactOf } from '@/lib/config/redactSettings'
 import { systemClock } from '@/lib/core/clock'
+import { clusterItem } from '@/lib/query/service/clusters'
 import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openAccessStore, openReader, openWriter, upgradeRecord } from '@/lib/store'
@@ -24,6 +25,16 @@ const third = {
   missingUnder: [['/registry/pods/']],
   requests: { stored: 2_842, head: '127e0391011743c71b7f403080d0a36099269b845888ab244f6a58db70487885' },
   samples: 0,
+}
+
+const sixth = {
+  ...third,
+  changes: 2_757,
+  values: 2_533,
+  revision: 2_777n,
+  head: '0450ad4816565059834a0bcf64fd75ce7742508b49c95f0c2ccbee4fc275b762',
+  requests: { stored: 2_845, head: 'd55adb23421943cabd36bc99617eaa4d3c3f940533d4ec9016d8d84cb826211d' },
+  samples: 1_440,
 }
 
 /** What each format version's record is known to hold; its head was written down when it was made. */
@@ -57,15 +68,8 @@ const known = {
   3: third,
   4: { ...third, samples: 1_440 },
   5: { ...third, samples: 1_440 },
-  6: {
-    ...third,
-    changes: 2_757,
-    values: 2_533,
-    revision: 2_777n,
-    head: '0450ad4816565059834a0bcf64fd75ce7742508b49c95f0c2ccbee4fc275b762',
-    requests: { stored: 2_845, head: 'd55adb23421943cabd36bc99617eaa4d3c3f940533d4ec9016d8d84cb826211d' },
-    samples: 1_440,
-  },
+  6: sixth,
+  7: sixth,
 }
 
 describe('a record that a released version wrote', () => {
@@ -154,6 +158,24 @@ describe('a record that a released version wrote', () => {
       { certainty: 'oneOf', request: { user: 'ada', manager: 'ada-cli' }, alternatives: [{ user: 'grace' }] },
     ])
     expect((await reader.verify(cluster)).purged?.changes).toBeGreaterThan(0)
+  })
+
+  it('of format 7 keeps the scopes, the former name and the archiving of a cluster', async () => {
+    const { databaseUrl } = unpackRecord('7', temporaryFolder())
+    await upgradeRecord({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const cluster = await reader.cluster('renamed-patroni')
+    expect(cluster.epochs.map(({ scope }) => scope?.include)).toEqual([undefined, ['/service/']])
+    const scope = { reader, nowMs: Date.now(), version: 'test' }
+    expect((await clusterItem(scope, cluster)).state).toBe('archived')
+    expect(await reader.verify(cluster)).toMatchObject({ checkedChanges: 151, firstBad: null })
+    const [leader] = await reader.changes(
+      cluster,
+      { resources: ['app/leaders'] },
+      { order: 'desc', limit: 1, after: null },
+    )
+    expect(leader.summary).toBe('leader birch → alder')
   })
 
   it('of format 5 can be purged', async () => {
