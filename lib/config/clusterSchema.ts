@@ -13,7 +13,7 @@ const tls = z.strictObject({
 })
 
 const auth = z.strictObject({
-  user: text.describe('An etcd user with read permission on the entire keyspace.'),
+  user: text.describe('An etcd user with read permission on the entire keyspace, or on the prefixes in `scope`.'),
   password: may(text, 'Password of the etcd user. Prefer `passwordFile` or `passwordEnv`.'),
   passwordFile: may(text, 'File that contains the password.'),
   passwordEnv: may(text, 'Environment variable that contains the password.'),
