@@ -4,6 +4,3 @@ export const isApplicationResource = (resource: string | null): boolean => (reso
 export function isKubernetesObject(key: { readonly resource: string | null; readonly name: string | null }): boolean {
   return key.name !== null && !isApplicationResource(key.resource)
 }
-
-/** A first path segment such as `/apisix`. As a filter, it also selects the keys below it that a profile recognizes. */
-export const isPathLabel = (resource: string): boolean => resource.startsWith('/')

@@ -1,6 +1,6 @@
 import type { ChangeSelector } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { isApplicationResource, isPathLabel } from '../../core/resourceLabel'
+import { isApplicationResource } from '../../core/resourceLabel'
 import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
@@ -120,7 +120,7 @@ export function selectorTest(where: ChangeSelector): (change: ChangeRow) => bool
   const within = (list: readonly string[] | undefined, value: string | null) =>
     list === undefined || (value !== null && list.includes(value))
   const prefix = where.prefix === undefined ? null : Buffer.from(where.prefix)
-  const paths = where.resources?.filter(isPathLabel) ?? []
+  const paths = where.resources?.filter((resource) => !isApplicationResource(resource)) ?? []
   const isUnderPath = ({ key, resource }: ChangeRow) =>
     isApplicationResource(resource) && paths.some((path) => textDecoder.decode(key).startsWith(`${path}/`))
   const text = where.text?.toLowerCase()

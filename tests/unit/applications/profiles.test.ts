@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
+import { selectorTest } from '@/lib/alerts/evaluation/changeTally'
 import { readConfig } from '@/lib/config/configFile'
 import { applications } from '@/lib/query/applications/applications'
 import { compare } from '@/lib/query/changes/compare'
@@ -39,6 +40,26 @@ it('names and classifies the keys of each application', async () => {
   expect(rows.map(({ resource, name, significance }) => `${resource} ${name} ${significance}`)).toEqual(
     cases.map((one) => one[3]),
   )
+})
+
+it.each([
+  ['by-dev', [0, 1]],
+  ['/apisix', [2]],
+  ['milvus/nodes', [0]],
+  ['pods', []],
+])('selects and excludes recognized keys by the resource %s', async (resource, selected) => {
+  const { scope, cluster } = await record([
+    ['by-dev/meta/session/datanode-4', { ServerID: 4, Address: 'a:1' }, 9],
+    ['by-dev/other', 'x'],
+    ['/apisix/routes/7', { uri: '/*' }],
+    ['single', 'x'],
+  ])
+  const read = (filter) => scope.reader.changes(cluster, filter, { order: 'asc', limit: 10, after: null })
+  const rows = await read({})
+  const expected = selected.map((at) => rows[at])
+  expect(await read({ resources: [resource] })).toEqual(expected)
+  expect(await read({ notResources: [resource] })).toEqual(rows.filter((row) => !expected.includes(row)))
+  expect(rows.filter(selectorTest({ resources: [resource] }))).toEqual(expected)
 })
 
 it('ignores update_time of APISIX in summaries, diffs and comparisons', async () => {

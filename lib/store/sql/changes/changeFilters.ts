@@ -1,9 +1,11 @@
-import { isPathLabel } from '@/lib/core/resourceLabel'
+import { isApplicationResource } from '@/lib/core/resourceLabel'
 import { codeOf, opCodes, significanceCodes } from '../../codes'
 import type { ChangeFilter, ChangeRow } from '../../store'
 import { whoHolds } from '../audit/pages'
 import type { LabelReader } from '../clusters/labels'
+import { int } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
+import type { Statements } from '../engine/statements'
 
 /** A filter as SQL over `change c JOIN key k`; `impossible` when it names a word that the record never saw. */
 export interface FilterSql {
@@ -28,7 +30,35 @@ const meant: readonly string[] = ['spec', 'metadata']
 
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
-export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFilter, labels: LabelReader): FilterSql {
+/**
+ * Selects the keys of resources. A first path segment, such as `/apisix`, also selects the recognized keys below it.
+ * Returns null if there are no keys below any of the resources, so that the plain condition can use its index.
+ */
+function withPaths(
+  statements: Statements,
+  clusterId: number,
+  resources: readonly string[],
+  labels: LabelReader,
+): Condition | null {
+  const range = `${statements.dialect.keyAtLeast} AND ${statements.dialect.keyBelow}`
+  const anyKey = statements.select(int('k.id')).from(`key AS k WHERE k.cluster_id = ? AND ${range} LIMIT 1`)
+  const bounds = resources
+    .filter((resource) => !isApplicationResource(resource))
+    .map((path) => [Buffer.from(`${path}/`), Buffer.from(`${path}0`)])
+    .filter((values) => anyKey.get(clusterId, ...values) !== undefined)
+  if (bounds.length === 0) return null
+  const named = `k.resource_id ${statements.dialect.inLiterals(labels.idsOf(resources))}`
+  const below = bounds.map(() => `(${range} AND ${isOfApplication})`)
+  return { sql: `(${[named, ...below].join(' OR ')})`, values: bounds.flat() }
+}
+
+export function filterSql(
+  statements: Statements,
+  clusterId: number,
+  filter: ChangeFilter,
+  labels: LabelReader,
+): FilterSql {
+  const { dialect } = statements
   const key = conditions(dialect)
   const change = conditions(dialect)
   let impossible = false
@@ -52,16 +82,15 @@ export function filterSql(dialect: Dialect, clusterId: number, filter: ChangeFil
     const isObject = '(k.name_tail IS NOT NULL OR k.name IS NOT NULL)'
     const unnamed = `c.manager_id IS NULL AND c.op = ${codeOf(opCodes, 'update')} AND ${isObject}`
     change.add(`(k.resource_id ${dialect.inLiterals(ids)} OR (${unnamed}))`)
-  } else if (filter.resources?.some(isPathLabel)) {
-    const paths = filter.resources.filter(isPathLabel)
-    const under = paths.map(() => `(${dialect.keyAtLeast} AND ${dialect.keyBelow} AND ${isOfApplication})`)
-    key.add(
-      `(k.resource_id ${dialect.inLiterals(labels.idsOf(filter.resources))} OR ${under.join(' OR ')})`,
-      ...paths.flatMap((path) => [Buffer.from(`${path}/`), Buffer.from(`${path}0`)]),
-    )
-  } else labelled(key, 'k.resource_id', filter.resources)
+  } else {
+    const wanted = withPaths(statements, clusterId, filter.resources ?? [], labels)
+    if (wanted === null) labelled(key, 'k.resource_id', filter.resources)
+    else key.add(wanted.sql, ...wanted.values)
+  }
+  const excluded = withPaths(statements, clusterId, filter.notResources ?? [], labels)
   const without = labels.idsOf(filter.notResources ?? [])
-  if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)
+  if (excluded !== null) key.add(`(k.resource_id IS NULL OR NOT ${excluded.sql})`, ...excluded.values)
+  else if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)
   labelled(key, 'k.namespace_id', filter.namespaces)
   const tail = dialect.textOf('substr(k.key, length(k.key) - k.name_tail + 1)')
   if (filter.name !== undefined) key.add(`CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${tail} END = ?`, filter.name)

@@ -118,7 +118,7 @@ export function createChangesReader(parts: {
 
   return {
     async changes(cluster, filter, { order, limit, after }) {
-      const sql = filterSql(statements.dialect, cluster.id, filter, words.labels)
+      const sql = filterSql(statements, cluster.id, filter, words.labels)
       const found: ChangeRow[] = []
       if (sql.impossible || limit <= 0) return found
       const keyIds = await fewKeys(cluster, filter, sql)
