@@ -61,6 +61,8 @@ function domainOf(email: string | null): string | null {
 
 /** Accepts a list, or a string with commas or semicolons. */
 function groupsOf(claim: unknown): string[] | null {
+  // Objects in the list could name any group.
+  if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
   const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null
 }

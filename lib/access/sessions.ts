@@ -27,9 +27,12 @@ export const touchEveryMs = 60_000
 export function createSessions(options: {
   store: AccessStore
   clock: Pick<Clock, 'nowMs'>
-  settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs'>
+  settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs' | 'groups'>
 }): Sessions {
   const { store, clock, settings } = options
+  // An SSO user's role was derived from these entries, and the claims are not stored. The digest is part of the
+  // session's secret, so a browser cannot change it.
+  const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>
     ({
@@ -41,7 +44,7 @@ export function createSessions(options: {
 
   return {
     async start(user, request, maxMs = settings.sessionMaxMs) {
-      const secret = newSecret()
+      const secret = user.subject === null ? newSecret() : `${newSecret()}.${grantsDigest}`
       const nowMs = clock.nowMs()
       const lastsMs = Math.min(maxMs, settings.sessionMaxMs)
       const maxAge = Math.floor(lastsMs / 1000)
@@ -65,6 +68,7 @@ export function createSessions(options: {
     },
     async find(request) {
       const secret = cookieOf(request, sessionCookie)
+      if ((secret?.split('.')[1] ?? grantsDigest) !== grantsDigest) return null
       const found = secret === null ? null : await store.sessionOf(hashOfSecret(secret))
       const nowMs = clock.nowMs()
       if (found === null || found.session.endsMs <= nowMs) return null

@@ -74,13 +74,26 @@ async function setUp(shape: ProviderShape, env: Env, groups?: string) {
       async (finished) => (await callerOf(withCookies(finished), '/')).role,
       (error) => error.code,
     )
-  return { idp, provider, finish, signIn, log }
+  return { idp, client, provider, finish, signIn, log }
 }
 
 const denied = 'PERMISSION_DENIED'
 const verified = (email: string) => ({ email, email_verified: true })
 const restrictedThenAll = `[{ group: platform, role: admin }, { group: shop, role: editor, namespaces: [shop] }, { group: '*', role: viewer }]`
 const adminsThenAll = `[{ group: platform, role: admin }, { group: '*', role: viewer }]`
+
+it('ends SSO sessions when the entries that grant roles change', async () => {
+  const { client, finish } = await setUp({}, {}, adminsThenAll)
+  const cookies = withCookies(await finish({ groups: ['platform'] }))
+  const afterRestart = (groups) => accessOf(client, `{ groups: ${groups} }`).callerOf(cookies, '/')
+  expect((await afterRestart(adminsThenAll)).role).toBe('admin')
+  expect((await afterRestart('[{ group: other, role: admin }]')).via).not.toBe('session')
+})
+
+it('treats groups that are not names as unknown', () => {
+  const settings = { issuer: 'https://idp.example', groupsClaim: 'groups' }
+  expect(identityOfClaims([{ groups: [{ name: 'shop' }] }], settings).groups).toBeNull()
+})
 
 describe('Google', () => {
   const issuer = 'https://accounts.google.com'
