@@ -18,6 +18,8 @@ import type { AuditSettings, ClusterSettings, DiscoverySettings, TlsSettings } f
 import { readTls } from './tlsFiles'
 
 interface Surroundings {
+  /** The file is only being validated, so this process need not be in a Pod. */
+  readonly runsElsewhere?: boolean
   readonly env: Environment
   /** Folder of the YAML file: paths in it are relative to it. */
   readonly folder: string

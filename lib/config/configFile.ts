@@ -78,6 +78,11 @@ export function refuse(issue: z.core.$ZodIssue, where: (path: Path) => string): 
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
     const key = issue.keys[0] ?? ''
+    // In `password:hunter2`, YAML reads the value as a part of the key.
+    const [name = '', value] = key.split(/[:=\s]/)
+    if (value !== undefined) {
+      return badSetting(where(path), `${where(path)} has an invalid key. Write a colon and a space after "${name}".`)
+    }
     const known = knownKeys[sectionOf(path)] ?? []
     const nearest = nearestName(key, known)
     const advice = nearest === null ? `Valid keys: ${known.join(', ')}` : `Did you mean ${nearest}?`

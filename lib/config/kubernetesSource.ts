@@ -34,7 +34,7 @@ const accountFolder = '/var/run/secrets/kubernetes.io/serviceaccount'
  */
 export function kubernetesSource(
   written: WrittenKubernetes,
-  around: { readonly env: Environment; readonly folder: string },
+  around: { readonly env: Environment; readonly folder: string; readonly runsElsewhere?: boolean },
 ): KubernetesSettings {
   const { kubeconfig, inCluster, subject } = written
   if (kubeconfig !== null && inCluster) {
@@ -54,7 +54,7 @@ export function kubernetesSource(
       `${subject('kubeconfig')} is missing, and ${subject('inCluster')} is not set.`,
     )
   }
-  checkAccount(subject('inCluster'), around.env)
+  if (!around.runsElsewhere) checkAccount(subject('inCluster'), around.env)
   return { kubeconfig: null, context: null }
 }
 

@@ -27,7 +27,10 @@ const roles = ['all', 'web', 'collector'] as const
  * ScopeError BAD_SETTING with one sentence that names the first setting at fault, free of credentials.
  * Without a file and without a cluster in the environment, the demo runs.
  */
-export function loadSettings(env: Environment, options: { cwd: string; defaultDatabase?: string }): Settings {
+export function loadSettings(
+  env: Environment,
+  options: { cwd: string; defaultDatabase?: string; runsElsewhere?: boolean },
+): Settings {
   const { cwd, defaultDatabase = join(cwd, 'data', 'etcdscope.db') } = options
   const configPath = readText(env, 'ETCDSCOPE_CONFIG')
   const config = configPath === null ? null : readConfigAt(configPath, cwd)
@@ -39,7 +42,9 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
   const portText = readText(env, 'PORT')
   const urlText = readText(env, 'DATABASE_URL')
   const configFolder = configPath === null ? cwd : dirname(localPath(configPath, cwd))
-  const clusters = demo ? [] : findClusters(env, config, { cwd, folder: configFolder })
+  const clusters = demo
+    ? []
+    : findClusters(env, config, { cwd, folder: configFolder, runsElsewhere: options.runsElsewhere === true })
   const dataDir = dirname(defaultDatabase)
   const database =
     urlText === null && content?.databaseUrl !== undefined
@@ -95,7 +100,7 @@ export function loadSettings(env: Environment, options: { cwd: string; defaultDa
 function findClusters(
   env: Environment,
   config: ReadConfig | null,
-  { cwd, folder }: { cwd: string; folder: string },
+  { cwd, ...around }: { cwd: string; folder: string; runsElsewhere: boolean },
 ): readonly ClusterSettings[] {
   if (config === null) return environmentClusters(env, cwd)
   const listed = config.content.clusters
@@ -114,7 +119,7 @@ function findClusters(
       'The scope variables, such as ETCDSCOPE_EXCLUDE, do not apply to clusters in ETCDSCOPE_CONFIG. Set scope in the file instead.',
     )
   }
-  const clusters = isInFile ? configClusters(config, { env, folder }) : environmentClusters(env, cwd)
+  const clusters = isInFile ? configClusters(config, { env, ...around }) : environmentClusters(env, cwd)
   // A file that was cut off before its clusters must not remove them all.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])

@@ -64,6 +64,9 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
       `${file.subject} must be a file path, not the file contents. Save the contents to a file and use its path.`,
     )
   }
+  if (/^(?!file:)[a-z][\w+.-]+:\/\//i.test(file.path.trim())) {
+    throw badSetting(file.subject, `${file.subject} must be a file path, not a URL.`)
+  }
   try {
     return contentsOf(localPath(file.path, folder))
   } catch (error) {

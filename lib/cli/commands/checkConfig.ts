@@ -35,7 +35,10 @@ export const checkConfig = command(
     // An error should name the argument, not a variable that the user did not set.
     if (file !== undefined) readTextFile({ subject: 'FILE', path }, context.cwd)
     // The demo would skip the file's clusters.
-    const settings = loadSettings({ ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' }, context)
+    const settings = loadSettings(
+      { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },
+      { ...context, runsElsewhere: true },
+    )
     checkSettingsRules(settings)
     const { clusters, alerts } = settings
     const counts = [

@@ -133,6 +133,22 @@ describe('check-config', () => {
     expect(await check(yaml)).toEqual({ code: 1, out: '', err: expect.stringMatching(expected) })
   })
 
+  it('accepts a file for a Pod outside of one', async () => {
+    expect((await check('clusters: [{ name: a, kubernetes: { inCluster: true } }]')).code).toBe(0)
+  })
+
+  it.each([
+    [file(cluster('a', ', auth: { user: r, password:CANARY }')), /a colon and a space after "password"/],
+    [
+      'clusters: []\nalerts: { channels: [{ name: s, type: slack, target: { urlFile: "https://h.example/CANARY" } }] }',
+      /not a URL/,
+    ],
+  ])('does not repeat a misplaced secret in %j', async (yaml, expected) => {
+    const { err } = await check(yaml)
+    expect(err).toMatch(expected)
+    expect(err).not.toContain('CANARY')
+  })
+
   it('uses ETCDSCOPE_CONFIG without an argument', async () => {
     await check('clusters: []')
     expect((await runHere(['check-config'], { env: { ETCDSCOPE_CONFIG: join(cwd, 'scope.yaml') } })).code).toBe(0)
