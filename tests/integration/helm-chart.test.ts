@@ -139,6 +139,10 @@ it('reaches a proxy on any port, and its own API server directly', async () => {
   ])
 })
 
+it('records nothing after the last cluster is retired', async () => {
+  expect(parse(await configTextOf({ cluster: { source: 'none' }, config: { clusters: [] } })).clusters).toEqual([])
+})
+
 it('lets env replace a variable of the chart', async () => {
   const env = [{ name: 'HOST', value: '::' }]
   const rendered = templateOf(await renderChart({ env }))?.spec?.containers[0]?.env
@@ -155,7 +159,11 @@ it.each([
   [{ postgresql: { existingSecret: 'database' } }, /PostgreSQL needs keys.existingSecret/],
   [{ cluster: { source: 'etcd' } }, /cluster.etcd.endpoints is empty/],
   [{ cluster: { etcd: etcd.etcd } }, /Set cluster.source to etcd/],
-  [{ cluster: { source: 'none' } }, /config.clusters is empty/],
+  [{ cluster: { source: 'none' } }, /config.clusters is missing/],
+  [
+    { ingress: { enabled: true, host: 'tools.example' }, config: { externalUrl: 'https://tools.example/etcdscope' } },
+    /Set ingress.path/,
+  ],
   [{ ingress: { enabled: true } }, /needs ingress.host/],
   [{ config: { databaseUrl: 'postgresql://db.example/etcdscope' } }, /Use postgresql.existingSecret instead/],
 ])('rejects %j', async (values, message) => {

@@ -40,6 +40,7 @@ function testMessage(channel: OpenChannel, nowMs: number): Notification {
   const alert: NotifiedAlert = {
     id: 'test',
     fingerprint: 'test',
+    isStored: false,
     rule: 'etcdscopeTest',
     cluster: 'none',
     severity: 'info',

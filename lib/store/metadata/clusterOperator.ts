@@ -71,7 +71,7 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
         await revokeLease(db, id)
         const notes = await renameReferences(db, groups, oldName, name, clock.nowMs())
         await invalidate(db, announce)
-        if (renamedFrom === name) return ['Send SIGHUP or restart etcdscope to resume recording.', ...notes]
+        if (renamedFrom === name) return ['If recording does not resume, send SIGHUP or restart etcdscope.', ...notes]
         if (configuredName === name) return notes
         return [
           `Recording is paused. Change "${configuredName}" to "${name}" in the configuration to resume it.`,

@@ -64,7 +64,7 @@ export async function renameReferences(
   for (const [index, { clusters }] of groups.entries()) {
     if (clusters?.includes(from) && !clusters.includes(to))
       notes.push(
-        `Change "${from}" to "${to}" in ${groupLabel(index)}, and restart. Until then, that group has no access.`,
+        `Change "${from}" to "${to}" in ${groupLabel(index)}, and restart. Until then, users who sign in through that entry cannot see this cluster.`,
       )
   }
   for (const { id, name, source, document } of await db.alertRule.findMany()) {

@@ -16,11 +16,17 @@
 {{- if and (ne .cluster.source "etcd") (or .cluster.etcd.endpoints .cluster.etcd.existingSecret) }}
   {{- fail "cluster.etcd is set, but is not used. Set cluster.source to etcd." }}
 {{- end }}
-{{- if and (eq .cluster.source "none") (not .config.clusters) }}
-  {{- fail "cluster.source is none, but config.clusters is empty." }}
+{{- if and (eq .cluster.source "none") (not (hasKey .config "clusters")) }}
+  {{- fail "cluster.source is none, but config.clusters is missing. To record nothing, set it to []." }}
 {{- end }}
 {{- if and .ingress.enabled (not .ingress.host) }}
   {{- fail "ingress.enabled needs ingress.host." }}
+{{- end }}
+{{- if and .ingress.enabled (kindIs "string" .config.externalUrl) }}
+  {{- $path := (urlParse (.config.externalUrl | splitList "," | first | trim)).path | trimSuffix "/" }}
+  {{- if and $path (ne $path (trimSuffix "/" .ingress.path)) }}
+    {{- fail (printf "config.externalUrl has the path %s/. Set ingress.path to the same path." $path) }}
+  {{- end }}
 {{- end }}
 {{- range $key, $instead := dict "host" "service" "port" "service.port" "databaseUrl" "postgresql.existingSecret" "tls" "tls.existingSecret" }}
   {{- if hasKey $.Values.config $key }}
