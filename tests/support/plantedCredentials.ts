@@ -191,4 +191,16 @@ export const planted: readonly Planted[] = [
     { postgresql: { pg_hba: [`host all all all ldap ldapbindpasswd="${canary} x" ldapport=kept`] } },
     'ldapport=kept',
   ),
+  plain(
+    '/service/commands/config',
+    {
+      postgresql: {
+        parameters: {
+          archive_command: `PGPASSWORD=${canary} copy --password ${canary} --secret-key '${canary} x' --no-password kept`,
+          ssl_passphrase_command: `echo ${canary}`,
+        },
+      },
+    },
+    '--no-password kept',
+  ),
 ]

@@ -141,8 +141,12 @@ export const urlPasswords: TextPattern = {
 const postgresqlOption =
   /(\b(?:ldapbindpasswd|radiussecrets?|\w*password|\w*secret_access_key|\w*_secret_key|\w*_access_key)=(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|[^\s"'\\]{1,512})/gi
 
+const passwordFlag =
+  /((?<=[\s"])--[\w-]{0,40}(?:(?<!no-)password|passphrase|secret|token|(?:secret|access|account|cipher)-(?:key|pass))[ =]{1,8}(?:\\+"|')?)((?<=["'])[^"'\\]{1,512}|(?![-[])[^\s"'\\]{1,512})/gi
+
 /** Passwords in `pg_hba` lines, connection strings and archive commands. */
 export const postgresqlPasswords: TextPattern = {
   mayMatch: () => true,
-  redact: (text, key) => text.replace(postgresqlOption, replacePassword(key)),
+  redact: (text, key) =>
+    text.replace(postgresqlOption, replacePassword(key)).replace(passwordFlag, replacePassword(key)),
 }
