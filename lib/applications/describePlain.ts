@@ -156,8 +156,12 @@ function significanceOf(
   return isRenewal ? 'heartbeat' : significances[type]
 }
 
-const isProgress = ({ before, after }: Difference) =>
-  [before, after].every((value) => /^[\d\s:.,/TZ+-]+$|\d\d:\d\d:\d\d/.test(String(value)))
+const counterOrTime = /^[\d\s:.,/TZ+-]+$|\d\d:\d\d:\d\d/
+const addressOrVersion = /\d\.\d+\.\d|::|^\[?([\da-f]{1,4}:){7}|^:\d+$/i
+
+const isProgress = ({ path, before, after }: Difference) =>
+  !/port$/i.test(String(path.at(-1))) &&
+  [before, after].map(String).every((value) => counterOrTime.test(value) && !addressOrVersion.test(value))
 
 function redactedUpdate({ significance, summary }: Described, found: Recognized | null, isLeased: boolean): Words {
   if (significance === 'none') return { significance, summary }

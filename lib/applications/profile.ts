@@ -24,6 +24,8 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
   /** The key below the root that names the leader, if another profile's rule recognizes it. */
   readonly leaderKey?: string
   explain?(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation>
+  /** Finds changes that leave the leader key as it is, after `fromRevision`. */
+  interruptions?(keys: ApplicationKeys, fromRevision: bigint, toRevision: bigint): Promise<(Takeover & Explanation)[]>
   assess?(keys: ApplicationKeys, revision: bigint): Promise<Check[]>
 }
 
@@ -36,6 +38,8 @@ export interface Moment {
   readonly revision: bigint
   readonly atMs: number
   readonly isEstimated: boolean
+  /** It was found after a gap, so other changes can be missing before it. */
+  readonly isInGap?: boolean
 }
 
 export interface Takeover extends Moment {
@@ -54,6 +58,7 @@ export interface Version extends Moment {
   /** Below the root. */
   readonly key: string
   readonly isDeleted: boolean
+  readonly createRevision: bigint
   /** Null if the value is redacted, binary or deleted. */
   readonly text: string | null
   /** Undefined unless the value is a JSON object or array. */
@@ -66,6 +71,8 @@ export interface ApplicationKeys {
   under(prefix: string, revision: bigint): Promise<Version[]>
   /** The next few versions. */
   after(key: string, revision: bigint): Promise<Version[]>
+  /** The newest updates that are events, after `fromRevision`. Newest first. */
+  events(prefix: string, fromRevision: bigint, toRevision: bigint): Promise<Version[]>
 }
 
 /** Follows a dotted path. */

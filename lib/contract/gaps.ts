@@ -6,6 +6,9 @@ interface Gap {
   readonly fromRevision: string | bigint
 }
 
+/** After a change of scope, the earlier revisions are a gap of the new epoch, but the previous epoch has them. */
+export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
+
 /** The gaps of a record. What was compacted before anybody watched is no loss of it: it begins behind that. */
 export function gapsWithin<G extends Gap>(record: {
   readonly gaps: readonly G[]

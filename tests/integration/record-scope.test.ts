@@ -115,6 +115,8 @@ describeEachEtcd('a user limited to two prefixes on etcd %s', (version) => {
     expect((await keysOf(harness, 2)).at(-1)).toBe('update /a/2')
     expect(gapsWithin(row).filter(({ epoch }) => epoch === 2)).toEqual([])
     expect((await reader.verify(row)).firstBad).toBeNull()
+    const earlier = await value(scope, { cluster: testClusterName, key: '/a/old', at: '6' })
+    expect(earlier.modRevision).toBe('4')
     // Keys that entered or left the scope were neither created nor deleted.
     const input = { cluster: testClusterName, prefix: '', epoch: 1, from: String(ended), limit: 100 }
     const { items } = await compare(scope, { ...input, to: new Date().toISOString() })

@@ -37,7 +37,11 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
         <ApplicationPanel key={item.prefix} cluster={cluster} application={item} />
       ))}
       {(all.length > SHOWN || query.data?.truncated) && (
-        <p className="dim">There are more applications than this page lists.</p>
+        <p className="dim">
+          {all.length > SHOWN
+            ? 'There are more applications than this page lists.'
+            : 'This range has too many applications and locks to read them all. Locks are left out first.'}
+        </p>
       )}
       {isAlone && items.length === 0 && (
         <div className="panel">

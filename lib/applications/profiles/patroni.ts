@@ -1,6 +1,6 @@
 import { postgresqlPasswords } from '../../kubernetes/redact/redactText'
 import { fieldOf, type Profile } from '../profile'
-import { assessPatroni, explainPromotion } from './patroniState'
+import { assessPatroni, explainPromotion, findRepromotions } from './patroniState'
 
 function requestSummary(request: unknown): string {
   const [leader, member, at] = ['leader', 'member', 'scheduled_at'].map((name) => fieldOf(request, name))
@@ -63,10 +63,11 @@ export const patroni: Profile = {
         type === null &&
         text.endsWith('/config') &&
         (value === null || /"(postgresql|standby_cluster)"/.test(value.toString())),
-      fields: ['**.password'],
+      fields: ['**.password', '**.ssl_passphrase_command'],
       text: postgresqlPasswords,
     },
   ],
   explain: explainPromotion,
+  interruptions: findRepromotions,
   assess: assessPatroni,
 }

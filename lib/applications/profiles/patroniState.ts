@@ -10,8 +10,9 @@ const setting = (config: Version | null, name: keyof typeof defaults) =>
   Number(fieldOf(config?.json, name) ?? defaults[name])
 const isOn = (value: unknown) => /^(true|on|yes|1|quorum)$/i.test(String(value))
 const isRunning = ({ json }: Version) => fieldOf(json, 'state') === 'running'
-const isPrimary = (member: Version) =>
-  isRunning(member) && /^(master|primary|standby_leader)$/.test(String(fieldOf(member.json, 'role')))
+const hasPrimaryRole = (member: Version | null) =>
+  /^(master|primary|standby_leader)$/.test(String(fieldOf(member?.json, 'role')))
+const isPrimary = (member: Version) => isRunning(member) && hasPrimaryRole(member)
 const nameOf = ({ key }: Version) => key.slice('members/'.length)
 
 /** Patroni clears a request in `failover` only after the new leader has the key, so the request is still there. */
@@ -58,6 +59,36 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   // A gap or a redaction rule can hide the request.
   const isUnknown = released === null || (request !== null && !request.isDeleted && request.text === null)
   return isUnknown ? explained('unknown', null) : explained('failover', `${lost} Nobody requested that.`)
+}
+
+/**
+ * A primary that cannot reach etcd demotes itself. etcd extends all leases when it returns, so the leader key can
+ * survive that. Only the member's role shows it.
+ */
+export async function findRepromotions(
+  keys: ApplicationKeys,
+  fromRevision: bigint,
+  toRevision: bigint,
+): Promise<(Takeover & Explanation)[]> {
+  const found: (Takeover & Explanation)[] = []
+  for (const promoted of (await keys.events('members/', fromRevision, toRevision)).filter(hasPrimaryRole)) {
+    const { key, revision, atMs, isEstimated } = promoted
+    const name = nameOf(promoted)
+    const leader = await keys.at('leader', revision)
+    if (leader?.text !== name) continue
+    const sinceTaken = await keys.events(key, leader.createRevision, revision - 1n)
+    const earlier = await Promise.all(
+      sinceTaken.filter((one) => one.key === key).map((one) => keys.at(key, one.revision - 1n)),
+    )
+    // A standby leader that becomes a primary was never demoted.
+    if (!earlier.some(hasPrimaryRole) || hasPrimaryRole(await keys.at(key, revision - 1n))) continue
+    found.push({
+      ...{ revision, atMs, isEstimated, from: name, to: name, released: null, unavailableAtMostMs: null },
+      classification: 'reacquired',
+      detail: `${name} was demoted and promoted again while it kept the leader key.`,
+    })
+  }
+  return found
 }
 
 export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Promise<Check[]> {

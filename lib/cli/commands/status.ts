@@ -1,4 +1,5 @@
 import { type Alert, type Cluster, healthOf, type Member } from '../../contract'
+import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
 import { clusterHealth, clusterProblems, healthSentence } from '../../words/clusterHealth'
@@ -138,7 +139,8 @@ function databaseWords(cluster: Cluster, nowMs: number): string {
 }
 
 function recordLine(cluster: Cluster): string {
-  const { storedRevision, firstTime, gaps } = cluster
+  const { storedRevision, firstTime } = cluster
+  const gaps = cluster.gaps.filter(isMissing)
   // The headline or a problem line already shows why recording stopped.
   const words =
     cluster.state === 'reconnecting' || cluster.state === 'stopped' ? cluster.state : recordWords(cluster, gaps)

@@ -1,4 +1,5 @@
 import type { AnswerOf, Cluster } from '../../contract'
+import { isMissing } from '../../contract/gaps'
 import { ScopeError } from '../../core/errors'
 import { scopeText } from '../../core/recordingScope'
 import { question } from '../question'
@@ -93,7 +94,8 @@ function auditLine({ audit }: Verified['record']): string[] {
 
 function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefined): string[] {
   const { checkedChanges, checkedValues, chain, firstBad, purged } = record
-  const { name, epoch, storedRevision, gaps } = cluster
+  const { name, epoch, storedRevision } = cluster
+  const gaps = cluster.gaps.filter(isMissing)
   return [
     `${name}: ${checkedChanges} changes and ${checkedValues} values checked, stored up to revision ` +
       `${storedRevision ?? 0} of epoch ${epoch}, ${gaps.length} gaps`,

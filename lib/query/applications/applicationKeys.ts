@@ -14,11 +14,13 @@ export interface Place {
 
 export const liveKeysLimit = 1_000
 const versionsAhead = 8
+const eventsLimit = 200
 
 export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): Moment => ({
   revision,
   atMs,
   isEstimated: atSource === 'bound' || origin === 'resync',
+  isInGap: origin === 'resync',
 })
 
 /** Null also if retention has removed the version. */
@@ -46,6 +48,7 @@ export function applicationKeys(place: Place, root: string): ApplicationKeys {
       ...momentOf(row),
       key: (textOfBytes(key) ?? '').slice(root.length),
       isDeleted: row.op === 'delete',
+      createRevision: row.createRevision,
       text: value && plainText(value),
       json: value === null ? undefined : parseJson(value),
     }
@@ -56,6 +59,15 @@ export function applicationKeys(place: Place, root: string): ApplicationKeys {
     at: (key, revision) => read(bytesOfText(root + key), revision),
     under: async (prefix, revision) =>
       all((await liveUnder(place, root + prefix, revision)).map(({ key, modRevision }) => read(key, modRevision))),
+    async events(prefix, fromRevision, toRevision) {
+      const within = { epoch, keyRange: prefixRange(root + prefix), fromRevision: fromRevision + 1n, toRevision }
+      const rows = await reader.changes(
+        cluster,
+        { ...within, ops: ['update'], significances: ['metadata'] },
+        { order: 'desc', limit: eventsLimit, after: null },
+      )
+      return all(rows.map(({ key, revision }) => read(key, revision)))
+    },
     async after(name, revision) {
       const key = bytesOfText(root + name)
       const rows = await reader.changes(

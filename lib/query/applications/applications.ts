@@ -8,7 +8,7 @@ import { thinnedSince } from '../common/thinned'
 import type { Place } from './applicationKeys'
 import { checksAt, hasChecks } from './checks'
 import { discover, type Found } from './discover'
-import { readLeadership, type Span, termsOf } from './leadership'
+import { acrossGap, changeOf, readLeadership, type Span, termsOf } from './leadership'
 import { readLeaseChanges, shortHolder } from './leaseLeaders'
 import { profilesOf } from './profilesOf'
 import { readGroup } from './readGroup'
@@ -30,9 +30,10 @@ export async function applications(scope: Scope, input: InputOf<'applications'>)
     const all = await discover(scope.reader, cluster, profilesOf(cluster), stretch, () => true)
     const found = [...all.found].filter(([prefix]) => isAsked(prefix)).sort(([, a], [, b]) => rank(a) - rank(b))
     truncated ||= all.truncated || found.length > applicationsLimit
+    for (const [prefix, item] of items) if (!all.found.has(prefix)) items.set(prefix, ended(item))
     for (const [prefix, one] of found.slice(0, applicationsLimit)) {
       scope.signal?.throwIfAborted()
-      items.set(prefix, continued(items.get(prefix), await itemOf(place, prefix, one, span)))
+      items.set(prefix, continued(items.get(prefix), await itemOf(place, prefix, one, span), place.epoch, span))
     }
   }
   const [first, last] = [spans[0], spans.at(-1)]
@@ -72,22 +73,42 @@ async function itemOf(place: Place, prefix: string, found: Found, span: Span): P
     name,
     title,
     leadership: held?.leadership ?? null,
-    instances: start ? { names: [...live.values()].sort().slice(0, namesLimit), counts: [...counts] } : null,
+    instances: start
+      ? {
+          names: [...live.values()].sort().slice(0, namesLimit),
+          counts: [...counts].filter(([, count], at, all) => count !== all[at - 1]?.[1]),
+        }
+      : null,
     checks: checks.map(({ isVolatile: _, ...check }) => check),
     truncated: held?.truncated === true || groups.some(({ truncated }) => truncated),
   }
 }
 
-/** Joins what two epochs know of one application. */
-function continued(before: Application | undefined, now: Application): Application {
+/** The application was removed during a gap. */
+const ended = ({ leadership, instances, ...item }: Application): Application => ({
+  ...item,
+  leadership: leadership && { ...leadership, holder: null, waiters: [] },
+  instances: instances && { ...instances, names: [] },
+  checks: [],
+})
+
+/** Joins what is known of one application before and after a gap or a new epoch. */
+function continued(before: Application | undefined, now: Application, epoch: number, span: Span): Application {
   if (before === undefined) return now
   const { leadership, instances } = now
+  const from = before.leadership?.holder ?? null
+  const oldest = leadership?.changes.at(-1)
+  const to = (oldest === undefined ? leadership?.holder : oldest.from) ?? null
+  const isReplaced = from !== null && to !== null && from !== to && oldest?.detail !== acrossGap.detail
+  const unseen = isReplaced
+    ? [changeOf(epoch, { ...span.from, isEstimated: true, from, to, released: null }, acrossGap)]
+    : []
   return {
     ...now,
     leadership: leadership && {
       ...leadership,
       terms: [...(before.leadership?.terms ?? []), ...leadership.terms],
-      changes: [...leadership.changes, ...(before.leadership?.changes ?? [])],
+      changes: [...leadership.changes, ...unseen, ...(before.leadership?.changes ?? [])],
     },
     instances: instances && { ...instances, counts: [...(before.instances?.counts ?? []), ...instances.counts] },
     truncated: before.truncated || now.truncated,

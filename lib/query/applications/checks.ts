@@ -1,6 +1,7 @@
 import { type ApplicationKeys, type Check, fieldOf } from '../../applications/profile'
 import { patternOf } from '../../applications/recognize'
 import type { ProfileMeasure } from '../../contract'
+import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import { textOfBytes } from '../common/keyBytes'
 import { applicationKeys, liveKeysLimit, liveUnder, type Place } from './applicationKeys'
 import type { Found } from './discover'
@@ -31,7 +32,7 @@ async function read(
   const version = await keys.at(key, revision)
   const value = field === undefined ? version?.text : fieldOf(version?.json, field)
   const text = value == null ? null : typeof value === 'object' ? JSON.stringify(value) : String(value).trim()
-  return text !== null && text.length <= 200 ? text : null
+  return text !== null && text.length <= 200 && !hasPlaceholder(text) ? text : null
 }
 
 async function count(

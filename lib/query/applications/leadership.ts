@@ -2,7 +2,7 @@ import { replayClaims, type Standing } from '../../applications/holders'
 import type { Explanation, Moment, Takeover } from '../../applications/profile'
 import type { Application, HolderChange } from '../../contract'
 import { timeOf } from '../common/instant'
-import { applicationKeys, type Place } from './applicationKeys'
+import { applicationKeys, momentOf, type Place } from './applicationKeys'
 import type { Found, Group } from './discover'
 import { readGroup } from './readGroup'
 
@@ -17,6 +17,13 @@ export interface Span {
 
 /** An explanation takes several reads. */
 const explainedTakeovers = 100
+const backfillBatches = 50
+
+export const acrossGap: Explanation = {
+  classification: 'unknown',
+  detail: 'The history has a gap before this change. There may have been other leaders.',
+  unavailableAtMostMs: null,
+}
 
 export async function readLeadership(
   place: Place,
@@ -27,11 +34,16 @@ export async function readLeadership(
   const { start, events, truncated } = await readGroup(place, group, span.from, span.toRevision)
   const { standings, takeovers } = replayClaims(start, events, group.isOneKey)
   const keys = applicationKeys(place, root)
-  const changes = await Promise.all(
+  const handovers = await Promise.all(
     takeovers.toReversed().map(async (takeover, at) => {
+      if (takeover.released?.isInGap) return changeOf(place.epoch, takeover, acrossGap)
       const explained = at < explainedTakeovers ? await profile.explain?.(takeover, keys) : undefined
       return changeOf(place.epoch, takeover, explained)
     }),
+  )
+  const interruptions = (await profile.interruptions?.(keys, start.revision, span.toRevision)) ?? []
+  const changes = [...handovers, ...interruptions.map((one) => changeOf(place.epoch, one, one))].sort((a, b) =>
+    Number(BigInt(b.revision) - BigInt(a.revision)),
   )
   const [holder = null, ...waiters] = standings.at(-1)?.queue ?? []
   // Before its first holder, the application did not lack a leader. It did not exist.
@@ -45,7 +57,43 @@ export async function readLeadership(
         )
       : standings
   const kind = group.rule.role === 'lock' ? 'lock' : 'leader'
-  return { leadership: { kind, holder, waiters, terms: termsOf(existing, span.toMs), changes }, truncated }
+  const terms = termsOf(await dated(place, existing, handovers), span.toMs)
+  return { leadership: { kind, holder, waiters, terms, changes }, truncated }
+}
+
+/** Adds what is known about the times of changes that were not seen live. */
+async function dated(
+  place: Place,
+  standings: readonly Standing[],
+  changes: readonly HolderChange[],
+): Promise<Standing[]> {
+  const ownTimes = new Map(changes.flatMap(({ revision, at, estimated }) => (estimated ? [] : [[revision, at]])))
+  const all: Standing[] = []
+  for (const standing of standings) {
+    const last = all.at(-1)
+    if (standing.isEstimated && last?.isEstimated === false) {
+      // The previous state lasted at least until recording was interrupted.
+      const atMs = await lastObservedMs(place, standing)
+      if (atMs > last.atMs) all.push({ ...last, atMs })
+    }
+    const own = standing.isEstimated ? ownTimes.get(String(standing.revision)) : undefined
+    all.push(own === undefined ? standing : { ...standing, atMs: Date.parse(own), isEstimated: false })
+  }
+  return all
+}
+
+/** Backfilled changes share the time of their batch, so each step skips one batch. Returns 0 if it finds none. */
+async function lastObservedMs({ reader, cluster, epoch }: Place, from: Moment): Promise<number> {
+  let { atMs } = from
+  for (let step = 0; step < backfillBatches; step++) {
+    const toRevision = await reader.revisionAt(cluster, epoch, atMs - 1)
+    if (toRevision === null) break
+    const [row] = await reader.changes(cluster, { epoch, toRevision }, { order: 'desc', limit: 1, after: null })
+    if (row === undefined) break
+    if (!momentOf(row).isEstimated) return row.atMs
+    atMs = Math.min(row.atMs, atMs - 1)
+  }
+  return 0
 }
 
 export function changeOf(epoch: number, takeover: Takeover, explained?: Explanation): HolderChange {

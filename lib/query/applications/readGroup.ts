@@ -1,6 +1,6 @@
 import type { Claim, ClaimEvent, Start } from '../../applications/holders'
 import type { Moment } from '../../applications/profile'
-import { claimantOf, patternOf } from '../../applications/recognize'
+import { claimantOf, patternOf, recognize } from '../../applications/recognize'
 import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
 import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../common/keyBytes'
 import { liveKeysLimit, momentOf, type Place, versionAt } from './applicationKeys'
@@ -34,17 +34,22 @@ export async function readGroup(place: Place, group: Group, from: Moment, toRevi
     const match = matchOf(row.key, row.leaseId)
     if (match === null) return null
     const value = rule.role === 'lock' ? null : ((await versionAt(place, row.key, revision))?.value ?? null)
-    const name = claimantOf({ ...match, rule, profile }, value, row.leaseId)
-    return { key: textOfBytes(row.key) ?? '', createRevision: row.createRevision, name }
+    const key = textOfBytes(row.key) ?? ''
+    // Several rules for instances share a key pattern, and only the value tells them apart.
+    const own =
+      rule.role === 'instance' && value !== null
+        ? recognize([profile], { key, leaseId: row.leaseId, values: [value] })
+        : null
+    const name = claimantOf(own?.rule.role === 'instance' ? own : { ...match, rule, profile }, value, row.leaseId)
+    return { key, createRevision: row.createRevision, name }
   }
 
   const within = { fromRevision: from.revision + 1n, toRevision }
-  const hasUpdates = rule.role === 'leader' || rule.role === 'candidate'
+  const isElection = rule.role === 'leader' || rule.role === 'candidate'
+  const significances = isElection ? (['spec', 'metadata', 'status'] as const) : (['metadata'] as const)
   const pages = await Promise.all([
     newest({ ...within, ops: ['create', 'delete'] }, eventsLimit),
-    hasUpdates
-      ? newest({ ...within, ops: ['update'], significances: ['spec', 'metadata', 'status'] }, eventsLimit)
-      : [],
+    rule.role === 'lock' ? [] : newest({ ...within, ops: ['update'], significances }, eventsLimit),
   ])
   // A full page starts in the middle of the range, so the state is read there instead.
   const [cut] = pages
@@ -70,7 +75,7 @@ export async function readGroup(place: Place, group: Group, from: Moment, toRevi
     const claim = last && (await claimOf(last, last.revision))
     return deletion && claim ? { holder: claim.name, since: momentOf(deletion) } : null
   }
-  const isVacant = hasUpdates && claims.length === 0
+  const isVacant = isElection && claims.length === 0
   const vacancy = isVacant
     ? await vacancyAfter((await newest({ toRevision: start.revision, ops: ['delete'] }, 1))[0])
     : null

@@ -1,7 +1,9 @@
 import { typeOf } from '../../applications/describePlain'
 import { isNoisePath } from '../../applications/plainSummary'
 import { type Recognized, recognize } from '../../applications/recognize'
+import { parseExactJson, stringifyExactJson } from '../../core/exactJson'
 import { isKubernetesObject } from '../../core/resourceLabel'
+import type { PresentedValue } from '../../kubernetes/decode/presentValue'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
 import { profilesOf } from './profilesOf'
@@ -15,13 +17,19 @@ export function recognizeVersions(cluster: ClusterRow, versions: readonly (Value
   return recognize(profilesOf(cluster), { key: textOfBytes(row.key) ?? '', leaseId: row.leaseId, values })
 }
 
-/** Leaves out the fields of a configuration that every save changes. */
-export function withoutNoise<Step extends { readonly path: string }>(
-  cluster: ClusterRow,
-  versions: readonly (ValueRow | null)[],
-  steps: Step[],
-): Step[] {
+/** The fields of a configuration that every save changes. */
+export function noiseOf(cluster: ClusterRow, versions: readonly (ValueRow | null)[]): readonly string[] {
   const rule = recognizeVersions(cluster, versions)?.rule
-  const noise = rule !== undefined && typeOf(rule) === 'configuration' ? (rule.noise ?? []) : []
-  return steps.filter(({ path }) => !isNoisePath(path, noise))
+  return rule !== undefined && typeOf(rule) === 'configuration' ? (rule.noise ?? []) : []
+}
+
+export const withoutNoise = <Step extends { readonly path: string }>(noise: readonly string[], steps: Step[]): Step[] =>
+  steps.filter(({ path }) => !isNoisePath(path, noise))
+
+/** Removes top-level noise from the text of a JSON object. */
+export function withoutNoiseText(noise: readonly string[], value: PresentedValue): PresentedValue {
+  const json = value.encoding === 'json' && noise.length > 0 ? parseExactJson(value.text ?? '') : null
+  if (typeof json !== 'object' || json === null || !noise.some((field) => Object.hasOwn(json, field))) return value
+  const fields = Object.entries(json).filter(([field]) => !noise.includes(field))
+  return { ...value, text: stringifyExactJson(Object.fromEntries(fields)) }
 }

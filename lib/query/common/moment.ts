@@ -1,5 +1,6 @@
 import { ScopeError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
+import { earlierScope } from '../../core/recordingScope'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type StateStretch, stateCoverage, withGapsOf } from './coverage'
 import { parseInstant, timeOrNull } from './instant'
@@ -47,7 +48,16 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Mo
   const parameter = options.parameter ?? 'at'
   const row = options.range === undefined ? cluster : withGapsOf(cluster, options.range)
   const epoch = epochOf(row, options.epoch)
-  if (/^\d{1,19}$/.test(at)) return momentOfRevision(scope, row, epoch, BigInt(at), parameter)
+  if (/^\d{1,19}$/.test(at)) {
+    const revision = BigInt(at)
+    return momentOfRevision(
+      scope,
+      row,
+      options.epoch === undefined ? epochWith(row, epoch, revision) : epoch,
+      revision,
+      parameter,
+    )
+  }
   if (at === 'now') {
     if (epoch.storedRevision < 1n)
       throw notCovered('No history has been recorded for this cluster yet.', parameter, null)
@@ -67,6 +77,15 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   const found = wanted === undefined ? row.epochs.at(-1) : row.epochs.find((e) => e.epoch === wanted)
   if (!found) throw new ScopeError('BAD_REQUEST', `This cluster has no epoch ${wanted}.`, { subject: 'epoch' })
   return found
+}
+
+/** A change of scope starts an epoch but keeps the revision numbers, so an earlier revision is not ambiguous. */
+function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
+  const isEarlier = row.gaps.some(
+    (gap) => gap.epoch === epoch.epoch && gap.reason === earlierScope && revision < gap.toRevision,
+  )
+  const previous = row.epochs[row.epochs.indexOf(epoch) - 1]
+  return isEarlier && previous !== undefined ? epochWith(row, previous, revision) : epoch
 }
 
 function momentOfRevision(scope: Scope, row: ClusterRow, epoch: EpochRow, revision: bigint, parameter: string): Moment {
@@ -105,7 +124,7 @@ async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, paramet
     s.fromMs !== null && atMs < s.fromMs ? s.fromMs - atMs : atMs - (s.toMs ?? s.fromMs ?? 0),
   )
   const uncovered = notCovered(
-    `The recorded history does not cover ${timeOrNull(Math.min(atMs, 8.64e15))}. The cluster was not being recorded at that time.`,
+    `The recorded history does not cover ${timeOrNull(Math.min(atMs, 8.64e15))}. The cluster was empty or not being recorded at that time.`,
     parameter,
     nearest,
   )

@@ -1,4 +1,5 @@
 import type { AnswerOf, InputOf } from '../../contract'
+import { isMissing } from '../../contract/gaps'
 import { changeCoverage } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { keyFieldsOf } from '../common/keyBytes'
@@ -29,7 +30,7 @@ export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<An
       fromRevision: String(s.fromRevision),
       toRevision: String(s.toRevision),
     })),
-    gaps: cluster.gaps.length,
+    gaps: cluster.gaps.filter(isMissing).length,
     ...(purged && { purged: { changes: purged.changes, lastAt: timeOf(purged.lastMs) } }),
     ...(audit.pages === 0 && audit.firstBad === null ? {} : { audit }),
     ...(input.from === undefined

@@ -2,7 +2,7 @@ import type { AnswerOf, InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
-import { withoutNoise } from '../applications/withoutNoise'
+import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
 import { timeOf } from '../common/instant'
 import { keyOf, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
@@ -36,11 +36,12 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
   if (!old.row && !now.row) {
     throw new ScopeError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
   }
-  const before = sideOf(old.row, other !== null)
-  const after = sideOf(now.row, other !== null)
+  const noise = noiseOf(cluster, [now.row, old.row])
+  const before = sideOf(old.row, other !== null, noise)
+  const after = sideOf(now.row, other !== null, noise)
   const name = textOfBytes(key) ?? Buffer.from(key).toString('base64')
   const steps = stepsOf(before, after)
-  const changes = withoutNoise(cluster, [now.row, old.row], steps)
+  const changes = withoutNoise(noise, steps)
   return {
     from: before.end,
     to: after.end,
@@ -54,7 +55,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
 }
 
 /** `isElsewhere`: the other side is of another cluster, so only what people write counts. */
-function sideOf(row: ValueRow | null, isElsewhere: boolean): Side {
+function sideOf(row: ValueRow | null, isElsewhere: boolean, noise: readonly string[]): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent
     return { end, text: '', language: null, object: undefined, redacted: false }
@@ -67,7 +68,7 @@ function sideOf(row: ValueRow | null, isElsewhere: boolean): Side {
   }
   const own = presentValue(row.key, row.value, row.revision)
   const shown = isElsewhere ? { ...own, object: writtenObject(own) } : own
-  const printed = printValue(shown)
+  const printed = printValue(withoutNoiseText(noise, shown))
   const text = printed.text.length > shownBytesLimit ? printed.text.slice(0, shownBytesLimit) : printed.text
   return { end, text, language: printed.language, object: shown.object, redacted: false }
 }

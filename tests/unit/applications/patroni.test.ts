@@ -119,6 +119,17 @@ it('finds missing synchronous replicas and lag, and a switchover that is only sc
   ])
 })
 
+it('lists a primary that was demoted and promoted again while it kept the leader key', async () => {
+  const member = (role) => ['/db/x/members/a', { conn_url: 'postgres://h/db', state: 'running', role }, 1]
+  const roles = ['promoted', 'master', 'replica', 'promoted', 'master']
+  const { scope } = await own(eventsOf([member('replica'), ['/db/x/leader', 'a', 1], ...roles.map(member)]))
+  const [item] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
+  expect(item.leadership.changes).toMatchObject([
+    { revision: '8', from: 'a', to: 'a', classification: 'reacquired', leaderlessMs: null },
+    { revision: '3', classification: 'first' },
+  ])
+})
+
 it('shows the holder and the waiters of an election and a lock', async () => {
   expect((await found('election/scheduler', '11:46:00', '11:50:05')).leadership).toMatchObject({
     holder: 'worker-a',

@@ -77,6 +77,7 @@ it('ignores update_time of APISIX in summaries, diffs and comparisons', async ()
   expect((await diff(scope, { cluster: 'plain', key, from: '2', to: '4' })).changes.map(({ path }) => path)).toEqual([
     'uri',
   ])
+  expect((await diff(scope, { cluster: 'plain', key, from: '2', to: '3' })).unified).toBe('')
   const { items } = await compare(scope, { cluster: 'plain', prefix: '', from: '2', to: '5', limit: 10 })
   expect(items.map(({ significance }) => significance)).toEqual(['none'])
 })
@@ -90,6 +91,31 @@ it('treats a leased key as a heartbeat only while nothing but its numbers and ti
     ['/workers/a', null],
   ])
   expect(types).toEqual(['metadata', 'heartbeat', 'metadata', 'metadata'])
+})
+
+it.each([
+  ['10.0.0.1:80', '10.0.0.2:80'],
+  [{ addr: '10.0.0.1:80' }, { addr: '10.0.0.2:80' }],
+  [{ addr: 'fd00::10:20:30' }, { addr: 'fd00::10:20:31' }],
+  [
+    { addr: 'web', port: 80 },
+    { addr: 'web', port: 81 },
+  ],
+])('lists a change of address from %j as an event', async (before, after) => {
+  const { types, items } = await record([
+    ['/svc/web/a', before, 5],
+    ['/svc/web/a', after, 5],
+  ])
+  expect(types).toEqual(['metadata', 'metadata'])
+  expect((await items())[0].instances.names).toEqual(['a'])
+})
+
+it('names an instance by its newest address', async () => {
+  const { items } = await record([
+    ['user.rpc/11', '10.0.0.1:80', 11],
+    ['user.rpc/11', '10.0.0.2:80', 11],
+  ])
+  expect((await items())[0].instances.names).toEqual(['10.0.0.2:80'])
 })
 
 it('counts the instances of a service over time', async () => {
@@ -172,6 +198,12 @@ it('follows the profile in the manual', async () => {
       checks: [{ title: 'Workers', desired: '2', actual: '1', state: 'unmet' }],
     },
   ])
+})
+
+it('does not compare a redacted field', async () => {
+  const profiles = profilesIn(example.replace('secret: database.pin', 'secret: workers'))
+  const { items } = await record([['/billing/settings', { workers: 2 }]], { profiles })
+  expect((await items())[0].checks).toMatchObject([{ desired: 'unknown', state: 'unknown' }])
 })
 
 it.each([

@@ -30,7 +30,7 @@ export function LeasesScreen({ cluster }: { cluster: string }) {
     empty: { title: 'No elections, leader keys or Kubernetes Leases in this range' },
   })
   const noteOf = (shown: readonly Application[]) =>
-    query.data?.truncated || shown.some(({ truncated }) => truncated) ? 'only the newest are shown' : undefined
+    query.data?.truncated || shown.some(({ truncated }) => truncated) ? 'incomplete; choose a shorter range' : undefined
   return (
     <div className="stack">
       <Verdict sentence={query.data === undefined ? 'Leaders and leases' : leadersSentence(items)} />

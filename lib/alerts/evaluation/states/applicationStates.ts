@@ -108,7 +108,8 @@ async function stepsOf(place: Place, found: Found, span: Span, { fromMs, isNow }
     }
   }
   // The usual case needs no search through the heartbeats.
-  if (isNow && (await step(span.toRevision, fromMs)).unmet.length === 0) return []
+  const newest = isNow ? await step(span.toRevision, span.from.atMs) : null
+  if (newest?.unmet.length === 0) return [newest]
   for (const { revision, atMs } of await reader.changes(
     cluster,
     { ...filter, significances: ['spec', 'metadata', 'status'] },
