@@ -12,7 +12,7 @@ const suite = (name: string, options: TestUserConfig) => ({
 
 /** These suites are bound by CPU. A worker keeps its modules, because loading them takes longer than most files run. */
 const inProcess = { maxWorkers: '100%', isolate: false, sequence: { groupOrder: 1 } }
-/** These suites spend most of their time waiting for other processes, so they use one worker more than two cores. */
+/** These suites often wait for other processes, so they use one worker more than two cores. */
 const withProcesses = { maxWorkers: 3, sequence: { groupOrder: 2 } }
 
 /** Vitest orders projects by name, which would leave the long PostgreSQL files running alone at the end. */
@@ -38,7 +38,7 @@ export default defineConfig({
       suite('unit', inProcess),
       suite('simulation', inProcess),
       suite('postgresql', withProcesses),
-      suite('integration', withProcesses),
+      suite('integration', { ...withProcesses, isolate: false }),
       suite('e2e', withProcesses),
       suite('acceptance', process.env.ETCDSCOPE_TEST_LONG === '1' ? { fileParallelism: false } : withProcesses),
     ],

@@ -32,6 +32,9 @@ beforeAll(async () => {
     for (let i = 0; i < index; i++) await client.watch().prefix(`/none/${i}`).create()
   }
   await clients[1].lease(30).put('/leased').value('x')
+  // Without a Kubernetes object, the overview has no chart of replicas.
+  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } }
+  await clients[0].put('/registry/namespaces/default').value(JSON.stringify(namespace))
   await until('both to have scraped', async () => {
     const [ours, theirs] = [
       await api('series?metric=process_cpu_seconds_total'),
