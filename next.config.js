@@ -9,6 +9,8 @@ const config = {
   typescript: { ignoreBuildErrors: true },
   // The web UI has no images to resize.
   images: { unoptimized: true },
+  // Loading all routes at startup costs about two seconds of CPU. Each route loads on its first request.
+  experimental: { preloadEntriesOnStart: false },
   poweredByHeader: false,
   reactStrictMode: true,
   devIndicators: false,
