@@ -8,6 +8,7 @@ import { useDemo } from './demo/fixture'
 useDemo()
 
 describe('workloads', async () => void (await import('./demo/workloads')))
+// This suite has a long version. See support/longRun.ts.
 describe('journeys', async () => void (await import('./demo/journeys')))
 // This suite ends with a restart of the product.
 describe('trust', async () => void (await import('./demo/trust')))

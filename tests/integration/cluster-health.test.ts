@@ -15,7 +15,7 @@ import { cluster } from '@/lib/query/service/clusters'
 import { maintenanceProcedures } from '@/lib/words/maintenance'
 import { createCollectorHarness, testClusterName } from '../support/collectorHarness'
 import { runHere } from '../support/commandLine'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import { etcdBinary } from '../support/etcdBinaries'
 import { type StartEtcdOptions, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
@@ -122,7 +122,7 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
   await expectRule('etcdMembersDown', [{ value: 0 }])
 })
 
-describeEachEtcd('maintenance on etcd %s', (version) => {
+describeNewestEtcd('maintenance on etcd %s', (version) => {
   it('clears NOSPACE and notices the snapshot', async () => {
     const { etcd, when, status, advice, shell } = await watched({ version, args: ['--quota-backend-bytes=1000000'] })
     await until(

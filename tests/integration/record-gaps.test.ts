@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -29,7 +29,7 @@ async function begin(version: EtcdVersion) {
   return { etcd, harness }
 }
 
-describeEachEtcd('on etcd %s', (version) => {
+describeNewestEtcd('on etcd %s', (version) => {
   it('compaction while disconnected leaves exactly one gap with the right bounds', async () => {
     const { etcd, harness } = await begin(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 300, leases: false })

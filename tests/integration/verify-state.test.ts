@@ -9,7 +9,7 @@ import {
   createCollectorHarness,
   testClusterName,
 } from '../support/collectorHarness'
-import { describeEachEtcd } from '../support/describeEachEtcd'
+import { describeNewestEtcd } from '../support/describeEachEtcd'
 import type { EtcdVersion } from '../support/etcdBinaries'
 import { headRevision } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
@@ -62,7 +62,7 @@ async function recorded(version: EtcdVersion) {
   return { etcd, compare, alter, head }
 }
 
-describeEachEtcd('against etcd %s', (version) => {
+describeNewestEtcd('against etcd %s', (version) => {
   it('the whole state is equal, also after etcd went on', async () => {
     const { etcd, compare } = await recorded(version)
     await etcd.etcdctl('put', 'zz/later', 'not recorded')

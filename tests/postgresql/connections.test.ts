@@ -10,6 +10,7 @@ import { systemClock as clock } from '@/lib/core/clock'
 import { openCollectorStores, openReader, openServerStores, openWriter } from '@/lib/store'
 import { openForReading, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { freePorts } from '../support/freePorts'
+import { byRun } from '../support/longRun'
 import { type PostgresServer, startPostgres } from '../support/postgresServer'
 import { program } from '../support/programs'
 import { until } from '../support/until'
@@ -96,36 +97,40 @@ async function behindPgBouncer(mode: string): Promise<string> {
   return url
 }
 
-it.for(['session', 'transaction'])('works behind PgBouncer in %s mode', { tags: ['pgbouncer'] }, async (mode) => {
-  const pooler = await behindPgBouncer(mode)
-  const url = `${pooler}?schema=${mode}`
-  expect(await clustersAfterWriting(url, 'c')).toEqual(['c'])
-  expect(firstCell(url, 'SHOW statement_timeout')).toBe('1min')
-  expect(firstCell(url, 'SHOW transaction_read_only')).toBe('on')
-  expect(firstCell(url, 'SHOW transaction_read_only', openForWriting)).toBe('off')
+it.for(byRun(['transaction'], ['session', 'transaction']))(
+  'works behind PgBouncer in %s mode',
+  { tags: ['pgbouncer'] },
+  async (mode) => {
+    const pooler = await behindPgBouncer(mode)
+    const url = `${pooler}?schema=${mode}`
+    expect(await clustersAfterWriting(url, 'c')).toEqual(['c'])
+    expect(firstCell(url, 'SHOW statement_timeout')).toBe('1min')
+    expect(firstCell(url, 'SHOW transaction_read_only')).toBe('on')
+    expect(firstCell(url, 'SHOW transaction_read_only', openForWriting)).toBe('off')
 
-  const [web, collector] = await Promise.all([openServerStores({ databaseUrl: url }), openCollectorStores(url)])
-  const { operator } = await web.openForWeb()
-  const { writer } = collector
-  const seen = web.reader.version()
-  const counts = await Promise.all(
-    ['one', 'two', 'three'].map(async (name) => {
-      const cluster = await writer.ensureCluster(name, 'etcd', false)
-      const ownership = await writer.acquire(cluster, 'test', 600_000, Date.now())
-      for (let revision = 1; revision <= 20; revision++) {
-        const changes = [put(revision, `/${name}/${revision}`, 'x')]
-        await writer.append({ cluster, epoch: 1, ownership, changes, through: BigInt(revision) })
-        await operator.saveAlertRule({ id: name, name, source: 'database', document: { revision } })
-      }
-      return (await web.reader.verify(cluster)).checkedChanges
-    }),
-  )
-  expect(counts).toEqual([20, 20, 20])
-  expect(await web.reader.verifyOperatorLog()).toMatchObject({ entries: 60, firstBad: null })
-  await until('the reader to notice the commits', () => web.reader.version() !== seen)
+    const [web, collector] = await Promise.all([openServerStores({ databaseUrl: url }), openCollectorStores(url)])
+    const { operator } = await web.openForWeb()
+    const { writer } = collector
+    const seen = web.reader.version()
+    const counts = await Promise.all(
+      ['one', 'two', 'three'].map(async (name) => {
+        const cluster = await writer.ensureCluster(name, 'etcd', false)
+        const ownership = await writer.acquire(cluster, 'test', 600_000, Date.now())
+        for (let revision = 1; revision <= 20; revision++) {
+          const changes = [put(revision, `/${name}/${revision}`, 'x')]
+          await writer.append({ cluster, epoch: 1, ownership, changes, through: BigInt(revision) })
+          await operator.saveAlertRule({ id: name, name, source: 'database', document: { revision } })
+        }
+        return (await web.reader.verify(cluster)).checkedChanges
+      }),
+    )
+    expect(counts).toEqual([20, 20, 20])
+    expect(await web.reader.verifyOperatorLog()).toMatchObject({ entries: 60, firstBad: null })
+    await until('the reader to notice the commits', () => web.reader.version() !== seen)
 
-  const other = postgres(pooler, { prepare: false })
-  const settings = await Promise.all(Array.from({ length: 10 }, () => other`SHOW statement_timeout`.values()))
-  expect(new Set(settings.flat(2)), 'settings leaked to other clients').toEqual(new Set(['0']))
-  await Promise.all([other.end(), web.close(), collector.close()])
-})
+    const other = postgres(pooler, { prepare: false })
+    const settings = await Promise.all(Array.from({ length: 10 }, () => other`SHOW statement_timeout`.values()))
+    expect(new Set(settings.flat(2)), 'settings leaked to other clients').toEqual(new Set(['0']))
+    await Promise.all([other.end(), web.close(), collector.close()])
+  },
+)

@@ -5,6 +5,7 @@ import { openPostgres } from '@/lib/store/sql/engine/postgresql/openPostgres'
 import { compareRecord } from '../simulation/support/compareRecord'
 import { beforeWrites, openShelf, runWorld, type Shelf } from '../simulation/support/runWorld'
 import { playSchedule } from '../simulation/support/schedule'
+import { byRun } from '../support/longRun'
 import { startPostgres } from '../support/postgresServer'
 import { seededRandom } from '../support/seededRandom'
 
@@ -56,8 +57,8 @@ it('the record is what happened, while its database is cut off, restarted and fa
   const ours = "FROM pg_stat_activity WHERE application_name = 'etcdscope' AND pid <> pg_backend_pid()"
   const cut = () => ask(server.url, `SELECT pg_terminate_backend(pid, 5000) ${ours}`)
 
-  for (const seed of [1, 2, 3]) await play(shelf, seed, [cut, cut])
-  for (const seed of [4, 5]) await play(shelf, seed, [server.crash])
+  for (const seed of byRun([1], [1, 2, 3])) await play(shelf, seed, [cut, cut])
+  for (const seed of byRun([4], [4, 5])) await play(shelf, seed, [server.crash])
   const lag = () => {
     ask(standby.url, 'SELECT pg_sleep(0.5)')
     ask(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")

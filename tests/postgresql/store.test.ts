@@ -6,6 +6,7 @@ import { usePostgresql } from './usePostgresql'
 usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
+// Some have a long version. See support/longRun.ts.
 describe('reading', async () => void (await import('../unit/store/reading.test')))
 describe('append', async () => void (await import('../unit/store/append.test')))
 describe('heldRows', async () => void (await import('../unit/store/heldRows.test')))

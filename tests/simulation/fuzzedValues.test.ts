@@ -5,7 +5,7 @@ import { byRun } from '../support/longRun'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { seededRandom } from '../support/seededRandom'
 
-const inputs = byRun(15_000, 40_000)
+const inputs = byRun(8_000, 40_000)
 const seed = 20_261_122
 
 // Small values of every kind: a mutation in a large one mostly hits text, which proves less.

@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => shelf.close())
 
 /** `SIMULATION_SEED=17` plays that one alone, `17-40` a row of them. */
-const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('39', '999')]
+const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('24', '999')]
 const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i)
 
 it.each(seeds)('seed %i: the record is what happened', async (seed) => {

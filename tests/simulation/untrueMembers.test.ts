@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterSnapshot } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
+import { byRun } from '../support/longRun'
 import { recordedCluster, recordedState } from '../support/recordReading'
 import { openShelf, runWorld, type Shelf, type World } from './support/runWorld'
 
@@ -122,10 +123,15 @@ function goAhead(member: Member, revisions: number, isTold: boolean): void {
 describe('one member is ahead alone, with revisions that the others do not have', () => {
   it.each([
     { seed: 3_100_000, place: 2, everyMs: null },
-    { seed: 3_100_001, place: 2, everyMs: 10_000 },
     { seed: 3_100_002, place: 1, everyMs: 300 },
-    { seed: 3_100_003, place: 0, everyMs: null },
     { seed: 3_100_004, place: 0, everyMs: 10_000 },
+    ...byRun(
+      [],
+      [
+        { seed: 3_100_001, place: 2, everyMs: 10_000 },
+        { seed: 3_100_003, place: 0, everyMs: null },
+      ],
+    ),
   ])('it is not followed, and the record lags behind nobody: $seed', async ({ seed, place, everyMs }) => {
     const { result, cluster } = await runWorld(shelf, seed, {}, async (world) => {
       const { members } = world.etcd.cluster

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { watchErrors } from '../../support/browser'
+import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 
@@ -67,7 +68,7 @@ const main = (page: Page) => page.locator('main')
 const shows = (page: Page, words: RegExp | string) => main(page).getByText(words).first().waitFor()
 
 /** The recorded cluster is one moment's snapshot of one member: nothing in it leads, is measured, or can alert. */
-const clusters = ['recorded', 'demo'] as const
+const clusters = byRun(['recorded'], ['recorded', 'demo'])
 
 describe('somebody who asks', () => {
   it.each(clusters)('who changed this ConfigMap of %s, and what it was before', async (cluster) => {

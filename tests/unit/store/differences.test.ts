@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeInput, DifferenceRow } from '@/lib/store'
+import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
 import { type HistoryModel, historyModel } from './historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from './recordFixture'
 
-const seeds = [3, 20_261_122]
+const seeds = byRun([3], [3, 20_261_122])
 const prefixes = ['', '/', '/registry/', '/registry/pods/shop/', '/app/', '/app/a/b/k1', '/none/']
 
 const end = (prefix: string) => (prefix === '' ? noEnd : bytes(`${prefix.slice(0, -1)}${next(prefix.at(-1) ?? '')}`))

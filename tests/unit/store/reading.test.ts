@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeFilter, ChangeInput, ChangePosition, ChangeRow } from '@/lib/store'
+import { byRun } from '../../support/longRun'
 import { seededRandom } from '../../support/seededRandom'
 import { type HistoryModel, historyModel } from './historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from './recordFixture'
 
-const seeds = [1, 20_240_607]
+const seeds = byRun([1], [1, 20_240_607])
 
 async function recorded(seed: number, revisions = 300): Promise<TestRecord & { model: HistoryModel }> {
   const record = await testRecord()
