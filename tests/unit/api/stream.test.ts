@@ -151,3 +151,62 @@ describe('GET /api/v1/stream', () => {
     expect(median(secondMs)).toBeLessThan(400)
   })
 })
+
+describe('an event stream', () => {
+  async function open(clock: FakeClock, signal = new AbortController().signal) {
+    const hub = new LiveHub(fakeReader(record, clock), { clock })
+    const subscription = await hub.subscribe({ cluster: null, isVisible: () => true, lastEventId: null })
+    return { hub, events: new Events(eventStream(subscription, { signal, mayGoOn: async () => true, clock })) }
+  }
+
+  it('keeps a silent connection alive each 15 s', async () => {
+    const clock = new FakeClock()
+    const { events } = await open(clock)
+    await events.next()
+    const silence = events.next()
+    await clock.advance(15_000)
+    expect(await silence).toMatchObject({ event: 'alive' })
+    await events.cancel()
+  })
+
+  it('ends itself after five minutes, so that reconnecting is the normal path', async () => {
+    const clock = new FakeClock()
+    const { hub, events } = await open(clock)
+    let blocks = 0
+    let over = false
+    void (async () => {
+      while ((await events.next()) !== null) blocks += 1
+      over = true
+    })()
+    await clock.advance(299_000)
+    expect(over).toBe(false)
+    expect(blocks).toBeGreaterThanOrEqual(19)
+    await clock.advance(2_000)
+    expect(over).toBe(true)
+    expect(hub.subscribers).toBe(0)
+  })
+
+  it('gives up on a client that does not read: a resync, then the end', async () => {
+    const clock = new FakeClock()
+    const { hub, events } = await open(clock)
+    for (let i = 0; i < 200; i++) {
+      write()
+      await clock.advance(100)
+    }
+    expect(hub.subscribers).toBe(0)
+    const told: string[] = []
+    for (let event = await events.next(); event !== null; event = await events.next()) told.push(event.event ?? 'other')
+    expect(told.at(-1)).toBe('resync')
+    expect(told.length).toBeLessThan(5)
+  })
+
+  it('leaves no timer behind when its request was over before it began', async () => {
+    const clock = new FakeClock()
+    const { hub, events } = await open(clock, AbortSignal.abort())
+    await events.next()
+    expect(await events.next()).toBeNull()
+    await clock.advance(100)
+    expect(hub.subscribers).toBe(0)
+    expect(clock.sleepers).toBe(0)
+  })
+})
