@@ -46,17 +46,20 @@ export class PlainDescriber {
     const resource = found && resourceOf(found.profile, found.rule)
     const value = values[0] ?? null
     const holder = found?.rule.role === undefined ? null : claimantOf(found, value, leaseId)
+    const { significance, summary } =
+      op !== 'update'
+        ? this.#createdOrDeleted({ change, op, key, found, holder, isLeased: leaseId !== 0n, redacted })
+        : redacted
+          ? redactedUpdate(redacted, found, leaseId !== 0n)
+          : describeUpdate(key, change.previous, change.value, found, leaseId)
     return {
       op,
       resource: resource ?? plainResourceOfText(key),
       namespace: null,
       name: found && resource !== null ? objectName(found, value) : null,
       manager: null,
-      ...(op !== 'update'
-        ? this.#createdOrDeleted({ change, op, key, found, holder, isLeased: leaseId !== 0n, redacted })
-        : redacted
-          ? redactedUpdate(redacted, found, leaseId !== 0n)
-          : describeUpdate(key, change.previous, change.value, found, leaseId)),
+      significance,
+      summary,
       value: op === 'delete' || redacted ? null : change.value,
       fingerprint: redacted?.fingerprint ?? null,
       written: redacted?.written ?? null,

@@ -9,6 +9,12 @@ export type KeyPattern = (key: string, leaseId: bigint | null) => PatternMatch |
 
 const leaseRadix: Readonly<Record<string, number>> = { '{lease}': 16, '{leaseDecimal}': 10 }
 
+export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+
+/** The longest text that every matching key contains. It can be empty. */
+export const literalOf = (pattern: string): string =>
+  pattern.split(/\{[^}]*\}/).sort((a, b) => b.length - a.length)[0] ?? ''
+
 /**
  * `{name}` matches one segment and `{name...}` several. `{lease}` and `{leaseDecimal}` match the ID of the key's own
  * lease.
@@ -17,16 +23,16 @@ export function compilePattern(pattern: string): KeyPattern {
   const pieces = pattern.split(/(\{[^}]*\})/)
   const placeholders = pieces.filter((_, at) => at % 2 === 1)
   const source = pieces
-    .map((piece, at) =>
-      at % 2 === 0 ? piece.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&') : piece.endsWith('...}') ? '(.+)' : '([^/]+)',
-    )
+    .map((piece, at) => (at % 2 === 0 ? escaped(piece) : piece.endsWith('...}') ? '(.+)' : '([^/]+)'))
     .join('')
   const isWholeKey = pattern.startsWith('/')
   const expression = new RegExp(`${isWholeKey ? '^' : '(?<=^|/)'}${source}$`)
   const fixedRoot = /^\/([^/{]+\/)?/.exec(pattern)?.[0] ?? ''
   // Most keys fail this much cheaper test.
-  const [literal = ''] = pieces.filter((_, at) => at % 2 === 0).sort((a, b) => b.length - a.length)
+  const literal = literalOf(pattern)
+  const needsLease = placeholders.some((placeholder) => Object.hasOwn(leaseRadix, placeholder))
   return (key, leaseId) => {
+    if (needsLease && leaseId === 0n) return null
     const found = key.includes(literal) ? expression.exec(key) : null
     if (found === null) return null
     const parts = found.slice(1)

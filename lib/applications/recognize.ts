@@ -1,7 +1,8 @@
+import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { mayQuote } from '../kubernetes/redact/credentials'
-import { compilePattern, type KeyPattern, type PatternMatch } from './keyPattern'
+import { compilePattern, escaped, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
 import { fieldOf, type KeyRule, type Profile } from './profile'
 
 export interface Recognized extends PatternMatch {
@@ -28,22 +29,47 @@ export function patternOf(rule: KeyRule): KeyPattern {
   return pattern
 }
 
-/** Finds the first rule for a key. It keeps no state, so the result does not depend on what was recorded before. */
+interface Candidate {
+  readonly profile: Profile
+  readonly rule: KeyRule
+  readonly pattern: KeyPattern
+}
+
+/** Most keys contain the fixed text of no pattern. One search then rules out all but the general rules. */
+interface RuleIndex {
+  readonly anyLiteral: RegExp
+  readonly all: readonly Candidate[]
+  readonly general: readonly Candidate[]
+}
+
+const indexes = new WeakMap<readonly Profile[], RuleIndex>()
+
+function indexOf(profiles: readonly Profile[]): RuleIndex {
+  const known = indexes.get(profiles)
+  if (known !== undefined) return known
+  const all = profiles.flatMap((profile) => profile.keys.map((rule) => ({ profile, rule, pattern: patternOf(rule) })))
+  const literals = all.map(({ rule }) => literalOf(rule.key))
+  const anyLiteral = new RegExp(literals.filter(Boolean).map(escaped).join('|'))
+  const index = { anyLiteral, all, general: all.filter((_, at) => literals[at] === '') }
+  indexes.set(profiles, index)
+  return index
+}
+
+const searchedText = (value: Uint8Array) => bufferOf(value).toString('utf8', 0, searchedBytes)
+
+/** Finds the first rule for a key. The result does not depend on what was recorded before. */
 export function recognize(profiles: readonly Profile[], { key, leaseId, values }: PlainKey): Recognized | null {
-  let texts: string[] | undefined
-  const inValue = (test: (text: string) => boolean) => {
-    texts ??= values.map((value) => Buffer.from(value.subarray(0, searchedBytes)).toString())
-    return texts.some(test)
-  }
-  for (const profile of profiles) {
-    for (const rule of profile.keys) {
-      const { leased, contains, value, root } = rule
-      if (leased !== undefined && leased !== (leaseId !== 0n)) continue
-      const match = patternOf(rule)(key, leaseId)
-      if (match === null || (contains !== undefined && !inValue((text) => text.includes(contains)))) continue
-      const isConfirmed = root?.test(match.root) || (value && inValue((text) => value.test(text)))
-      if (isConfirmed || (root === undefined && value === undefined)) return { ...match, profile, rule }
-    }
+  const { anyLiteral, all, general } = indexOf(profiles)
+  let texts: string[] = []
+  for (const { profile, rule, pattern } of anyLiteral.test(key) ? all : general) {
+    const { leased, contains, value, root } = rule
+    if (leased !== undefined && leased !== (leaseId !== 0n)) continue
+    const match = pattern(key, leaseId)
+    if (match === null) continue
+    if (texts.length === 0 && (contains ?? value) !== undefined) texts = values.map(searchedText)
+    if (contains !== undefined && !texts.some((text) => text.includes(contains))) continue
+    const isConfirmed = root?.test(match.root) || (value && texts.some((text) => value.test(text)))
+    if (isConfirmed || (root === undefined && value === undefined)) return { ...match, profile, rule }
   }
   return null
 }
