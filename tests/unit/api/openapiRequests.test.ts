@@ -6,7 +6,6 @@ import { systemClock } from '@/lib/core/clock'
 import { provideServing } from '@/lib/query/service/serving'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { accessSettings, noChannels } from '../../support/fakeOperator'
-import { byRun } from '../../support/longRun'
 import { createRequestMaker, type MadeRequest } from '../../support/openapiRequests'
 import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
@@ -15,7 +14,7 @@ import { ask } from './routes'
 /**
  * `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` makes more of them, and others.
  */
-const requests = Number(process.env.FUZZ_REQUESTS ?? byRun(800, 2_000))
+const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
 /** A bound that only a request without an end reaches, however busy the machine. */
 const answersWithinMs = 20_000
