@@ -173,7 +173,7 @@ it('sends a notification through the proxy, with links to the public URL', async
   await post(`/channels/${channel.id}/test`, {})
   const { externalURL, alerts } = JSON.parse(receiver.requests[0]?.body ?? '{}')
   expect(externalURL).toBe(base)
-  expect(alerts[0].generatorURL.slice(0, base.length + 3)).toBe(`${base}/c/`)
+  expect(alerts[0].generatorURL).toBe(`${base}/`)
   expect(proxy.requests()).toContain(`POST ${receiver.url}/hook`)
   expect(product.output).not.toContain(proxy.password)
 })

@@ -50,7 +50,7 @@ describeEachEtcd('a user limited to two prefixes on etcd %s', (version) => {
     await etcd?.stop()
   })
 
-  it('is told about the setting if there is no scope', async () => {
+  it('names the setting if there is no scope', async () => {
     await harness.start({ auth })
     await until('the error', () => harness.log.some((line) => line.includes('list them in scope.include')))
     await harness.stop()

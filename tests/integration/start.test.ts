@@ -134,7 +134,9 @@ describe('the running program', () => {
         async () => {
           const answer = await fetch(`${product.address}/api/v1/clusters`)
           const { items } = (await answer.json()) as { items: { name: string; error: string | null }[] }
-          return items.find(({ name }) => name === 'away')?.error
+          const error = items.find(({ name }) => name === 'away')?.error
+          // The web server can be ready before the collector has started.
+          return error?.startsWith('No collector has reported') ? null : error
         },
         30_000,
       )
