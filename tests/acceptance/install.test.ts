@@ -89,6 +89,8 @@ it('the package of the current build records the demo on a machine without etcd'
   const [packed] = JSON.parse(npm(['pack', ...flags], projectDir, {})) as Packed[]
   mkdirSync(unpacked)
   execFileSync('tar', ['xzf', path.join(folder, packed?.filename ?? ''), '-C', unpacked, '--strip-components=1'])
+  // A later test packs to the same path as another user.
+  rmSync(path.join(folder, packed?.filename ?? ''))
   // Only runtime packages are linked, so an import of a development dependency fails.
   for (const [name, { dev }] of Object.entries(packagesOf('package-lock.json'))) {
     if (dev || name.lastIndexOf('node_modules/') > 0 || !existsSync(path.join(projectDir, name))) continue
