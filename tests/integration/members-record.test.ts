@@ -62,11 +62,9 @@ it('a killed leader is in the record: the change, its lane, up, and rates withou
   expect(lane[0]).toBe('leader')
   const series = (metric: string, agg: 'min' | 'rate' | 'p99') =>
     reader.series(ref, { metric, fromMs, toMs: Date.now(), stepMs: 1_000, agg })
-  const up = await until('up 0', async () => {
-    const own = (await series('up', 'min')).find((s) => s.labels.member === before.name)
-    return own?.points.some(([, value]) => value === 0) ? own : null
-  })
-  expect(up.points.some(([, value]) => value === 1)).toBe(true)
+  // The step of the kill, or of the return, can hold both values. A later step shows the member as up.
+  const up = async () => (await series('up', 'min')).find((s) => s.labels.member === before.name)?.points ?? []
+  await expect.poll(async () => (await up()).map(([, value]) => value).join('')).toMatch(/^1*0[01]*1$/)
   for (const metric of ['etcd_mvcc_put_total', 'etcd_server_proposals_committed_total']) {
     const rates = await until(`${metric} of all three`, async () => {
       const found = await series(metric, 'rate')
