@@ -46,21 +46,19 @@ export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where
 
 export type ClusterRedaction = Pick<ClusterSettings, 'redact' | 'kubernetesPrefixes' | 'profiles'>
 
-/** The origin of an imported or retired cluster is not known, so it gets the rules of all configured clusters. */
-export function redactionOfCluster(clusters: readonly ClusterSettings[], name: string | null): ClusterRedaction {
+/** The rules of all these clusters together, for a cluster whose origin is not known. */
+export function combinedRedaction(clusters: readonly ClusterRedaction[]): ClusterRedaction {
   const isDisabled = (rule: RedactionDefault) =>
     clusters.length > 0 && clusters.every(({ redact }) => redact?.disabledDefaults?.includes(rule))
-  return (
-    clusters.find((cluster) => cluster.name === name) ?? {
-      redact: {
-        rules: clusters.flatMap(({ redact }) => redact?.rules ?? []),
-        credentialConfigMaps: clusters.some(({ redact }) => redact?.credentialConfigMaps),
-        disabledDefaults: redactionDefaultNames.filter(isDisabled),
-      },
-      profiles: [...new Set(clusters.flatMap(({ profiles = [] }) => profiles))],
-      kubernetesPrefixes: [...clusterDefaults.kubernetesPrefixes, ...clusters.flatMap((one) => one.kubernetesPrefixes)],
-    }
-  )
+  return {
+    redact: {
+      rules: clusters.flatMap(({ redact }) => redact?.rules ?? []),
+      credentialConfigMaps: clusters.some(({ redact }) => redact?.credentialConfigMaps),
+      disabledDefaults: redactionDefaultNames.filter(isDisabled),
+    },
+    profiles: [...new Set(clusters.flatMap(({ profiles = [] }) => profiles))],
+    kubernetesPrefixes: [...clusterDefaults.kubernetesPrefixes, ...clusters.flatMap((one) => one.kubernetesPrefixes)],
+  }
 }
 
 type Keys = Pick<RedactionRule, 'resource' | 'keyPrefix'>

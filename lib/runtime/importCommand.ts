@@ -4,7 +4,7 @@ import { importMetrics } from '../archive/importMetrics'
 import { importSnapshot } from '../archive/importSnapshot'
 import type { Reading } from '../archive/metrics/importedSeries'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusterDefaults'
-import { redactionOfCluster } from '../config/redactSettings'
+import { combinedRedaction } from '../config/redactSettings'
 import type { Settings } from '../config/settings'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
@@ -150,7 +150,7 @@ function archiveSettings(name: string, settings: Settings) {
     statusIntervalMs: clusterDefaults.statusIntervalMs,
     metricsIntervalMs: clusterDefaults.metricsIntervalMs,
     hashIntervalMs: clusterDefaults.hashIntervalMs,
-    ...redactionOfCluster(settings.clusters, null),
+    ...combinedRedaction(settings.clusters),
     demo: false,
   }
 }

@@ -1,11 +1,11 @@
 import { userInfo } from 'node:os'
-import { redactionOfCluster } from '../config/redactSettings'
 import type { Settings } from '../config/settings'
 import { byteText } from '../core/byteText'
 import { systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { outdatedQuotes } from '../query/redaction/outdatedQuotes'
+import { redactionForReading } from '../query/redaction/recordedRedaction'
 import { type ClusterRef, openPurger, openReader, type Purger, type RecordReader, upgradeRecord } from '../store'
 
 export interface PurgeRequest {
@@ -46,7 +46,8 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     }
     const resources: PurgedResource[] = []
     for (const cluster of clusters) {
-      const masker = createMasker(reader, cluster, redactionOfCluster(settings.clusters, cluster.name), fingerprintKey)
+      const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
+      const masker = createMasker(reader, cluster, redaction, fingerprintKey)
       // Alerts come first, because their quotes are found through the old summaries.
       if (apply) await purgeAlerts(reader, purger, cluster, masker)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))

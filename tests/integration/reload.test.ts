@@ -161,6 +161,10 @@ it('a removed cluster keeps its history, ends its alerts and is not an error', a
   await reload(yamlOf([cluster('steady')]))
   expect((await api('/configuration')).error).toBeNull()
   await stateIs('extra', 'archived')
+  expect(await api('/clusters/extra/value?key=/tokens/old')).toMatchObject({ redacted: { valueBytes: 7 } })
+  expect(JSON.stringify([await api('/clusters/extra/changes'), await api('/clusters')])).not.toMatch(
+    /hunter1|keyPrefix/,
+  )
   await until('its alert to end', async () => (await firing()).length === 1)
   expect((await api('/health')).status).toBe('ok')
   await recorded('extra', '/after-crash')

@@ -1,4 +1,3 @@
-import { clusterDefaults } from '../../config/clusterDefaults'
 import type { AnswerOf, InputOf, LeaseHolder, LeaseHoldersAnswer } from '../../contract'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
@@ -6,6 +5,7 @@ import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ClusterRow, RevisionAt, ValueRow } from '../../store/store'
 import { parseRange, timeOf } from '../common/instant'
 import { keyFieldsOf, prefixRange } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
 import { thinnedSince } from '../common/thinned'
 
@@ -53,7 +53,7 @@ export async function electedLeases(
   cluster: ClusterRow,
   { epoch, revision }: RevisionAt,
 ): Promise<LeaseHolder[]> {
-  const prefixes = scope.redacted?.[cluster.name]?.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes
+  const prefixes = kubernetesPrefixesOf(scope, cluster)
   const found: LeaseHolder[] = []
   for (const prefix of prefixes) {
     const all = prefixRange(`${prefix}/leases/`)

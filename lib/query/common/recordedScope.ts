@@ -3,6 +3,7 @@ import { mayRecordUnder, scopeText } from '../../core/recordingScope'
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
 import { type KeyRange, textOfBytes } from './keyBytes'
+import { kubernetesPrefixesOf } from './kubernetesPrefixes'
 import type { Scope } from './scope'
 
 const scopeOfEpoch = (cluster: ClusterRow, epoch: number) =>
@@ -10,7 +11,7 @@ const scopeOfEpoch = (cluster: ClusterRow, epoch: number) =>
 
 /** Tests whether all of these epochs record a key. Outside its scope, an epoch says nothing about whether a key exists. */
 export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly number[]): (key: Uint8Array) => boolean {
-  const prefixes = scope.redacted?.[cluster.name]?.kubernetesPrefixes ?? []
+  const prefixes = kubernetesPrefixesOf(scope, cluster)
   const filters = epochs.map((epoch) => scopeFilter(scopeOfEpoch(cluster, epoch), prefixes))
   return (key) => filters.every((isRecorded) => isRecorded(key))
 }

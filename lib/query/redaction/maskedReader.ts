@@ -1,8 +1,8 @@
-import { redactionOfCluster } from '../../config/redactSettings'
 import type { ClusterSettings } from '../../config/settings'
 import type { AcknowledgeableAlert, AlertStepRow, ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store'
 import { createMasker, type Masker } from './masker'
 import { outdatedQuotes } from './outdatedQuotes'
+import { redactionForReading } from './recordedRedaction'
 
 /** Applies today's redaction rules to everything that is read, so that a new rule also hides what is already stored. */
 export function maskedReader(
@@ -12,38 +12,41 @@ export function maskedReader(
 ): RecordReader {
   const maskers = new Map<string, Masker>()
   let used: readonly ClusterSettings[] | null = null
-  function maskerOf(cluster: ClusterRef): Masker {
+  async function maskerOf(cluster: ClusterRef): Promise<Masker> {
     const clusters = typeof configured === 'function' ? configured() : configured
     if (clusters !== used) maskers.clear()
     used = clusters
     // After a rename or a deletion, the same name can belong to another cluster.
     const key = `${cluster.id} ${cluster.name}`
     const masker =
-      maskers.get(key) ?? createMasker(reader, cluster, redactionOfCluster(clusters, cluster.name), fingerprintKey)
-    maskers.set(key, masker)
+      maskers.get(key) ??
+      createMasker(reader, cluster, await redactionForReading(reader, clusters, cluster.name), fingerprintKey)
+    // A reload may have replaced the rules in the meantime.
+    if (clusters === used) maskers.set(key, masker)
     return masker
   }
 
   async function maskVersion(cluster: ClusterRef, row: ValueRow | null): Promise<ValueRow | null> {
-    const replacement = row && (await maskerOf(cluster).mask(row))
+    const replacement = row && (await (await maskerOf(cluster)).mask(row))
     return row && replacement ? { ...row, ...replacement, isMasked: true } : row
   }
 
   /** Returns the same row if nothing changes, because `valueWritten` recognizes its own rows. */
   async function maskChange(cluster: ClusterRef, row: ChangeRow, readsValue: boolean): Promise<ChangeRow> {
     const value = readsValue && row.op !== 'delete' ? await reader.valueWritten(cluster, row) : null
-    const replacement = await maskerOf(cluster).mask({ ...row, value })
+    const replacement = await (await maskerOf(cluster)).mask({ ...row, value })
     return replacement === null ? row : { ...row, fingerprint: replacement.fingerprint, summary: replacement.summary }
   }
 
   const changes: RecordReader['changes'] = async (cluster, filter, page) => {
+    const { covers } = await maskerOf(cluster)
     const found: ChangeRow[] = []
     const needle = filter.text?.toLowerCase() ?? ''
     for (let { after } = page; ; ) {
       const limit = page.limit - found.length
       const rows = await reader.changes(cluster, filter, { ...page, limit, after })
       for (const row of rows) {
-        const masked = await maskChange(cluster, row, maskerOf(cluster).covers(row.key))
+        const masked = await maskChange(cluster, row, covers(row.key))
         // A search must not confirm a guess of the hidden text.
         const text = masked === row ? needle : `${Buffer.from(row.key)}\n${masked.summary}`.toLowerCase()
         if (text.includes(needle)) found.push(masked)
@@ -59,7 +62,7 @@ export function maskedReader(
     valueAt: async (cluster, ...rest) => maskVersion(cluster, await reader.valueAt(cluster, ...rest)),
     async valueWritten(cluster, change) {
       const value = await reader.valueWritten(cluster, change)
-      return value && maskerOf(cluster).maskValue(change.key, value)
+      return value && (await maskerOf(cluster)).maskValue(change.key, value)
     },
     async differences(cluster, ...rest) {
       const { rows, nextKey } = await reader.differences(cluster, ...rest)
@@ -68,11 +71,11 @@ export function maskedReader(
       for (const row of rows) sides.push({ ...row, before: await side(row.before), after: await side(row.after) })
       return { rows: sides, nextKey }
     },
-    lastVersions: async (cluster, ...rest) =>
-      (await reader.lastVersions(cluster, ...rest)).map((row) => ({
-        ...row,
-        value: row.value && maskerOf(cluster).maskValue(row.key, row.value),
-      })),
+    async lastVersions(cluster, ...rest) {
+      const { maskValue } = await maskerOf(cluster)
+      const rows = await reader.lastVersions(cluster, ...rest)
+      return rows.map((row) => ({ ...row, value: row.value && maskValue(row.key, row.value) }))
+    },
     alerts: async (...query) => Promise.all((await reader.alerts(...query)).map(maskAlert)),
     async alert(id) {
       const alert = await reader.alert(id)
@@ -82,7 +85,7 @@ export function maskedReader(
   }
 
   const textMasker = async (alert: AcknowledgeableAlert) => {
-    const quotes = await outdatedQuotes(reader, maskerOf(alert.cluster), alert)
+    const quotes = await outdatedQuotes(reader, await maskerOf(alert.cluster), alert)
     return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))

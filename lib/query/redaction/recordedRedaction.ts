@@ -1,0 +1,39 @@
+import { z } from 'zod'
+import { type ClusterRedaction, combinedRedaction } from '../../config/redactSettings'
+import type { ClusterSettings } from '../../config/settings'
+import { clusterSnapshot } from '../../contract'
+import { redactionDefaultNames } from '../../core/redactionRule'
+import type { RecordReader } from '../../store'
+
+const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])
+
+/** The collector stores these settings with its status. They are not in the contract, so no response contains them. */
+const recorded = clusterSnapshot.pick({ profiles: true }).extend({
+  kubernetesPrefixes: z.array(z.string()),
+  redact: z
+    .object({
+      credentialConfigMaps: z.boolean(),
+      disabledDefaults: z.array(z.enum(redactionDefaultNames)).default([]),
+      rules: z.array(
+        z.object({
+          typed: z.string(),
+          resource: z.object({ name: z.string(), group: z.string().nullable() }).nullable(),
+          keyPrefix: z.string().nullable(),
+          path: z.array(step).nullable(),
+        }),
+      ),
+    })
+    .optional(),
+})
+
+/** The rules for reading a cluster. One that is not configured keeps those with which it was last recorded. */
+export async function redactionForReading(
+  reader: Pick<RecordReader, 'cluster'>,
+  clusters: readonly ClusterSettings[],
+  name: string,
+): Promise<ClusterRedaction> {
+  const configured = clusters.find((cluster) => cluster.name === name)
+  if (configured !== undefined) return configured
+  const last = recorded.safeParse((await reader.cluster(name))?.snapshot?.document).data
+  return combinedRedaction(last === undefined ? clusters : [...clusters, last])
+}
