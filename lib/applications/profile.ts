@@ -9,6 +9,8 @@ export interface KeyRule extends KeyRuleInput {
   readonly root?: RegExp
   /** Fields of a status whose changes are events. */
   readonly notable?: readonly string[]
+  /** The value does not name the holder, so its lease does. */
+  readonly isNamedByLease?: true
   /** Replaces the title of the profile. */
   readonly title?: string
   /** Names the object. The default is the captured parts, or else the name of the application. */

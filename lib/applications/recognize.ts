@@ -110,6 +110,6 @@ export function objectName({ rule, root, parts }: Recognized, value: Uint8Array 
 /** Who a leader, candidate, lock or instance key stands for. */
 export function claimantOf({ rule, parts }: Recognized, value: Uint8Array | null, leaseId: bigint): string {
   const isNamedByKey = rule.role === 'instance' && rule.nameField === undefined && !rule.key.includes('{lease')
-  const named = isNamedByKey ? parts.join('/') : nameInValue(rule, value)
+  const named = isNamedByKey ? parts.join('/') : rule.isNamedByLease ? null : nameInValue(rule, value)
   return named || (leaseId === 0n ? parts.join('/') || 'unknown' : `lease ${leaseId.toString(16)}`)
 }

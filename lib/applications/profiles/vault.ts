@@ -8,8 +8,16 @@ export const vault: Profile = {
   name: 'vault',
   title: 'Vault',
   keys: [
-    { key: 'core/lock/{lease}', resource: 'leaders', role: 'candidate', nameOf: ({ application }) => application },
-    ...['core/leader', 'sys/expire', 'sys/token', 'sys/counters'].map(status),
+    // A node creates its key empty. When it gets the lock, it writes a random ID.
+    {
+      key: 'core/lock/{lease}',
+      resource: 'leaders',
+      role: 'candidate',
+      isNamedByLease: true,
+      nameOf: ({ application }) => application,
+      summaryOf: () => 'a node became active',
+    },
+    ...['core/leader', 'core/cluster', 'sys/expire', 'sys/token', 'sys/counters'].map(status),
     { key: '/vault/{name...}', resource: 'entries' },
   ],
   redaction: [{ name: 'vault', applies: keyMatches(/^\/?vault\/(?!core\/lock(\/|$))/), whole: true }],

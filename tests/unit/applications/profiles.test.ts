@@ -118,6 +118,24 @@ it('names an instance by its newest address', async () => {
   expect((await items())[0].instances.names).toEqual(['10.0.0.2:80'])
 })
 
+it('gives each active Vault node one name', async () => {
+  // The writes of Vault 2.0.1 for two nodes and `vault operator step-down`.
+  const { items, rows } = await record([
+    ['/vault/core/lock/83', '', 0x83],
+    ['/vault/core/lock/83', 'f156c759-4669-23e6-b9c5-90558556c151', 0x83],
+    ['/vault/core/lock/cd', '', 0xcd],
+    ['/vault/core/lock/83', null],
+    ['/vault/core/lock/cd', 'c2fb0708-2ba0-a71e-8edd-fe3d3bd9b09d', 0xcd],
+  ])
+  const [{ leadership }] = await items()
+  expect(leadership.holder).toBe('lease cd')
+  expect(leadership.changes.map(({ from, to }) => [from, to])).toEqual([
+    ['lease 83', 'lease cd'],
+    [null, 'lease 83'],
+  ])
+  expect(rows.slice(3).map(({ summary }) => summary)).toEqual(['lease 83 left the election', 'a node became active'])
+})
+
 it('counts the instances of a service over time', async () => {
   const { items } = await record([
     ['user.rpc/11', 'a:80', 11],
