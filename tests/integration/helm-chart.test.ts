@@ -91,6 +91,10 @@ describe('the database size limit', () => {
     expect([retention?.heartbeats, retention?.maxDatabaseSize]).toEqual(['7d', limit])
   })
 
+  it.each(['20GiB', '22 GB', '1tb'])('is rejected if it is %s on a volume of 20Gi', async (maxDatabaseSize) => {
+    await expect(configOf({ config: { retention: { maxDatabaseSize } } })).rejects.toThrow('does not fit on the volume')
+  })
+
   it('also applies to a cluster with its own policy', async () => {
     const { clusters } = await configOf({ cluster: { settings: { retention: { events: '1d' } } } })
     expect(clusters?.[0]?.retention).toEqual({ events: '1d', maxDatabaseSize: '15360MiB' })
@@ -109,6 +113,7 @@ it('restarts Pods only for settings that are not reloaded', async () => {
       clusters: [{ name: 'other', endpoints: ['10.0.0.1'] }],
       alerts: { rules: [{ name: 'Rule' }], channels: [{ name: 'channel' }] },
       health: [{ group: 'example.com' }],
+      profiles: [{ name: 'billing' }],
       retention: { events: '1d' },
     },
   }

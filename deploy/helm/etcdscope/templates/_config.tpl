@@ -11,8 +11,14 @@
 {{- range append $clusters $config }}
   {{- if not .retention }}
     {{- $_ := unset . "retention" }}
-  {{- else if not (or $.Values.postgresql.existingSecret .retention.maxDatabaseSize) }}
-    {{- $_ := set .retention "maxDatabaseSize" (include "etcdscope.maxDatabaseSize" $) }}
+  {{- else if not $.Values.postgresql.existingSecret }}
+    {{- $volume := $.Values.persistence }}
+    {{- $volumeMiB := include "etcdscope.mebibytes" $volume.size | float64 }}
+    {{- $limit := .retention.maxDatabaseSize | default (printf "%dMiB" (divf (mulf $volumeMiB $volume.maxDatabasePercent) 100 | floor | int64)) }}
+    {{- if ge (include "etcdscope.mebibytes" (toString $limit) | float64) $volumeMiB }}
+      {{- fail (printf "retention.maxDatabaseSize is %v, which does not fit on the volume. Lower it, or raise persistence.size from %s." $limit $volume.size) }}
+    {{- end }}
+    {{- $_ := set .retention "maxDatabaseSize" $limit }}
   {{- end }}
 {{- end }}
 
@@ -42,16 +48,16 @@
 {{- mergeOverwrite $cluster (deepCopy $values.settings) | toYaml }}
 {{- end }}
 
-{{- define "etcdscope.maxDatabaseSize" -}}
-{{- $size := .Values.persistence.size }}
-{{- $unit := regexFind "[A-Za-z]+$" $size }}
-{{- $unitBytes := get (dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776) $unit }}
-{{- divf (mulf (trimSuffix $unit $size) $unitBytes .Values.persistence.maxDatabasePercent) 100 1048576 | floor | int64 }}MiB
+{{/* A size such as 20Gi or "1.5 TB". Any other text counts as 0, and etcdscope itself reports it. */}}
+{{- define "etcdscope.mebibytes" -}}
+{{- $unit := regexFind "[a-z]+$" (lower .) | trimSuffix "b" }}
+{{- $unitBytes := get (dict "m" 1e6 "g" 1e9 "t" 1e12 "mi" 1048576 "gi" 1073741824 "ti" 1099511627776) $unit }}
+{{- divf (mulf (regexFind "^[0-9.]+" .) $unitBytes) 1048576 }}
 {{- end }}
 
 {{/* A checksum of the settings that are read only at startup. Running Pods reload the others. */}}
 {{- define "etcdscope.startupChecksum" -}}
 {{- $config := include "etcdscope.config" . | fromYaml }}
 {{- $alerts := omit ($config.alerts | default dict) "rules" "channels" }}
-{{- list (omit $config "clusters" "retention" "health" "alerts") $alerts | toJson | sha256sum }}
+{{- list (omit $config "clusters" "retention" "health" "profiles" "alerts") $alerts | toJson | sha256sum }}
 {{- end }}
