@@ -76,7 +76,7 @@ function oidcOf(config: ReadConfig | null, around: Surroundings): { settings: Oi
     clientAuthMethod:
       readChoice(around.env, 'ETCDSCOPE_OIDC_CLIENT_AUTH_METHOD', clientAuthMethods) ?? written?.clientAuthMethod,
     scopes: scopesOf(readText(around.env, 'ETCDSCOPE_OIDC_SCOPES') ?? written?.scopes?.join(' ') ?? defaultScopes),
-    groupsClaim: written?.groupsClaim ?? readText(around.env, 'ETCDSCOPE_OIDC_GROUPS_CLAIM') ?? 'groups',
+    groupsClaim: readText(around.env, 'ETCDSCOPE_OIDC_GROUPS_CLAIM') ?? written?.groupsClaim ?? 'groups',
   }
   return { settings, at }
 }

@@ -305,3 +305,9 @@ it.each([
 ])('the entry %s is rejected', (entry, message) => {
   expect(() => settingsOf({}, `{ groups: [${entry}] }`)).toThrow(message)
 })
+
+it('prefers the variable for the groups claim to the file, as for the other settings', () => {
+  const oidc = '{ issuer: "https://id.example", clientId: a, groupsClaim: teams }'
+  const access = `{ oidc: ${oidc}, groups: [{ group: ops, role: admin }] }`
+  expect(settingsOf({ ETCDSCOPE_OIDC_GROUPS_CLAIM: 'roles' }, access).oidc.groupsClaim).toBe('roles')
+})
