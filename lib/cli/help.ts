@@ -44,7 +44,7 @@ export function overallHelp(commands: readonly Command[]): string {
     ...listed(environment),
     '',
     'A .env file in the working directory can set all of these except OTEL_*.',
-    'If no cluster is configured, etcdscope starts a demo cluster.',
+    'Without a cluster or a configuration file, etcdscope starts a demo cluster.',
     '',
   ].join('\n')
 }

@@ -77,8 +77,8 @@ const kubernetes = z.strictObject({
 
 const keptFor = (what: string) => may(quantity, `How long to keep ${what}, from 1h to 100y.`, 'forever')
 export const retention = z.strictObject({
-  heartbeats: keptFor('leases, endpoints and no-op writes'),
-  events: keptFor('Events'),
+  heartbeats: keptFor('heartbeats, such as Lease renewals, Endpoints and no-op writes'),
+  events: keptFor('Kubernetes Events'),
   status: keptFor('status changes'),
   configuration: keptFor('configuration changes'),
   maxDatabaseSize: may(

@@ -90,7 +90,7 @@ export const configFile = z.strictObject({
   access: may(access, 'Authentication and authorization.'),
   externalUrl: may(
     list,
-    'URLs at which users reach the web UI, for example through a proxy. The first is used in links.',
+    'URLs at which users reach the web UI, for example through a proxy. The first is used in links. Its path must be the sub-path of the build.',
     '`host` and `port`',
   ),
   trustedProxies: may(

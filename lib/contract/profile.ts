@@ -23,7 +23,9 @@ export const keyRule = z.strictObject({
   type: z
     .enum(['configuration', 'event', 'status', 'heartbeat'])
     .optional()
-    .describe('The type of an update. The default is `configuration`, or `event` with a `role`.'),
+    .describe(
+      'The type of an update. The default is `configuration`, or `event` with a `role`. Retention treats `event` as configuration.',
+    ),
   role: z
     .enum(['leader', 'candidate', 'lock', 'instance'])
     .optional()

@@ -70,7 +70,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
     "unplanned leader changes in the last 15 minutes (all leader changes where only etcd's metrics are available)",
   'application-leader-changes': 'leader changes of an application, election or Kubernetes Lease',
   'unplanned-application-leader-changes': 'leader changes of an application that are not known to be planned',
-  'application-failovers': 'failovers of an application that nobody requested',
+  'application-failovers': 'unrequested failovers of an application',
   'application-no-primary-seconds': 'seconds for which a Patroni cluster has had no running primary',
   'application-unconverged-seconds': 'seconds for which an application has differed from its desired state',
   'voting-members': 'current voting members',

@@ -15,7 +15,9 @@ export const serve = command(
   {
     name: 'serve',
     summary: 'record clusters and serve the web UI (default command)',
-    about: 'Runs until you press Ctrl+C. If no cluster is configured, it starts a demo cluster.',
+    about:
+      'Runs until you press Ctrl+C. Without a cluster or a configuration file, it starts a demo cluster. ' +
+      'SIGHUP reloads the configuration file.',
     options: serveOptions,
     examples: [
       { line: 'etcdscope', does: 'record the cluster in ETCDCTL_ENDPOINTS and print the web UI URL' },

@@ -94,7 +94,7 @@ ${generatedNotice('settingsReference')}
 
 Set \`ETCDSCOPE_CONFIG\` to the path of a YAML file with these keys. \`[]\` marks the entries of a list. A required key is
 needed only if its parent is present. See [Environment variables](environment.md) for an example and for the format of
-durations, sizes and paths.
+durations, sizes and paths. Most keys can be [changed without a restart](../operations/changing-configuration.md).
 
 ## Top-level keys
 
