@@ -46,6 +46,7 @@ export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'new
     connection: MemberConnection,
     header: ResponseHeader,
     delivered: bigint,
+    signal: AbortSignal,
   ) => Promise<string | null>
   readonly limits?: Partial<WatchLimits>
 }
@@ -260,7 +261,7 @@ class WatchSession {
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       return `cluster id changed from ${this.#clusterId} to ${header.clusterId}`
     }
-    const otherPast = await this.#options.continues?.(connection, header, this.#cursor)
+    const otherPast = await this.#options.continues?.(connection, header, this.#cursor, this.#options.signal)
     if (otherPast) return otherPast
     if (header.revision >= this.#cursor) return null
     return `the cluster's head is revision ${header.revision}, below ${this.#cursor}, which was seen before`

@@ -148,10 +148,10 @@ async function* watch(
     headRevision,
     newestRevision,
     hasDiverged,
-    async continues(connection, header, through) {
-      while (!signal.aborted && (await writer.cursor(cluster)).revision < through) {
-        await clock.sleep(storedLookMs, signal)
-      }
+    async continues(connection, header, through, ended) {
+      // The watch of one prefix can be ahead of the others. If one of those ends, the cursor never gets there.
+      while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(storedLookMs, ended)
+      if (ended.aborted) return null
       try {
         return await otherPast(connection, header, { through, epoch: cursor.epoch }, options)
       } catch (error) {
