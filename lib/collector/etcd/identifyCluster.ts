@@ -5,6 +5,7 @@ import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, 
 import type { ClusterRef, RecordWriter } from '../../store'
 import { type Candidate, chooseCluster } from './chooseCluster'
 import type { Membership } from './membership'
+import { sampleInScope } from './sampleInScope'
 
 interface IdentifyContext {
   readonly settings: ClusterSettings
@@ -16,8 +17,6 @@ interface IdentifyContext {
 
 /** How long the other endpoints may take once the recorded cluster has responded. */
 const graceMs = 1_000
-/** Even with values of etcd's maximum size, this many fit into one response. */
-const sampledKeys = 32n
 
 /** Finds the cluster to record and the endpoints where it responds. Rejects with the cause if there are none. */
 export async function identifyCluster(
@@ -84,8 +83,9 @@ function unknownIfDenied(error: unknown): number {
 }
 
 /** Clients may fill a wiped member with the same keys, but not with the same values at the same revisions. */
-async function containsRecordedData(connection: MemberConnection, epoch: number, { writer, cluster }: IdentifyContext) {
-  const { kvs } = await connection.range({ ...connection.ranges[0], limit: sampledKeys })
+async function containsRecordedData(connection: MemberConnection, epoch: number, context: IdentifyContext) {
+  const { writer, cluster, settings } = context
+  const kvs = await sampleInScope(connection, settings)
   const recorded = await writer.newest(
     cluster,
     epoch,
