@@ -108,7 +108,9 @@ export async function recordSession(
       // Waiting comes after a commit, so a write after a quiet period is committed at once.
       const { gatherBytes } = batchLimits
       const { commitIntervalMs } = context
-      if (catchingUp || written === 0 || commitIntervalMs === undefined) {
+      // Events outside the scope store nothing, but moving the cursor is a commit too.
+      const isQuiet = !items.some(({ kind }) => kind === 'events')
+      if (catchingUp || isQuiet || commitIntervalMs === undefined) {
         await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)
       } else await inbox.gather(commitIntervalMs - (performance.now() - startedMs), gatherBytes.live)
     }

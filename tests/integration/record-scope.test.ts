@@ -2,17 +2,27 @@
 
 import { writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { sampleInScope } from '@/lib/collector/etcd/sampleInScope'
 import { scopeOf } from '@/lib/config/scopeSettings'
 import { gapsWithin } from '@/lib/contract/gaps'
+import { systemClock } from '@/lib/core/clock'
+import { withMember } from '@/lib/etcd'
 import { compare } from '@/lib/query/changes/compare'
 import { clusterItem } from '@/lib/query/service/clusters'
 import { value } from '@/lib/query/values/value'
-import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collectorHarness'
+import {
+  type CollectorHarness,
+  clusterSettings,
+  createCollectorHarness,
+  testClusterName,
+} from '../support/collectorHarness'
 import { startControlPlane } from '../support/controlPlane'
 import { describeEachEtcd } from '../support/describeEachEtcd'
 import { headRevision, witnessState } from '../support/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
+import { openTables } from '../support/recordTables'
+import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
 const scoped = (lists) => scopeOf(lists, (list) => list)
@@ -121,6 +131,61 @@ describeEachEtcd('a user limited to two prefixes on etcd %s', (version) => {
     const input = { cluster: testClusterName, prefix: '', epoch: 1, from: String(ended), limit: 100 }
     const { items } = await compare(scope, { ...input, to: new Date().toISOString() })
     expect(items.map(({ op, key }) => `${op} ${key}`)).toEqual(['update /a/2'])
+  })
+
+  it('resumes after a compaction if one watch was ahead when the connection broke', async ({ onTestFinished }) => {
+    const proxy = await startTcpProxy(Number(new URL(etcd.endpoints[0]).port))
+    const behindProxy = await createCollectorHarness({ endpoints: [proxy.endpoint] })
+    onTestFinished(async () => {
+      await behindProxy.dispose()
+      await proxy.stop()
+    })
+    await behindProxy.start({ auth, scope: scoped({ include: ['/a/', '/b/'] }) })
+    await behindProxy.recorded(await headRevision(etcd))
+    // The other watch learns of this revision only from its next progress response.
+    await etcd.etcdctl('put', '/a/ahead', '1')
+    proxy.refuse(true)
+    proxy.cut()
+    for (const key of ['/a/3', '/a/4']) await etcd.etcdctl('put', key, '1')
+    const head = await headRevision(etcd)
+    await etcd.etcdctl('compaction', String(head))
+    proxy.refuse(false)
+    await behindProxy.recorded(head)
+    expect(await keysOf(behindProxy, 1)).toContain('create /a/4')
+  })
+})
+
+describe('excluded keys', () => {
+  const scope = scoped({ exclude: ['/noise/'] })
+  let etcd: EtcdCluster
+  const put = (key: string) =>
+    fetch(`${etcd.endpoints[0]}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key: btoa(key), value: 'MQ==' }) })
+  beforeAll(async () => {
+    etcd = await startEtcd({})
+    return () => etcd.stop()
+  })
+
+  it('cause no more commits than the commit interval allows', async ({ onTestFinished }) => {
+    const harness = await createCollectorHarness(etcd)
+    onTestFinished(() => harness.dispose())
+    await harness.start({ scope, commitIntervalMs: 1_000 })
+    await put('/start')
+    await harness.recorded(2n)
+    const tables = openTables(harness.databaseUrl)
+    onTestFinished(() => tables.close())
+    const commits = () => Number(tables.cell('SELECT count(*) FROM chain_link'))
+    const [before, startedMs] = [commits(), performance.now()]
+    for (let n = 0; n < 50; n++) await Promise.all([put(`/noise/${n}`), systemClock.sleep(20)])
+    await harness.recorded(52n)
+    expect(commits() - before).toBeLessThan(5 + (performance.now() - startedMs) / 500)
+  })
+
+  it('are not in the sample that identifies a restored cluster', async () => {
+    const settings = clusterSettings(etcd.endpoints, { scope })
+    const sample = await withMember(etcd.endpoints[0], settings, systemClock, (member) =>
+      sampleInScope(member, settings),
+    )
+    expect(sample.map(({ key, value }) => `${Buffer.from(key)}=${Buffer.from(value)}`)).toEqual(['/start=1'])
   })
 })
 
