@@ -19,13 +19,16 @@ export class ObjectStream {
   /** Of the newest revision that was told; more of it may come. */
   #newest: bigint
   readonly #toldOfNewest = new Set<string>()
+  readonly #isRecorded: (key: Uint8Array) => boolean
 
   constructor(
     resource: ApiResource,
     keyPrefix: string,
     after: bigint,
     known: Iterable<readonly [string, KnownObject]> = [],
+    isRecorded: (key: Uint8Array) => boolean = () => true,
   ) {
+    this.#isRecorded = isRecorded
     this.#resource = resource
     this.keyPrefix = keyPrefix
     this.#frontier = after
@@ -80,10 +83,12 @@ export class ObjectStream {
   takeListed(object: ListedObject, alive: Set<string>): ObjectEvent | null {
     const name = keyTail(object)
     alive.add(name)
-    if ((this.#known.get(name)?.modRevision ?? -1n) >= object.revision) return null
+    const key = Buffer.from(this.keyPrefix + name)
+    // An object outside the scope is never stored, so it must not count as a missed change.
+    if ((this.#known.get(name)?.modRevision ?? -1n) >= object.revision || !this.#isRecorded(key)) return null
     const known = { modRevision: object.revision, createRevision: 0n, version: 0n }
     this.#known.set(name, known)
-    return { type: 'put', key: Buffer.from(this.keyPrefix + name), value: object.value, ...known, leaseId: 0n }
+    return { type: 'put', key, value: object.value, ...known, leaseId: 0n }
   }
 
   /** Objects that the list at `revision` no longer has. */
@@ -91,7 +96,8 @@ export class ObjectStream {
     for (const name of [...this.#known.keys()]) {
       if (alive.has(name)) continue
       this.#known.delete(name)
-      yield deletion(this.keyPrefix + name, revision)
+      const event = deletion(this.keyPrefix + name, revision)
+      if (this.#isRecorded(event.key)) yield event
     }
   }
 

@@ -14,7 +14,7 @@ import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { earlierScope, mayRecordUnder } from '../../core/recordingScope'
-import { storagePrefix } from '../../kubernetes'
+import { scopeFilter, storagePrefix } from '../../kubernetes'
 import type { ClusterRef, Cursor, Ownership, RecordWriter } from '../../store'
 import type { SessionItem } from '../recorder'
 import type { RecordSource, WholeState } from '../recordSource'
@@ -116,7 +116,8 @@ async function streamOf(
   const start = ownPrefix(keyPrefix, resource)
   const live = await writer.liveKeys(cluster, epoch, Buffer.from(start), prefixEnd(start))
   const known = live.map((own) => [Buffer.from(own.key).toString('utf8').slice(keyPrefix.length), own] as const)
-  return new ObjectStream(resource, keyPrefix, saved.get(resourceName(resource)) ?? 0n, known)
+  const isRecorded = scopeFilter(settings.scope ?? null, settings.kubernetesPrefixes)
+  return new ObjectStream(resource, keyPrefix, saved.get(resourceName(resource)) ?? 0n, known, isRecorded)
 }
 
 async function* watch(

@@ -61,3 +61,13 @@ describe('one resource’s watch', () => {
     expect(own.take(line('MODIFIED', 121))).toMatchObject({ version: 4n })
   })
 })
+
+it('finds no difference in objects outside the scope when it lists again', () => {
+  const own = new ObjectStream(pods, '/registry/pods/', 100n, [], (key) => !String(key).endsWith('/excluded'))
+  own.take(line('ADDED', 101, 'excluded'))
+  expect([...own.endOthers(new Set(), 200n)]).toEqual([])
+  const listed = (name) =>
+    own.takeListed({ namespace: 'shop', name, revision: 5n, value: Buffer.from('{}') }, new Set())
+  expect(listed('excluded')).toBeNull()
+  expect(listed('web')).toMatchObject({ type: 'put' })
+})
