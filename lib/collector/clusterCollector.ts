@@ -89,9 +89,10 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(settings.profiles && { profiles: settings.profiles }),
-    // These keep hiding stored values after the cluster has left the configuration.
+    // These still matter after the cluster has left the configuration.
     redact: settings.redact,
     kubernetesPrefixes: settings.kubernetesPrefixes,
+    hasFileRetention: settings.retention !== undefined,
   }))
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
   const members =

@@ -1,16 +1,16 @@
-import { type ClusterSettings, sourceOf } from '../config/settings'
+import type { ClusterSettings } from '../config/settings'
 import { type RetentionClass, type RetentionPolicy, retentionPolicy } from '../contract'
 import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
 import type { Log } from '../core/log'
 import { Troubles } from '../core/troubles'
 import type { ClusterRef, Ownership, RecordWriter } from '../store'
-import { classes, cutoffsOf } from '../store/retention'
+import { classes, cutoffsOf, isReplacedByFile } from '../store/retention'
 
 /**
  * Runs retention beside the recording, in the process that alone writes the record: at the start, each hour, and soon
  * after a policy was set on the screen. Every step is short and followed by a longer pause, so that what comes in goes
- * first. The file's policy of a cluster goes before the screen's; an archived cluster has only the screen's.
+ * first. A policy in the configuration file replaces the one from Settings.
  */
 
 const runIntervalMs = 3_600_000
@@ -64,18 +64,14 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
 
 /** Clusters with a policy that removes something. */
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]> {
-  const onScreen = await writer.screenPolicies()
+  const configured = new Map(clusters.map((settings) => [settings.name, settings]))
   const due: Due[] = []
-  const fromFile = new Set<string>()
-  for (const settings of clusters) {
-    const { name, demo, retention } = settings
-    if (retention === undefined) continue
-    fromFile.add(name)
-    due.push({ cluster: await writer.ensureCluster(name, sourceOf(settings), demo), policy: retention })
-  }
-  for (const { cluster, policy } of onScreen) {
-    const checked = retentionPolicy.safeParse(policy)
-    if (checked.success && !fromFile.has(cluster.name)) due.push({ cluster, policy: checked.data })
+  for (const { cluster, policy: onScreen, setMs } of await writer.screenPolicies()) {
+    const settings = configured.get(cluster.name)
+    const policy = settings?.retention ?? retentionPolicy.safeParse(onScreen).data
+    if (policy === undefined) continue
+    if (settings === undefined && isReplacedByFile(setMs, await writer.snapshotDocument(cluster))) continue
+    due.push({ cluster, policy })
   }
   return due.filter(({ policy }) => Object.values(policy).some((limit) => limit !== null))
 }

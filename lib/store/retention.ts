@@ -49,8 +49,8 @@ export interface RetentionWriter {
   /** Deletes values that no change needs any more; returns their bytes. For all clusters. */
   sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
-  /** Clusters that have a policy of their own, set on the screen. */
-  screenPolicies(): Promise<{ cluster: ClusterRef; policy: unknown }[]>
+  /** Every cluster, with the policy that was set in Settings. Both other fields are null without one. */
+  screenPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
   /** atMs of the oldest change of each class behind its horizon; null when there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
   /** What is in force and what was done last: a JSON document that `lib/query` checks. */
@@ -116,4 +116,13 @@ export function cutoffsOf(policy: RetentionPolicy, nowMs: number): Cutoffs {
     status: before(policy.statusMs),
     configuration: before(policy.configurationMs),
   }
+}
+
+/**
+ * Whether a policy in the configuration file has replaced the one from Settings. The replaced policy must not come back
+ * when the cluster is renamed, retired or recorded by another instance. `snapshot` is the collector's last document.
+ */
+export function isReplacedByFile(setMs: number | null, snapshot: unknown): boolean {
+  const { hasFileRetention, since } = Object(snapshot) as { hasFileRetention?: unknown; since?: unknown }
+  return hasFileRetention === true && setMs !== null && setMs <= Date.parse(String(since))
 }

@@ -8,7 +8,7 @@ import {
   retentionRun,
 } from '../../contract'
 import { ScopeError } from '../../core/errors'
-import { type ClassCost, type Cutoffs, cutoffsOf } from '../../store/retention'
+import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/retention'
 import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -31,7 +31,7 @@ export async function setRetention(
   if (scope.filePolicies?.[cluster.name] !== undefined) {
     throw new ScopeError(
       'PERMISSION_DENIED',
-      `Retention for ${cluster.name} is set in the configuration file. Change it there and restart etcdscope.`,
+      `Retention for ${cluster.name} is set in the configuration file. Change it there.`,
     )
   }
   await scope.operator.setRetentionPolicy(cluster, input.body, scope.nowMs)
@@ -110,7 +110,8 @@ async function answerFor(scope: Scope, cluster: ClusterRow): Promise<AnswerOf<'r
     scope.reader.retentionState(cluster),
   ])
   const fromFile = scope.filePolicies?.[cluster.name]
-  const fromScreen = onScreen === null ? undefined : retentionPolicy.safeParse(onScreen.policy).data
+  const isLapsed = onScreen === null || isReplacedByFile(onScreen.setMs, cluster.snapshot?.document)
+  const fromScreen = isLapsed ? undefined : retentionPolicy.safeParse(onScreen.policy).data
   return {
     policy: fromFile ?? fromScreen ?? keepAll,
     source: fromFile !== undefined ? 'file' : fromScreen !== undefined ? 'screen' : 'default',

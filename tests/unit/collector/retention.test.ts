@@ -111,6 +111,23 @@ describe('retention in the collector', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
+  it('does not go back to a policy that the file replaced when the cluster leaves the configuration', async () => {
+    const record = await hundredHours()
+    const recordedAt = (atMs: number) => {
+      const document = { hasFileRetention: true, since: new Date(atMs).toISOString() }
+      return record.writer.writeSnapshot(record.cluster, { state: 'stopped', document, atMs })
+    }
+    await setOnScreen(record, policy({ heartbeatsMs: 24 * hourMs }))
+    await recordedAt(2)
+    await lookOnce(record, { clusters: [settings({ name: 'former-name', retention: policy({ eventsMs: hourMs }) })] })
+    expect((await counts(record)).heartbeats).toBe(200)
+    expect((await record.reader.clusters()).map(({ name }) => name)).toEqual(['prod'])
+    // Now the policy in Settings is the newer one.
+    await recordedAt(0)
+    await lookOnce(record, { clusters: [] })
+    expect((await counts(record)).heartbeats).toBeLessThan(200)
+  })
+
   it("goes by the file's policy where there is one, whatever the screen says", async () => {
     const record = await hundredHours()
     await setOnScreen(record, policy({ configurationMs: hourMs }))

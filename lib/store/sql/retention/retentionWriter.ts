@@ -13,8 +13,8 @@ export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<Ret
     sweepValues: (options) => sweepValues(parts, options),
     screenPolicies: async () =>
       statements
-        .select({ cluster: { id: int, name: text }, policy: json })
-        .from('retention_policy JOIN cluster ON cluster.id = cluster_id ORDER BY name')
+        .select({ cluster: { id: int, name: text }, policy: json("COALESCE(policy, 'null')"), setMs: int.orNull })
+        .from('cluster LEFT JOIN retention_policy ON cluster.id = cluster_id WHERE NOT deleted ORDER BY name')
         .all(),
     async oldestOfClasses(cluster) {
       const cost = await costOfClasses(statements, cluster, null)
