@@ -8,10 +8,12 @@ export function keepAddressesBy<T extends Pick<AuditStore, 'append'>>(
   store: T,
 ): T {
   const rules = new Map(clusters.map(({ name, audit }) => [name, audit?.addresses ?? 'whole']))
+  // A renamed or removed cluster can still receive events.
+  const strictest = (['none', 'network'] as const).find((rule) => [...rules.values()].includes(rule)) ?? 'whole'
   return {
     ...store,
     append(cluster: ClusterRef, requests: readonly AuditRequest[]) {
-      const rule = rules.get(cluster.name) ?? 'whole'
+      const rule = rules.get(cluster.name) ?? strictest
       if (rule === 'whole') return store.append(cluster, requests)
       return store.append(
         cluster,

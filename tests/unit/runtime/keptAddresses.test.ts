@@ -35,7 +35,8 @@ describe('addresses of an audit log', () => {
     }
     const audit = { logFile: null, keepMs: 1, addresses }
     const kept = keepAddressesBy([clusterSettings([], { name: 'prod', audit })], store)
-    await kept.append({ id: 1, name: 'prod' }, [{ ...request, from: ['127.0.0.1', 'unreadable'] }])
-    expect(stored).toEqual([{ ...request, from: expected }])
+    for (const name of ['prod', 'renamed'])
+      await kept.append({ id: 1, name }, [{ ...request, from: ['127.0.0.1', 'unreadable'] }])
+    expect(stored).toEqual(Array(2).fill({ ...request, from: expected }))
   })
 })
