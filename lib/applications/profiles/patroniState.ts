@@ -112,8 +112,11 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
   const stopped = members.filter((member) => !isRunning(member))
   const pending = members.filter(({ json }) => fieldOf(json, 'pending_restart') === true).map(nameOf)
   const stateOf = (member: Version) => `${nameOf(member)} is ${fieldOf(member.json, 'state')}`
+  // A demoted member can keep the leader key.
+  const isDemoted = primary !== undefined && isRunning(primary) && !hasPrimaryRole(primary)
+  const primaryText = primary === undefined ? 'none' : stateOf(primary) + (isDemoted ? ', but not as the primary' : '')
   const checks = [
-    check('Primary', 'one, running', primary ? stateOf(primary) : 'none', primary !== undefined && isRunning(primary)),
+    check('Primary', 'one, running', primaryText, primary !== undefined && isPrimary(primary)),
     check(
       'Members',
       'all running',

@@ -67,7 +67,7 @@ function roles(record: AlertRecord, verbs: string[], manager = 'kubectl') {
   )
 }
 
-const running = { conn_url: 'postgres://db', state: 'running' }
+const running = { conn_url: 'postgres://db', state: 'running', role: 'master' }
 const takeover = (at: number, to: string) => [
   [at, 'leader', null],
   [at, 'leader', to, 1],

@@ -130,6 +130,13 @@ it('lists a primary that was demoted and promoted again while it kept the leader
   ])
 })
 
+it('has no primary while the holder of the leader key runs as a replica', async () => {
+  const member = ['/db/x/members/a', { conn_url: 'postgres://h/db', state: 'running', role: 'replica' }, 1]
+  const { scope } = await own(eventsOf([member, ['/db/x/leader', 'a', 1]]))
+  const [item] = (await applications(scope, { cluster: 'plain', from: '-1h', to: 'now' })).items
+  expect(item.checks[0]).toMatchObject({ actual: 'a is running, but not as the primary', state: 'unmet' })
+})
+
 it('shows the holder and the waiters of an election and a lock', async () => {
   expect((await found('election/scheduler', '11:46:00', '11:50:05')).leadership).toMatchObject({
     holder: 'worker-a',
