@@ -29,7 +29,7 @@ export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
           <p>
             Checked {formatCount(data.checked)} current values.{' '}
             {data.truncated && 'The scan stopped at its limit, so there can be more. '}
-            {hasItems && 'Add a rule under redact in the configuration file, restart, and run etcdscope purge.'}
+            {hasItems && 'Add a rule under redact in the configuration file, and run etcdscope purge.'}
           </p>
         )
       }

@@ -89,13 +89,9 @@ export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Pr
 
 function refuseSettings({ source }: EffectiveRule): void {
   if (source !== 'settings') return
-  throw new ScopeError(
-    'PERMISSION_DENIED',
-    'This rule is defined in the configuration file. Edit the file and restart etcdscope.',
-    {
-      subject: 'id',
-    },
-  )
+  throw new ScopeError('PERMISSION_DENIED', 'This rule is defined in the configuration file. Change it there.', {
+    subject: 'id',
+  })
 }
 
 function refuseUnfit(rule: AlertRuleInput, rules: readonly EffectiveRule[], itself: EffectiveRule | null): void {

@@ -72,13 +72,9 @@ async function writable(scope: WriteScope, id: string): Promise<OpenChannel> {
   const found = await channelOf(scope, id)
   const row = await scope.reader.channel(found.id)
   if (row === null || row.id !== id) {
-    throw new ScopeError(
-      'PERMISSION_DENIED',
-      'This channel is defined in the configuration file. Edit the file and restart etcdscope.',
-      {
-        subject: 'id',
-      },
-    )
+    throw new ScopeError('PERMISSION_DENIED', 'This channel is defined in the configuration file. Change it there.', {
+      subject: 'id',
+    })
   }
   return found
 }

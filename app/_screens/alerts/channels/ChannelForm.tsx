@@ -98,9 +98,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           </span>
         </p>
       )}
-      {readOnly && (
-        <p className="mid">{refusal ?? 'Defined in the configuration file. Edit the file and restart etcdscope.'}</p>
-      )}
+      {readOnly && <p className="mid">{refusal ?? 'Defined in the configuration file. Change it there.'}</p>}
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
