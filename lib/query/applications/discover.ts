@@ -86,9 +86,14 @@ export async function discover(
   return { found, truncated: present.some(isFull) || deleted.some(({ length }) => length === changesLimit) }
 }
 
-function add(found: Map<string, Found>, key: string, root: string, profile: Profile, rule: KeyRule): void {
+export function groupOf(key: string, profile: Profile, rule: KeyRule): Group {
   const isOneKey = rule.role === 'leader'
-  const group = { profile, rule, isOneKey, path: isOneKey ? key : key.replace(/[^/]*$/, '') }
+  return { profile, rule, isOneKey, path: isOneKey ? key : key.replace(/[^/]*$/, '') }
+}
+
+function add(found: Map<string, Found>, key: string, root: string, profile: Profile, rule: KeyRule): void {
+  const group = groupOf(key, profile, rule)
+  const { isOneKey } = group
   const isClaim = rule.role !== undefined && rule.role !== 'instance'
   // An application can elect several leaders. Each of them is listed separately.
   const qualifiers = isClaim ? (patternOf(rule)(key, null)?.parts ?? []).slice(0, isOneKey ? undefined : -1) : []

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
 import { etcdUsers, leases } from '@/lib/query/members/etcdNow'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
+import { eventsOf, recordPlain } from '../../support/plainHistory'
 
 const encoder = new TextEncoder()
 const ofLease = (namespace: string, name: string, revision: number, spec: object, summary: string | null = null) =>
@@ -55,24 +56,23 @@ describe('who holds the Leases of Kubernetes', () => {
 })
 
 describe('the holder of a lock in etcd', () => {
-  const leaseId = String(0x694d8ee0fe1cn)
-  const holderOf = async (key: string, value: string, keys = 1) => {
-    const lease = { leaseId, ttlSeconds: 9, grantedTtlSeconds: 10, keys, firstKeys: [{ key }], holder: null }
-    const answer = { at: '2026-03-01T12:00:00.000Z', problem: null, total: 1, items: [lease] }
-    const scope = {
-      ...scopeOf([changeRow(key, 5, { value: encoder.encode(value) })]),
-      etcd: { leases: async () => answer },
-    }
-    return (await leases(scope as never, { cluster: 'prod' } as never)).items[0]?.holder
-  }
-
-  it.each([
-    ['a field of that name', '/locks/a', '{"holder":"worker-3"}', 1, 'worker-3'],
-    ['the value of a key named after the lease', '/election/694d8ee0fe1c', 'worker-4', 1, 'worker-4'],
-    ['no other value', '/app/config', 'worker-5', 1, null],
-    ['no key of several', '/locks/a', '{"holder":"worker-3"}', 2, null],
-  ])('is %s', async (_, key, value, keys, holder) => {
-    expect(await holderOf(key, value, keys)).toBe(holder)
+  it('is the leader or the oldest candidate, and never one that waits', async ({ onTestFinished }) => {
+    const cases = [
+      ['worker-3', ['/locks/a', { holder: 'worker-3' }]],
+      ['worker-4', ['/election/2', 'worker-4']],
+      [null, ['/election/3', 'worker-5']],
+      ['lease 4', ['/nightly/4', '']],
+      [null, ['/nightly/5', '']],
+      ['birch', ['/service/pg/leader', 'birch'], ['/service/pg/members/birch', { conn_url: 'x', role: 'master' }]],
+      [null, ['/app/config', 'worker-6']],
+      [null, ['/locks/b', { holder: 'worker-7' }], ['/locks/c', { holder: 'worker-8' }]],
+    ]
+    const writes = cases.flatMap(([, ...keys], at) => keys.map((write) => [...write, at + 1]))
+    const { scope, dispose } = await recordPlain(eventsOf(writes))
+    onTestFinished(dispose)
+    const items = cases.map(([, ...keys]) => ({ keys: keys.length, firstKeys: keys.map(([key]) => ({ key })) }))
+    const answer = await leases({ ...scope, etcd: { leases: async () => ({ items }) } }, { cluster: 'plain' })
+    expect(answer.items.map(({ holder }) => holder)).toEqual(cases.map(([holder]) => holder))
   })
 
   it('is not asked for by a process without connections', async () => {

@@ -1,0 +1,52 @@
+import type { Claim } from '../../applications/holders'
+import { parseJson } from '../../applications/plainSummary'
+import { fieldOf } from '../../applications/profile'
+import type { Lease } from '../../contract'
+import type { ClusterRow, RecordReader, ValueRow } from '../../store/store'
+import { bytesOfText } from '../common/keyBytes'
+import { versionAt } from './applicationKeys'
+import { type Group, groupOf } from './discover'
+import { readGroup } from './readGroup'
+import { recognizeVersions } from './withoutNoise'
+
+/** Applications without a profile often name the holder of a lock in one of these fields. */
+const holderFields = ['holder', 'holderIdentity', 'owner', 'leader']
+const maxLength = 200
+
+/** Returns a function that names who leads or holds a lock with a lease. A candidate that waits is not a holder. */
+export function leaseHolderFinder(reader: RecordReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
+  const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
+  const place = { reader, cluster, epoch }
+  const holders = new Map<string, Claim | undefined>()
+
+  async function holderIn(group: Group): Promise<Claim | undefined> {
+    if (!holders.has(group.path)) {
+      const { start, truncated } = await readGroup(place, group, { revision, atMs: 0, isEstimated: false }, revision)
+      const [oldest] = start.claims.toSorted((a, b) => Number(a.createRevision - b.createRevision))
+      holders.set(group.path, truncated ? undefined : oldest)
+    }
+    return holders.get(group.path)
+  }
+
+  return async ({ keys, firstKeys }) => {
+    for (const { key } of firstKeys) {
+      const version = key === undefined ? null : await versionAt(place, bytesOfText(key), revision)
+      if (key === undefined || version === null) continue
+      const found = recognizeVersions(cluster, [version])
+      const field = keys === 1 ? holderField(version) : null
+      if (found?.rule.role === undefined || found.rule.role === 'instance') {
+        if (field !== null) return field
+        continue
+      }
+      const holder = await holderIn(groupOf(key, found.profile, found.rule))
+      if (holder?.key === key) return field ?? holder.name
+    }
+    return null
+  }
+}
+
+function holderField({ value }: ValueRow): string | null {
+  const json = value === null ? undefined : parseJson(value)
+  const name = holderFields.map((field) => fieldOf(json, field)).find((text) => typeof text === 'string')
+  return name?.trim().slice(0, maxLength) || null
+}
