@@ -1,5 +1,14 @@
 import type { ClusterSettings } from '../../config/settings'
-import type { AcknowledgeableAlert, AlertStepRow, ChangeRow, ClusterRef, RecordReader, ValueRow } from '../../store'
+import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
+import type {
+  AcknowledgeableAlert,
+  AlertStepRow,
+  ChangeRow,
+  ClusterRef,
+  DifferenceRow,
+  RecordReader,
+  ValueRow,
+} from '../../store'
 import { createMasker, type Masker } from './masker'
 import { outdatedQuotes } from './outdatedQuotes'
 import { redactionForReading } from './recordedRedaction'
@@ -69,7 +78,7 @@ export function maskedReader(
       const side = (row: ChangeRow | null) => row && maskChange(cluster, row, true)
       const sides = []
       for (const row of rows) sides.push({ ...row, before: await side(row.before), after: await side(row.after) })
-      return { rows: sides, nextKey }
+      return { rows: sides.filter((row) => !isSameOnceMasked(row)), nextKey }
     },
     async lastVersions(cluster, ...rest) {
       const { maskValue } = await maskerOf(cluster)
@@ -97,6 +106,12 @@ export function maskedReader(
 
   // The reader replaces its own methods after a failover, so they must be looked up on each call.
   return Object.assign(Object.create(reader), masked)
+}
+
+/** The store cannot tell that a value from before a rule equals a redacted one. Their fingerprints can. */
+function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
+  const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))
+  return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'
 }
 
 function withTexts(alert: AcknowledgeableAlert, mask: (text: string) => string): AcknowledgeableAlert {

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { createDescriber } from '@/lib/applications'
 import { redactOf } from '@/lib/config/redactSettings'
 import { systemClock } from '@/lib/core/clock'
+import { prefixRange } from '@/lib/query/common/keyBytes'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
 import { openPurger } from '@/lib/store'
@@ -125,6 +127,23 @@ it('hides credentials on read, and a purge stores exactly what was shown', async
   // The collector still has the removed values and summaries in its caches.
   await record.append([record.put('/app/db', JSON.stringify({ text }), `pin unset → ${canary}`)])
   expect((await reader.verify(cluster)).firstBad).toBeNull()
+})
+
+it('finds no difference between a value from before a rule and the same value stored redacted', async () => {
+  const { reader, cluster, append } = await testRecord()
+  const describer = createDescriber({ prefixes: [], redact, fingerprintKey })
+  const version = (revision: bigint, key: string, text: string, isRedacted: boolean) => {
+    const put = { key: Buffer.from(`/app/tokens/${key}`), value: Buffer.from(text) }
+    const first = { op: 'put', created: true, leaseId: 0n, previous: null, previousFingerprint: null }
+    const { value, fingerprint } = describer.describe({ ...first, ...put })
+    return change({ revision, ...put, ...(isRedacted && { value, fingerprint, op: 'update' }) })
+  }
+  await append([version(1n, 'same', 'a', false), version(2n, 'other', 'a', false)])
+  await append([version(3n, 'same', 'a', true), version(4n, 'other', 'b', true)])
+  const between = { from: { epoch: 1, revision: 2n }, to: { epoch: 1, revision: 4n } }
+  const masked = maskedReader(reader, clusters, fingerprintKey)
+  const { rows } = await masked.differences(cluster, between, prefixRange('/'), { limit: 10, fromKey: null })
+  expect(rows.map(({ after }) => String(Buffer.from(after.key)))).toEqual(['/app/tokens/other'])
 })
 
 it('resumes an interrupted purge, and works before and after retention', async () => {
