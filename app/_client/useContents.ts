@@ -11,3 +11,9 @@ export const useHasApplications = (name: string | null): boolean =>
   useOfClusters((clusters) =>
     clusters.some((cluster) => (name === null || cluster.name === name) && cluster.contents.applications),
   ) ?? false
+
+/** A new etcd is at revision 1 until its first write. */
+export const useHasNoKeys = (name: string): boolean =>
+  useOfClusters((clusters) =>
+    clusters.some((cluster) => cluster.name === name && cluster.epoch === 1 && cluster.storedRevision === '1'),
+  ) ?? false

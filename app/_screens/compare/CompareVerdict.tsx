@@ -1,6 +1,7 @@
 'use client'
 
 import { ApiProblem } from '@/app/_client/apiProblem'
+import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Verdict } from '@/app/_ui/Verdict'
 import { clusterWords, countsSentence } from './prepareCompare'
@@ -16,7 +17,8 @@ interface CompareVerdictProps {
 
 export function CompareVerdict({ cluster, other, comparison: { query, shown, more } }: CompareVerdictProps) {
   const first = query.data?.pages[0]
-  if (query.isError) {
+  const isEmpty = useHasNoKeys(cluster)
+  if (query.isError && !isEmpty) {
     const uncovered = query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED'
     return uncovered ? (
       <Verdict tone="unknown" sentence="One of the two times is not recorded" />

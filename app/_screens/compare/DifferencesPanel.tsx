@@ -4,6 +4,7 @@ import { ApiProblem } from '@/app/_client/apiProblem'
 import { formatCount, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useCluster } from '@/app/_client/queries'
+import { useHasNoKeys } from '@/app/_client/useContents'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -103,10 +104,11 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
 
 /** Why there is no answer, and for a moment that is not recorded the way to the nearest that is. */
 function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelProps) {
-  const { epoch = null, storedRevision } = useCluster(cluster).data ?? {}
+  const { epoch = null } = useCluster(cluster).data ?? {}
+  const isEmpty = useHasNoKeys(cluster)
   const { error } = query
   if (!query.isError) return null
-  if (epoch === 1 && storedRevision === '1') return <EmptyState title="Connected, no keys yet" />
+  if (isEmpty) return <EmptyState title="Connected, no keys yet" />
   if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') {
     return (
       <FailedState title="The two times could not be compared" error={error} onRetry={() => void query.refetch()} />

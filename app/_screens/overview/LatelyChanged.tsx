@@ -90,7 +90,7 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
       foot={
         <span>
           {noise === null ? 'Heartbeat' : `${formatCount(noise)} heartbeat`} and status writes hidden in this range
-          {data > 0 && `. ${formatCount(data)} recent writes of data keys and counters are listed only in History`}
+          {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}
         </span>
       }
     >

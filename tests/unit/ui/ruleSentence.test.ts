@@ -3,8 +3,9 @@ import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
 import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/rules/draft'
 import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
 import { lookbackSpan, usualLookback } from '@/app/_screens/alerts/rules/prepareBacktest'
-import { kindConditions, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
+import { kindConditions, needsKubernetes, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
 import { wrongAt } from '@/app/_ui/FormParts'
+import { builtInRules } from '@/lib/alerts/builtin'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { windowedStates } from '@/lib/alerts/rules/words'
 import { alertRuleInput, alertState, type Channel } from '@/lib/contract'
@@ -94,4 +95,10 @@ describe('the rule editor', () => {
   ])('has what is wrong beside its field: %j', (problem, field, words) => {
     expect(wrongAt(problem, field)).toBe(words)
   })
+})
+
+it('knows which built-in rules need Kubernetes', () => {
+  const names = builtInRules.filter(({ measure }) => needsKubernetes(measure)).map(({ name }) => name)
+  expect(names).toEqual(expect.arrayContaining(['ConfigurationChanged', 'SecretNotRotated']))
+  expect(names.filter((name) => /Leader|Member|^Application/.test(name))).toEqual([])
 })

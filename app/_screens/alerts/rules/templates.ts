@@ -1,4 +1,4 @@
-import type { AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
+import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
 
 /** Starting points for a rule. A threshold only makes sense for its own measure, so the two always change together. */
 export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
@@ -153,10 +153,13 @@ export const churnOf = (measure: AlertMeasure) =>
 const kubernetesStates = /^(workload|rollout|deletion|writers?|node|secrets?|outside|rbac|requests|sessions)-/
 
 /** Whether a measure can have a value only in a Kubernetes cluster. */
-export const needsKubernetes = (measure: AlertMeasure): boolean =>
-  measure.kind === 'state'
-    ? kubernetesStates.test(measure.state)
-    : measure.kind === 'changes' && measure.where.resources?.join() === 'configmaps'
+export function needsKubernetes(node: AlertMeasure | AlertExpression): boolean {
+  if ('expression' in node) return needsKubernetes(node.expression)
+  if ('state' in node) return kubernetesStates.test(node.state)
+  if ('of' in node) return needsKubernetes(node.of)
+  if ('left' in node) return needsKubernetes(node.left)
+  return 'where' in node && 'resources' in node.where && (node.where.resources?.includes('configmaps') ?? false)
+}
 
 function subjectOf(measure: AlertMeasure): string | undefined {
   if (measure.kind === 'state') return churnOf(measure) ? 'leader-changes' : measure.state

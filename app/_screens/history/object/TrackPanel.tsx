@@ -12,6 +12,7 @@ import { IconButton } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { Change } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
+import { typeWord } from '../objectWords'
 import { trackSpan } from './prepareTrack'
 import { shapeOf } from './prepareVersions'
 import type { EndsChoice } from './useEnds'
@@ -43,6 +44,7 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
     [data, span.fromMs, span.toMs],
   )
   const text = keyText(named)
+  const [newest] = versions
   const counts = countShapes(versions, span)
   return (
     <section className="panel" aria-label="Version timeline">
@@ -60,7 +62,8 @@ export function TrackPanel({ cluster, named, versions, more, choice }: TrackPane
             {counts.map(([shape, count]) => (
               <span key={shape}>
                 <ShapeGlyph shape={shape} />
-                {shape} <b>{formatCount(count)}</b>
+                {shape === 'delete' || newest === undefined ? shape : typeWord({ ...newest, significance: shape })}{' '}
+                <b>{formatCount(count)}</b>
               </span>
             ))}
           </span>

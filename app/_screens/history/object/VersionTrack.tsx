@@ -8,6 +8,7 @@ import { XAxisRow } from '@/app/_charts/XAxisRow'
 import { formatMoment } from '@/app/_client/format'
 import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
+import { typeWord } from '../objectWords'
 import { type LabelSide, labelSides, nearestVersion, prepareTrack } from './prepareTrack'
 import { type End, type Shape, type Step, stepVersion } from './prepareVersions'
 import type { EndsChoice } from './useEnds'
@@ -162,7 +163,7 @@ function Handle({ end, version, place, label, versions, choice }: HandleProps) {
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
       aria-valuenow={versions.length - 1 - at}
-      aria-valuetext={`revision ${version.revision}, ${formatMoment(Date.parse(version.at), Date.now())}, ${version.significance}`}
+      aria-valuetext={`revision ${version.revision}, ${formatMoment(Date.parse(version.at), Date.now())}, ${typeWord(version)}`}
       style={{ left: percent(clamp(place)) }}
       onKeyDown={key}
     >

@@ -9,8 +9,10 @@ import { useCluster } from '@/app/_client/queries'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Revision } from '@/app/_ui/Figures'
 import type { Change, RemovedChanges } from '@/lib/contract'
+import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { writerOf } from '@/lib/words/author'
 import { ChangeSummary, ChangeTime, managerUnknown, OpMark } from '../ChangeParts'
+import { typeWord } from '../objectWords'
 import type { Log } from '../useLog'
 import { matters, prepareVersionRows, shapeOf, type VersionRow } from './prepareVersions'
 import type { EndsChoice } from './useEnds'
@@ -55,7 +57,7 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
     <section className="panel" aria-label="Versions">
       <div className="panel-head">
         <h2>Versions</h2>
-        <small>{all ? 'all' : 'spec and metadata'}</small>
+        <small>{all ? 'all' : versions.some(isKubernetesObject) ? 'spec and metadata' : 'config and events'}</small>
         <div className="panel-actions">
           {unimportant > 0 && unimportant < versions.length && (
             <button type="button" className="link text-xs" onClick={() => setAll(all ? null : 'all', 'replace')}>
@@ -152,7 +154,10 @@ function Row({ row, choice }: { row: VersionRow; choice: EndsChoice }) {
             {version.op !== 'update' && <OpMark op={version.op} />} <ChangeSummary change={version} />
           </b>
           <small>
-            {writerOf(version) ?? <span title={managerUnknown(version)}>author unknown</span>}, {version.significance}
+            {isKubernetesObject(version) && (
+              <>{writerOf(version) ?? <span title={managerUnknown(version)}>author unknown</span>}, </>
+            )}
+            {typeWord(version)}
             {version.op !== 'delete' && `, ${formatBytes(version.valueBytes)}`}
           </small>
         </span>
