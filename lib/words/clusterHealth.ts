@@ -28,7 +28,8 @@ export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Hea
   const [worst] = clusterProblems(cluster, nowMs)
   if (worst !== undefined) return { tone: worst.tone, words: worst.words, detail: worst.detail }
   if (source === 'apiserver') {
-    return { tone: 'unknown', words: 'Members not visible', detail: error ?? 'the source is the apiserver' }
+    const detail = ['the source is the apiserver', error].filter(Boolean).join('. ')
+    return { tone: 'unknown', words: 'Members not visible', detail }
   }
   if (quorum.voters === 0) return { tone: 'unknown', words: 'Members not seen yet', detail: 'connecting' }
   return { tone: 'ok', words: memberCount(quorum), detail: tolerance(quorum) }

@@ -33,7 +33,7 @@ export const checkConfig = command(
       throw new ScopeError('BAD_REQUEST', 'FILE is missing. Name a file, or set ETCDSCOPE_CONFIG.', { subject: 'FILE' })
     }
     // An error should name the argument, not a variable that the user did not set.
-    if (file !== undefined) readTextFile({ subject: 'FILE', path }, context.cwd)
+    if (file !== undefined) readTextFile({ subject: 'The argument', path }, context.cwd)
     // The demo would skip the file's clusters.
     const settings = loadSettings(
       { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },

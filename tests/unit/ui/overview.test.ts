@@ -113,7 +113,7 @@ describe('health in words', () => {
       { source: 'apiserver', error: 'Not recorded: secrets (not permitted)', quorum: quorum(0, 0) },
       'unknown',
       'Members not visible',
-      'Not recorded: secrets (not permitted)',
+      'the source is the apiserver. Not recorded: secrets (not permitted)',
     ],
     [
       'never reached',
