@@ -8,14 +8,21 @@ import { summarize } from './testResults.mjs'
 
 /** Runs the npm script that the first argument names. Further arguments go to Vitest. */
 const [script = 'test', ...args] = process.argv.slice(2)
-const allChecks = () => Promise.all([...checks.typecheck, ...checks.lint].map(runCheck))
+const allChecks = [...checks.typecheck, ...checks.lint]
+
+/** The product suites often wait for other processes. The checks use the CPU time that this leaves. */
+async function checkWhenIdle() {
+  const results = []
+  for (const check of allChecks) results.push(await runCheck({ ...check, idle: true }))
+  return results
+}
 
 /** @type {Record<string, () => Promise<import('./testResults.mjs').Results[]>>} */
 const scripts = {
   lint: () => Promise.all(checks.lint.map(runCheck)),
   typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
   unit: async () => [await runSuites(['unit'], { args })],
-  verify: async () => [...(await allChecks()), await runSuites(['unit'], { args })],
+  verify: async () => [...(await Promise.all(allChecks.map(runCheck))), await runSuites(['unit'], { args })],
   async acceptance() {
     await prepare({ webUi: true })
     const files = args.length > 0 ? args : scalableTests()
@@ -26,9 +33,10 @@ const scripts = {
       await prepare({ webUi: true })
       return [await runSuites(allSuites, { args })]
     }
-    const first = [...(await allChecks()), await runSuites(['unit', 'simulation'])]
+    const inProcess = await runSuites(['unit', 'simulation'])
     await prepare({ webUi: true })
-    return [...first, await runSuites(productSuites)]
+    const [checked, product] = await Promise.all([checkWhenIdle(), runSuites(productSuites)])
+    return [...checked, inProcess, product]
   },
 }
 /** These need the built product or an external program. */
