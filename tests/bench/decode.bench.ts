@@ -8,20 +8,20 @@ import { createDescriber } from '../../lib/applications'
 import type { Described } from '../../lib/kubernetes'
 import { decodeObject, isKubernetesProtobuf } from '../../lib/kubernetes/decode/decodeObject'
 import { type RecordedEvent, readRecordedHistory } from '../support/recordedHistory'
-import { report } from './measure'
+import { quantile, report } from './measure'
 
 const rounds = 5
 
-/** Best of some rounds, the first of which only warm up. */
+/** The median of some rounds, after one round that warms up. */
 function perSecond(count: number, run: () => void): number {
-  let best = 0
-  for (let round = 0; round < rounds; round++) {
+  run()
+  const rates = Array.from({ length: rounds }, () => {
     const start = process.cpuUsage()
     run()
     const { user, system } = process.cpuUsage(start)
-    best = Math.max(best, count / ((user + system) / 1e6))
-  }
-  return Math.round(best)
+    return count / ((user + system) / 1e6)
+  })
+  return Math.round(quantile(rates, 0.5))
 }
 
 function describeAll(events: readonly RecordedEvent[]): void {
