@@ -89,7 +89,7 @@ function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
       width: to - from,
       state: state.state,
       label: `${state.name}: ${state.holder ?? words[state.state]} for ${length}${term}`,
-      words: state.state === 'leader' ? `${state.holder ?? 'leader'} ${length}` : '',
+      words: state.state === 'leader' ? `${state.holder === undefined ? 'leader' : `${state.holder},`} ${length}` : '',
     },
   ]
 }

@@ -91,8 +91,8 @@ const placeholders: Readonly<Record<TextFilter | Counted, string>> = {
   manager: 'kubectl, argocd-controller',
   name: 'Exact object name',
   user: 'Part of a user name, client or address',
-  prefix: '/registry/deployments/',
-  key: '/registry/deployments/shop/checkout',
+  prefix: 'Start of a key',
+  key: 'Exact key',
   keyBase64: 'The key in base64',
 }
 

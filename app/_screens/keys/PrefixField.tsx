@@ -38,7 +38,7 @@ export function PrefixField({ prefix, onPrefix }: PrefixFieldProps) {
       <input
         className="mono"
         value={typed}
-        placeholder="Prefix, such as /registry/pods/"
+        placeholder="Key prefix"
         aria-label="Only keys that begin with"
         spellCheck={false}
         autoComplete="off"
