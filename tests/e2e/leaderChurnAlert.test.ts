@@ -18,7 +18,8 @@ import { until } from '../support/until'
 
 it('notifies a webhook and Alertmanager of leader churn, and links to the changes', async () => {
   const receiver = await startHttpReceiver()
-  const etcd = await startEtcd({ members: 3 })
+  // A busy machine must not cause elections in addition to the transfers.
+  const etcd = await startEtcd({ members: 3, args: ['--election-timeout=3000'] })
   onTestFinished(() => etcd.stop())
   const [alertmanagerPort = 0, port = 0] = await freePorts(2)
   const alertmanager = await startPrometheusProgram('prometheus-alertmanager', alertmanagerPort, etcd.folder, {
@@ -92,6 +93,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
 
   // A database alert shows growth and maintenance commands instead of leader changes.
   await etcd.etcdctl('put', '/reports/1', 'x')
+  await until('the recorded write', async () => (await list('clusters/prod/changes?prefix=/reports/')).length > 0)
   const measure = { kind: 'metric', metric: 'etcd_mvcc_db_total_size_in_bytes', agg: 'last', across: 'max' }
   const data = { name: 'Size', measure, comparison: '>', thresholds: [{ severity: 'info', value: 0 }] }
   await page.request.post(`${product.address}/api/v1/alert-rules`, { data, failOnStatusCode: true })

@@ -68,21 +68,6 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
     },
   ]
   for (const target of targets) await ask('channels', { name: target.kind, target, groupIntervalMs: 1_000 })
-  const down = {
-    op: 'compare',
-    left: { op: 'latest', metric: 'up', where: [] },
-    fn: '==',
-    right: { op: 'number', value: 0 },
-  }
-  await ask('alert-rules', {
-    name: 'MembersGone',
-    measure: { kind: 'expression', expression: { op: 'aggregate', fn: 'sum', of: { ...down, bool: true } } },
-    comparison: '>',
-    thresholds: [
-      { severity: 'warning', value: 0, forMs: 4_000 },
-      { severity: 'critical', value: 1, forMs: 4_000 },
-    ],
-  })
 
   /** What each channel has taken of alerts that fire. */
   const pages = () => {
@@ -116,19 +101,41 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
       60_000,
     ).catch(() => expect(counts()).toEqual(each(times)))
 
+  await until('a scrape of each member', async () => {
+    const { series } = await ask<{ series: unknown[] }>('clusters/default/series?metric=process_cpu_seconds_total')
+    return series.length === 3
+  })
   const leader = await until('a leader', async () => {
     const { leader: known, quorum } = await ask<Known>('clusters/default')
     return quorum.healthy === 3 && known?.name
   })
   const [first, second] = etcd.members.toSorted((one) => (one.name === leader ? -1 : 1))
   await first?.kill('SIGKILL')
+  const term = await until('the leader change', async () => {
+    const changes = await ask<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
+    return changes.items.find(({ fromName }) => fromName === leader)?.term
+  })
+  // The rule comes after the election, because a notification names only changes from before its alert.
+  const down = {
+    op: 'compare',
+    left: { op: 'latest', metric: 'up', where: [] },
+    fn: '==',
+    right: { op: 'number', value: 0 },
+  }
+  await ask('alert-rules', {
+    name: 'MembersGone',
+    measure: { kind: 'expression', expression: { op: 'aggregate', fn: 'sum', of: { ...down, bool: true } } },
+    comparison: '>',
+    thresholds: [
+      { severity: 'warning', value: 0, forMs: 4_000 },
+      { severity: 'critical', value: 1, forMs: 4_000 },
+    ],
+  })
   await told(1)
   for (const [name, [page = '']] of Object.entries(pages())) {
     expect(page.replaceAll('=\n', ''), name).toContain(`replaced ${leader} as leader`)
   }
 
-  const changes = await ask<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
-  const term = changes.items.find(({ fromName }) => fromName === leader)?.term ?? ''
   const page = await browser.newPage()
   await page.goto(`${product.address}${incidentHref('default', term)}`)
   await page.getByText(`${leader} dropped its connections`).first().waitFor()

@@ -33,6 +33,10 @@ beforeAll(async () => {
   await etcd.etcdctl('put', 'app/config', 'a\nc\n')
   await etcd.etcdctl('put', 'app/\u001b[31mred', '\u001b]0;renamed\u0007')
   await recorded(4)
+  await until('the workloads to be derived', async () => {
+    const { out } = await runHere(['workloads', '--json'], sources.record)
+    return JSON.parse(out).derivedThrough === '4'
+  })
 })
 afterAll(async () => {
   await product?.dispose()

@@ -302,10 +302,12 @@ describe('on a real control plane', () => {
       await recordedCluster(await etcd.reader(), testClusterName),
       await recordedCluster(apiserver.reader, testClusterName),
     ]
-    const headOf = (cluster: typeof ours) => cluster.epochs.at(-1)?.storedRevision ?? 0n
+    // The API server keeps renewing its Lease, so both must be read at one revision.
+    const head = ours.epochs.at(-1)?.storedRevision ?? 0n
+    await etcd.recorded(head)
     const states = await Promise.all([
-      recordedState(await etcd.reader(), theirs, 1, headOf(theirs)),
-      recordedState(apiserver.reader, ours, 1, headOf(ours)),
+      recordedState(await etcd.reader(), theirs, 1, head),
+      recordedState(apiserver.reader, ours, 1, head),
     ])
     const [throughEtcd, throughApiserver] = states.map(objectsOf)
     expect(throughApiserver?.size).toBeGreaterThan(150)

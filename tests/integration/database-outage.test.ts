@@ -56,18 +56,19 @@ it('a new database has the recommended retention', async () => {
 
 it('changes that are committed together keep their own times', async () => {
   const client = new Etcd3({ hosts: etcd.endpoints[0] })
-  for (let i = 0; i < 20; i++)
-    await client
-      .put(`/timed/${i}`)
-      .value('x')
-      .then(() => sleep(60))
-  client.close()
-  const timed = await until('all changes', async () => {
-    const found = (await changes()).filter(({ key }) => key.startsWith('/timed/'))
-    return found.length === 20 && found
+  const sql = postgres(server.url, { max: 1 })
+  onTestFinished(async () => {
+    client.close()
+    await sql.end()
   })
-  // They take three or four commits.
-  expect(new Set(timed.map(({ at }) => at)).size).toBeGreaterThan(8)
+  const commits = async () => (await sql`SELECT FROM scope.chain_link`).length
+  const before = await commits()
+  let written = 0
+  await until('more times than commits', async () => {
+    await client.put(`/timed/${written++}`).value('x')
+    const timed = (await changes()).filter(({ key }) => key.startsWith('/timed/'))
+    return new Set(timed.map(({ at }) => at)).size > (await commits()) - before
+  })
 })
 
 it('other requests are served while one waits for a lock', async () => {
@@ -114,8 +115,8 @@ it('a frozen database is reported, and what happened meanwhile is recorded after
     body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
   })
   expect(created.status).toBeLessThan(300)
-  // The storage check reads the channels every ten seconds.
-  await sleep(10_000)
+  // The storage check reads the channels ten seconds after its previous run has ended.
+  await sleep(12_500)
   proxy.stall(true)
   const frozenMs = Date.now()
   const response = await get('/api/v1/clusters')

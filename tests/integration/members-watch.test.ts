@@ -76,8 +76,12 @@ describe('members of a real cluster', () => {
     for (const { value, histogram, spanMs } of fsyncs) {
       expect(histogram?.counts.reduce((a, b) => a + b, 0)).toBe(value)
       expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
-      expect(spanMs).toBeGreaterThan(500)
+      expect(spanMs).toBeGreaterThan(0)
     }
+    // A slow scrape shortens the span of the next one.
+    await until('a span of a whole interval', () =>
+      samplesOf('etcd_disk_wal_fsync_duration_seconds', 'm1').some(({ spanMs }) => spanMs > 500),
+    )
     const peers = samplesOf('etcd_network_peer_round_trip_time_seconds', 'm1').map((s) => s.labels.to)
     for (const peer of peers) expect(['m2', 'm3']).toContain(peer)
     expect(samplesOf('up').every((s) => s.value === 1)).toBe(true)
@@ -106,8 +110,9 @@ describe('members of a real cluster', () => {
   it('a restarted member starts a new life of its counters: nothing negative, nothing huge, seen at once', async () => {
     const name = watching.view().members.find((m) => !m.isLeader)?.name ?? ''
     const process = cluster.members.find((m) => m.name === name)
+    await until('a first scrape', () => samplesOf('etcd_mvcc_db_total_size_in_bytes', name).length > 0)
     for (let i = 0; i < 30; i++) await cluster.etcdctl('put', `r${i}`, 'v')
-    await until('counted puts', () => samplesOf('etcd_mvcc_put_total', name).some((s) => s.value > 0))
+    await until('all puts', () => samplesOf('etcd_mvcc_put_total', name).reduce((n, s) => n + s.value, 0) >= 30)
     const before = watching.writer.samples.length
     await process?.restart()
     const back = Date.now()

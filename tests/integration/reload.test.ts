@@ -10,7 +10,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { startHttpReceiver } from '../support/httpReceiver'
 import { isLongRun } from '../support/longRun'
 import { startPostgres } from '../support/postgresServer'
-import { childrenOf, processTree } from '../support/processTable'
+import { childrenOf, isRunning, processTree } from '../support/processTable'
 import { type Product, startProduct } from '../support/product'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
@@ -217,7 +217,7 @@ it('SIGTERM to the process group stops everything quietly', async () => {
   const from = product.output.length
   const processes = processTree(product.serverPid())
   signalGroup('SIGTERM')
-  await until('all processes to exit', () => processes.every((pid) => childrenOf(pid).length === 0))
+  await until('all processes to exit', () => !processes.some(isRunning))
   expect(await product.stop()).toBe(0)
   expect(product.output.slice(from)).toEqual(['etcdscope is shutting down.'])
 })

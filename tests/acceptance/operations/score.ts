@@ -21,6 +21,12 @@ const evaluationMs = 5_000
 export async function score(driver: Driver) {
   const lostRevisions = await compareRevisions(driver)
   const elections = readElections(driver)
+  // A change is stored only after a second poll has confirmed it.
+  const lastTerm = elections.at(-1)?.term ?? 0
+  await driver.expect('notRecovered', 30_000, async () => {
+    const stored = await driver.observer.leaderChanges(driver.startedMs)
+    return lastTerm === 0 || stored.some(({ term }) => Number(term) >= lastTerm)
+  })
   const changes = await driver.observer.leaderChanges(driver.startedMs)
   const pairs = pair(
     elections,

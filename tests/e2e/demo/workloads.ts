@@ -215,7 +215,12 @@ describe('the demo', () => {
       .first()
       .click()
     await page.waitForURL(/workloads\/DaemonSet\//)
-    await page.getByRole('heading', { name: /available/ }).waitFor()
+    // While the demo rolls it out, the count is below the heading.
+    await page
+      .locator('.verdict')
+      .getByText(/\d+ of \d+ available/)
+      .first()
+      .waitFor()
     expect(errors).toEqual([])
     await page.close()
   })
