@@ -247,11 +247,12 @@ if (isLongRun)
       await product.start()
       await stateIs('b', 'archived')
       await stateIs('c', 'stopped')
-      expect((await api('/clusters/c/archive', 'POST')).http).toBe(200)
+      // After a start, retention and workload derivation briefly hold the leases of clusters that nobody records.
+      const whenUnused = (route: string, method: string) =>
+        until(`${route} to be accepted`, async () => (await api(route, method)).http === 200)
+      await whenUnused('/clusters/c/archive', 'POST')
       await stateIs('c', 'archived')
-      await logged(/erased the history/, async () =>
-        expect((await api('/clusters/b?confirm=b', 'DELETE')).http).toBe(200),
-      )
+      await logged(/erased the history/, () => whenUnused('/clusters/b?confirm=b', 'DELETE'))
       await logged(/was renamed/, () => api('/clusters/a/rename', 'POST', { name: 'b' }))
       await reload(yamlOf([cluster('b')]))
       await stateIs('b', 'live')
