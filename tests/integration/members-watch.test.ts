@@ -76,7 +76,7 @@ describe('members of a real cluster', () => {
     for (const { value, histogram, spanMs } of fsyncs) {
       expect(histogram?.counts.reduce((a, b) => a + b, 0)).toBe(value)
       expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
-      expect(spanMs).toBeGreaterThan(0)
+      expect(spanMs).toBeGreaterThan(90)
     }
     // A slow scrape shortens the span of the next one.
     await until('a span of a whole interval', () =>
