@@ -1,4 +1,4 @@
-/** The file for `--audit-webhook-config-file`. The API server resolves relative paths against its directory. */
+/** Builds the file for `--audit-webhook-config-file`. The API server resolves relative paths against its directory. */
 export function auditWebhookFile(url: string, needsToken: boolean): string {
   const authority = url.startsWith('https:')
     ? '      # Remove this line if a public CA signed the certificate.\n      certificate-authority: etcdscope-ca.crt\n'

@@ -1,6 +1,6 @@
 import type { AuditRequestItem, Change } from '../contract'
 
-/** `shop/deployer` for `system:serviceaccount:shop:deployer`. */
+/** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
 export function shortUser(user: string): string {
   const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user)
   return account === null ? user : `${account[1]}/${account[2]}`
@@ -11,7 +11,7 @@ export function personOf({ user, actingAs }: Pick<AuditRequestItem, 'user' | 'ac
   return actingAs === null ? name : `${name} as ${shortUser(actingAs)}`
 }
 
-/** Names every candidate, so that a guess never reads as a fact. */
+/** Formats the author of a change. An uncertain attribution lists every candidate, so that it is not taken as fact. */
 export function authorOf(by: NonNullable<Change['by']>): string {
   if (by.certainty !== 'oneOf') return personOf(by)
   const others = by.alternatives?.map(personOf) ?? []
@@ -21,13 +21,13 @@ export function authorOf(by: NonNullable<Change['by']>): string {
     : `one of ${others.length + 1}: ${[personOf(by), ...others].join(', ')}`
 }
 
-/** For a terminal. The confidence also tells a user from a field manager. */
+/** Formats the author for the CLI. The certainty suffix also distinguishes a user from a field manager. */
 export function authorOrManager({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
   if (by === undefined) return manager ?? ''
   return by.certainty === 'oneOf' ? authorOf(by) : `${authorOf(by)} (${by.certainty})`
 }
 
-/** The user and client if the audit log has them, otherwise the field manager. */
+/** Returns the user and client if the audit log has them, otherwise the field manager. */
 export function writerOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string | null {
   if (by === undefined) return manager
   return by.certainty === 'oneOf' || by.tool === '' ? authorOf(by) : `${authorOf(by)} with ${by.tool}`

@@ -21,7 +21,7 @@ const quotaCriticalMs = 2 * 86_400_000
 /** Above this share of the quota, a disarmed NOSPACE alarm would soon be raised again. */
 const nearlyFullShare = 0.8
 
-/** The most severe problem, or the member count if there is none. */
+/** Returns the most severe problem, or the member count if there is no problem. */
 export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
   const { quorum, state, error, source } = cluster
   if (state === 'archived') return { tone: 'unknown', words: 'Archived', detail: 'history only, not recorded' }
@@ -40,10 +40,10 @@ export function healthSentence({ words, detail }: Health): string {
   return `${words}${/^\d|:/.test(words) ? ',' : ':'} ${detail}`
 }
 
-/** Everything that needs attention, most severe first. */
+/** Lists the problems of a cluster, most severe first. */
 export function clusterProblems(cluster: Cluster, nowMs: number): readonly Problem[] {
   if (cluster.state === 'archived') return []
-  // Without a collector, everything else is out of date.
+  // Without a collector, all other data is stale.
   if (cluster.state === 'stopped') return recordingProblems(cluster)
   const problems = [
     ...splitProblems(cluster),
@@ -141,7 +141,7 @@ function recordingProblems(cluster: Cluster): Problem[] {
   return [{ tone, words: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
 }
 
-/** Time until the database reaches its quota, and how urgent that is. Null without a forecast. */
+/** Returns the time until the database reaches its quota and the urgency, or null without a forecast. */
 export function timeToQuota({ quota }: Cluster, nowMs: number) {
   if (quota.fullAt === null) return null
   const leftMs = Math.max(0, Date.parse(quota.fullAt) - nowMs)

@@ -3,9 +3,9 @@ import { hasFreeSpace, timeToQuota } from './clusterHealth'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './format'
 import type { StatusTone } from './statusTone'
 
-/** What is said of a cluster beside its health: database, record, workloads. Pure. */
+/** Formats the quota, backup, recording and workload status of a cluster. */
 
-/** What stands where a quota would: etcd gives itself 2 GiB when nobody sets one. */
+/** The label for a cluster without a known quota. etcd defaults to 2 GiB if no quota is configured. */
 export const missingQuota = ({ noQuota }: { noQuota: boolean }) =>
   noQuota ? 'no quota' : 'quota unknown (default 2 GiB)'
 
@@ -38,7 +38,7 @@ export function backupWords({ backup }: Pick<Cluster, 'backup'>, nowMs: number):
   return backup.lastSnapshotAt === null ? `no snapshot seen in ${age}` : `last snapshot ${age} ago`
 }
 
-/** How far a back-fill has come; null while that is not known. */
+/** Formats the progress of a backfill. Returns null if the progress is unknown. */
 export function backfillProgress({ backfill, revision, storedRevision }: Cluster): string | null {
   if (backfill?.keys) {
     const { read, total } = backfill.keys
@@ -62,7 +62,7 @@ export function recordWords(cluster: Cluster, gaps: readonly unknown[]): string 
 }
 
 export interface WorkloadWords {
-  /** Null: there are none, which is neither good nor bad. */
+  /** Null if the cluster has no workloads. */
   readonly tone: StatusTone | null
   readonly words: string
   readonly detail: string
@@ -70,7 +70,7 @@ export interface WorkloadWords {
 
 export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
 
-/** Sums up the health of workloads, the worst first. */
+/** Summarizes the health of workloads, most severe state first. */
 export function workloadWords({
   healthCounts: counts,
   withInsight = 0,

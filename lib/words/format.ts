@@ -1,10 +1,9 @@
 /**
- * Numbers, sizes, durations and times in the units people use: at most three significant figures, thousands with a
- * comma, one space before the unit. The exact value belongs into the hover text, so each has an `exact…` twin where
- * it loses digits. Pure; null is the caller's business, because "unknown" reads differently in every place.
+ * Formats numbers, sizes, durations and times for display. Formatters that round have an `exact…` counterpart for
+ * tooltips. Callers handle null, because the text for an unknown value depends on the context.
  */
 
-/** Most numbers are grouped here: a formatter of the platform takes long to make, and every page would wait for it. */
+/** Adds thousands separators. It avoids `Intl.NumberFormat` where it can, because creating one delays page load. */
 const grouped = {
   format(value: number): string {
     const [, sign = '', whole = '', rest = ''] = /^(-?)(\d+)(\.\d+)?$/.exec(String(value)) ?? []
@@ -13,7 +12,7 @@ const grouped = {
   },
 }
 
-/** At most three significant figures, thousands with a comma: 0.2, 41.9, 1,240, 41,900. */
+/** Rounds to three significant figures and adds thousands separators: 0.2, 41.9, 1,240, 41,900. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return 'not a number'
   return grouped.format(roundTo3(value))
@@ -27,7 +26,9 @@ function roundTo3(value: number): number {
   return value === 0 ? 0 : Number(value.toPrecision(3))
 }
 
-/** A count: exact up to 9,999; above that three significant figures, from a million on with M. */
+/**
+ * Formats a count. It is exact up to 9,999, and has three significant figures above that. Millions use M, billions G.
+ */
 export function formatCount(value: number): string {
   if (Math.abs(value) < 10_000) return grouped.format(Math.round(value))
   if (Math.abs(value) < 1_000_000) return grouped.format(roundTo3(value))
@@ -37,7 +38,7 @@ export function formatCount(value: number): string {
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
-/** The figure and the unit apart, for "5.9 of 8 GiB". */
+/** Returns the number and the unit separately, for text such as "5.9 of 8 GiB". `unitOf` selects the unit. */
 export function splitBytes(bytes: number, unitOf = bytes): { readonly figure: string; readonly unit: string } {
   const power = Math.min(byteUnits.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, Math.abs(unitOf))) / 10)))
   const scaled = bytes / 1024 ** power
@@ -76,7 +77,7 @@ function pair(ms: number, big: number, bigUnit: string, small: number, smallUnit
   return rest === 0 ? `${whole} ${bigUnit}` : `${whole} ${bigUnit} ${rest} ${smallUnit}`
 }
 
-/** Rounded to what one says: 2 min 30 s, 40 min, 3 h 41 min, 25 days. */
+/** Formats a rounded duration: 2 min 30 s, 40 min, 3 h 41 min, 25 days. */
 export function formatAbout(ms: number): string {
   const abs = Math.abs(ms)
   if (abs === 0) return '0 s'
@@ -85,7 +86,7 @@ export function formatAbout(ms: number): string {
   return formatDuration(Math.round(abs / DAY_MS) * DAY_MS)
 }
 
-/** The larger unit only, for tight places and running clocks: 41 min, 3 h, 6 days. */
+/** Formats a duration with its largest unit only, for narrow columns and timers: 41 min, 3 h, 6 days. */
 export function formatSpan(ms: number): string {
   const abs = Math.abs(ms)
   if (abs < MINUTE_MS) return `${Math.floor(abs / SECOND_MS)} s`
@@ -95,7 +96,7 @@ export function formatSpan(ms: number): string {
   return `${days} ${days === 1 ? 'day' : 'days'}`
 }
 
-/** Age of the newest record: tenths of a second, so that a live page visibly lives: 0.2 s. */
+/** Formats recording lag. Short lags show tenths of a second (0.2 s), so that a live page visibly updates. */
 export function formatLag(ms: number): string {
   if (ms < 50) return 'under 0.1 s'
   return ms < 10 * SECOND_MS ? `${(ms / SECOND_MS).toFixed(1)} s` : formatSpan(ms)
@@ -107,7 +108,7 @@ export function formatShare(share: number): string {
   return `${Math.round(percent)}%`
 }
 
-/** A value with the unit that the API names; `/s` units join without a space before the slash. */
+/** Formats a value in a unit of the API. There is no space before `/s`. */
 export function formatMetric(value: number, unit: string): string {
   switch (unit) {
     case 'bytes':
@@ -125,14 +126,14 @@ export function formatMetric(value: number, unit: string): string {
     case 'ratio':
       return formatShare(value)
     case 'count':
-      // What is counted over a window is a little off a whole number; a part of one is a mean.
+      // A count over a window is only approximately an integer, so it is rounded. A value below 1 is an average.
       return Math.abs(value) < 1 ? formatNumber(value) : formatCount(value)
     default:
       return unit === '' ? formatNumber(value) : `${formatNumber(value)} ${unit}`
   }
 }
 
-/** Revisions are never shortened. Groups of three from the right; joined again they are the plain digits. */
+/** Splits a revision into groups of three digits, from the right. Revisions are never rounded. */
 export function digitGroups(revision: string): readonly string[] {
   const head = revision.length % 3
   const groups = head === 0 ? [] : [revision.slice(0, head)]
@@ -144,7 +145,7 @@ const two = (n: number) => String(n).padStart(2, '0')
 
 let zone: 'local' | 'utc' = 'local'
 
-/** Sets the time zone of every time below. Only a browser calls it, because a server has many users. */
+/** Sets the time zone of the formatters below. Only the browser may call it, because the server is shared by users. */
 export function setTimeZone(chosen: typeof zone): void {
   zone = chosen
 }
@@ -181,12 +182,12 @@ export function formatMoment(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClockShort(ms)}`
 }
 
-/** Like `formatMoment`, but always with seconds. */
+/** Like `formatTimestamp`, but always with seconds. */
 export function formatSecond(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 
-/** For hover text: the local time with milliseconds, then UTC. */
+/** Formats a time for a tooltip: the local time with milliseconds, then UTC. */
 export function exactMoment(ms: number): string {
   const text = (date: Date) => date.toISOString().replace('T', ' ').replace('Z', '')
   return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
@@ -198,7 +199,7 @@ export const dateTimeField = (ms: number): string => wallClock(ms).toISOString()
 /** Reads the value of a `datetime-local` input. NaN if it is not a time. */
 export const readDateTimeField = (text: string): number => Date.parse(zone === 'utc' ? `${text}Z` : text)
 
-/** How often a key was written since it was created; an apiserver does not tell it, which is 0. */
+/** Formats a key's version, which counts the writes since its creation. An API server source has none and stores 0. */
 export function versionWords(version: string): string {
   return version === '0' ? 'version unknown' : `version ${formatCount(Number(version))}`
 }

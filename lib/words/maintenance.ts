@@ -12,7 +12,7 @@ interface Step {
 
 export interface Procedure {
   readonly title: string
-  /** The cluster rejects writes or serves wrong data until this is done. */
+  /** True if the cluster rejects writes or serves wrong data until the procedure is complete. */
   readonly isUrgent: boolean
   readonly steps: readonly Step[]
 }
@@ -20,7 +20,7 @@ export interface Procedure {
 export const etcdctlSetup =
   'Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'
 
-/** The procedures that apply now, most urgent first. Without a confirmed quorum, none is known to be safe. */
+/** Lists the applicable procedures, most urgent first. Without a confirmed quorum, none is known to be safe. */
 export function maintenanceProcedures(cluster: Cluster, members: readonly Member[]): readonly Procedure[] {
   if (members.length === 0 || cluster.quorum.state !== 'available' || cluster.state === 'archived') return []
   const sound = members
@@ -52,7 +52,7 @@ export function maintenanceProcedures(cluster: Cluster, members: readonly Member
   ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
 }
 
-/** Covers one member, because membership must change one member at a time. */
+/** Replaces at most one member, because membership must change one member at a time. */
 function replaceMember(
   cluster: Cluster,
   members: readonly Member[],
@@ -147,7 +147,7 @@ function disarm(members: readonly Member[]): Step {
   return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
 }
 
-/** etcdctl gives up after 5 s by default while etcd continues, so the next member would be blocked at the same time. */
+/** By default etcdctl times out after 5 s while etcd continues. The next step would then block a second member. */
 const longTimeout = '--command-timeout=10m'
 
 const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') => alarms.some((alarm) => alarm.type === type)

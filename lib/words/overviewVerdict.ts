@@ -4,7 +4,7 @@ import { formatClockShort, plural } from './format'
 import { gravest } from './severity'
 import type { StatusTone } from './statusTone'
 
-/** The overview's one sentence: the worst of all that is known of the clusters, and why. Pure. */
+/** Builds the headline of the overview page from the most severe problems of all clusters. */
 
 export interface OverviewVerdict {
   readonly tone: StatusTone
@@ -12,11 +12,11 @@ export interface OverviewVerdict {
   readonly reasons: string
 }
 
-/** What is known of a cluster beside its own state. Undefined: not yet; null: not by whoever looks. */
+/** Additional data about a cluster. A field is undefined while it loads, and null if it is unavailable to the user. */
 export interface ClusterFacts {
   readonly leaderChanges: readonly Omit<LeaderChange, 'causes'>[] | null | undefined
   readonly workloads: Pick<WorkloadsAnswer, 'healthCounts'> | null | undefined
-  /** Those that fire and that nothing holds back. */
+  /** The firing alerts that are neither silenced nor inhibited. */
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
 }
 
@@ -25,10 +25,10 @@ interface Reason {
   readonly text: string
 }
 
-/** An unplanned leader loss stays worth a sentence this long. */
+/** How long the summary mentions an unplanned leader change. */
 const RECENT_MS = 3_600_000
 
-/** Members, record, database, workloads, alerts: in the order in which they matter. */
+/** Lists why a cluster needs attention, in order of importance: members, recording, database, workloads, alerts. */
 export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
   const reasons: Reason[] = clusterProblems(cluster, nowMs).map(({ tone, predicate }) => ({ tone, text: predicate }))
   const lost = (facts.leaderChanges ?? []).filter(
@@ -43,7 +43,7 @@ export function reasonsOf(cluster: Cluster, facts: ClusterFacts, nowMs: number):
   return alert === null ? reasons : [...reasons, alert]
 }
 
-/** What only informs is no reason to worry. */
+/** Ignores alerts of severity `info`. */
 function alertReason(alerts: readonly Pick<Alert, 'severity'>[]): Reason | null {
   const worst = gravest(alerts)
   if (worst === null || worst === 'info') return null
@@ -68,11 +68,11 @@ export function overviewVerdict(
       return leaderChanges !== undefined && workloads !== undefined && alerts !== undefined
     })
     const well = allWell(clusters, nowMs)
-    // Green means that everything was looked at.
+    // The tone is only `ok` once all data has loaded.
     return isKnown ? well : { ...well, tone: 'unknown' }
   }
   const critical = worried.some(({ reasons }) => reasons.some((reason) => reason.tone === 'critical'))
-  // Of many the gravest are named; the list below has the others.
+  // The summary names only the most severely affected clusters. The cluster list shows the others.
   const named = worried.toSorted((a, b) => graveness(b.reasons) - graveness(a.reasons)).slice(0, mostNamed)
   const sentences = named.map(({ cluster, reasons }) => `${cluster.name} ${joined(reasons.map((r) => r.text))}.`)
   const others = worried.length - named.length
@@ -106,7 +106,7 @@ function allWell(clusters: readonly Cluster[], nowMs: number): OverviewVerdict {
   }
 }
 
-/** "tolerates no further failure, has 7 failed workloads and 3 critical alerts" */
+/** Joins clauses: "tolerates no further failure, has 7 failed workloads and 3 critical alerts". */
 function joined(parts: readonly string[]): string {
   const said = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
   const last = said[said.length - 1]

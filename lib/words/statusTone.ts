@@ -1,2 +1,2 @@
-/** How well something is: the shape and colour that stand beside its words. */
+/** Selects the icon and colour of a status label. */
 export type StatusTone = 'ok' | 'progress' | 'info' | 'warn' | 'critical' | 'unknown'

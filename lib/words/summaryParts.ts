@@ -1,12 +1,10 @@
-/** A change's one line, taken apart. Pure. */
-
 export interface SummaryPart {
   readonly text: string
-  /** The new value of a field. */
+  /** True if the text is the new value of a field. */
   readonly strong: boolean
 }
 
-/** "replicas 4 → 6, image …": what a field became stands out. */
+/** Splits a change summary such as "replicas 4 → 6, image …" so that the new values can be emphasized. */
 export function summaryParts(summary: string): readonly SummaryPart[] {
   const parts: SummaryPart[] = []
   let at = 0

@@ -7,7 +7,7 @@ import { compileSilences } from '../notify/silencing'
 
 export type AlertContext = Pick<Alert, 'silencedBy' | 'notified'>
 
-/** Which silence holds each of these alerts back, and who was told of it. */
+/** Returns a function that looks up the matching silence and the notified channels of each alert. */
 export async function alertContext(
   scope: Scope,
 ): Promise<

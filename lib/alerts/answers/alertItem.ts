@@ -3,7 +3,7 @@ import { timeOf, timeOrNull } from '../../query/common/instant'
 import type { AcknowledgeableAlert, AlertStepRow } from '../../store'
 import type { AlertContext } from './alertContext'
 
-/** Stored alerts as the interface tells them. */
+/** Converts stored alerts and their transitions to API items. */
 
 export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Alert {
   const { acknowledged } = row

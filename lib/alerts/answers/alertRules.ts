@@ -13,9 +13,7 @@ import { windowMsOf } from '../rules/ruleWindow'
 import { topicOf } from '../rules/topicOf'
 import { unitOf } from '../rules/unitOf'
 
-/** Rules as screens and scripts see and change them. */
-
-/** More are a mistake, and would make every answer slow. */
+/** More rules than this are probably a mistake, and would slow down every response. */
 const rulesLimit = 2_000
 
 export async function alertRules(scope: Scope, input: InputOf<'alertRules'>): Promise<AnswerOf<'alertRules'>> {
@@ -57,7 +55,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   return itemOf(scope, await ruleOf(scope, id))
 }
 
-/** A built-in rule that was edited goes back to its original; any other is gone. */
+/** Resets an edited built-in rule to its default. Deletes any other rule. */
 export async function deleteAlertRule(
   scope: WriteScope,
   input: InputOf<'deleteAlertRule'>,
@@ -73,13 +71,13 @@ export async function rulesInForce(scope: Scope): Promise<EffectiveRule[]> {
   return effectiveRules(builtInRules, await scope.reader.alertRules())
 }
 
-/** Of any cluster: what is recorded can be measured, also where no catalogue describes it. */
+/** Returns the metrics recorded for any cluster. Rules may use them even if the metric catalogue does not list them. */
 export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<string>> {
   const names = await Promise.all((await reader.clusters()).map((cluster) => reader.metricNames(cluster)))
   return new Set(names.flat().map(({ metric }) => metric))
 }
 
-/** By id or by name. Rejects with NOT_FOUND. */
+/** Finds a rule by ID or name. Rejects with NOT_FOUND. */
 export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Promise<EffectiveRule> {
   const rules = await rulesInForce(scope)
   const found = rules.find(({ id }) => id === idOrName) ?? rules.find(({ rule }) => rule.name === idOrName)
@@ -100,7 +98,7 @@ function refuseUnfit(rule: AlertRuleInput, rules: readonly EffectiveRule[], itse
   }
 }
 
-/** Rejects what the record cannot answer, naming the field. */
+/** Rejects a rule that is invalid or refers to an unknown cluster or metric. The error names the field. */
 async function checkFor(scope: Scope, rule: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
@@ -118,7 +116,7 @@ async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
   return item
 }
 
-/** `clusterId` null: over all clusters. */
+/** If `clusterId` is null, alert counts and errors cover all clusters. */
 async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId: number | null): Promise<AlertRule[]> {
   const { reader } = scope
   const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleFaults(), reader.alertEngine()])

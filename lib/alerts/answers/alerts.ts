@@ -10,11 +10,11 @@ import { alertItem, eventItem } from './alertItem'
 const alertPosition = z.tuple([z.number().int(), z.string().max(200)])
 const eventPosition = z.tuple([z.number().int().min(0)])
 
-/** Alerts, newest first: what is pending, fires or fired. What was pending and never fired is in the history alone. */
+/** Lists pending, firing and resolved alerts, newest first. Cancelled alerts appear only in the alert history. */
 export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<AnswerOf<'alerts'>> {
   const position = readCursor(input.cursor, 'alerts', alertPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
-  // What is over is silenced no more.
+  // A resolved alert is never silenced.
   const phases = input.silenced === 'true' ? (['pending', 'firing'] as const) : allPhases
   const filter = {
     phases: phases.filter((phase) => input.state === undefined || phase === input.state),
@@ -26,7 +26,7 @@ export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<An
   const wanted = ({ silencedBy }: AlertContext) =>
     input.silenced === undefined || (silencedBy !== null) === (input.silenced === 'true')
   const found: { row: AcknowledgeableAlert; context: AlertContext }[] = []
-  // Silences match by labels, which the store cannot: one page may take several reads.
+  // The store cannot match silences against labels, so filling one page may take several reads.
   for (let after = position === null ? null : { activeMs: position[0], id: position[1] }; ; ) {
     const rows = await scope.reader.alerts(filter, { limit: input.limit + 1, after })
     for (const { row, context } of await contextOf(rows)) if (wanted(context)) found.push({ row, context })
@@ -44,7 +44,7 @@ export async function alerts(scope: Scope, input: InputOf<'alerts'>): Promise<An
 
 const allPhases = ['pending', 'firing', 'resolved'] as const
 
-/** Each step of each alert, newest first. */
+/** Lists the state transitions of alerts, newest first. */
 export async function alertHistory(scope: Scope, input: InputOf<'alertHistory'>): Promise<AnswerOf<'alertHistory'>> {
   const position = readCursor(input.cursor, 'alert-history', eventPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
@@ -63,10 +63,10 @@ export async function acknowledgeAlert(
   scope: WriteScope,
   input: InputOf<'acknowledgeAlert'>,
 ): Promise<AnswerOf<'acknowledgeAlert'>> {
-  // Read first: an alert of a cluster that is not theirs is none to them.
+  // The reader hides alerts of clusters that the caller may not access, so reading first enforces that limit.
   const known = (await scope.reader.alert(input.id)) !== null
   if (known) {
-    // Whoever is signed in is not somebody else.
+    // A signed-in user cannot acknowledge under another name.
     await scope.operator.acknowledgeAlert(input.id, { ...input.body, by: scope.caller.name ?? input.body.by })
   }
   return oneAlert(scope, input)

@@ -7,7 +7,7 @@ import { checkRule } from '../rules/checkRule'
 import { ruleFileOf } from '../rules/ruleFile'
 import { recordedMetrics, ruleOf, rulesInForce } from './alertRules'
 
-/** What a rule would have done: one in force by its name, or a whole rule that is only written down. */
+/** Backtests an existing rule, given by name or ID, or an unsaved rule definition. */
 export async function backtestAlertRule(
   scope: Scope,
   { body }: InputOf<'backtestAlertRule'>,
@@ -29,7 +29,7 @@ export async function backtestAlertRule(
   })
 }
 
-/** The rules in force as Prometheus reads them. */
+/** Exports the effective rules as a Prometheus rule file. */
 export async function alertRuleFile(scope: Scope): Promise<string> {
   const rules = (await rulesInForce(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
   const clusters = await scope.reader.clusters()

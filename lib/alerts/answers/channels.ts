@@ -20,7 +20,7 @@ import type { OpenChannel } from '../notify/openChannel'
 import { sealSecrets } from '../notify/sealedSecrets'
 import { unknownPlace } from '../rules/template'
 
-/** Channels as screens and scripts see and change them. Secrets go in and never come out. */
+/** API handlers for notification channels. Secrets are write-only and never appear in a response. */
 
 const channelsLimit = 100
 
@@ -44,7 +44,7 @@ export async function changeChannel(scope: WriteScope, { id, body }: InputOf<'ch
   if (moved !== null) {
     throw bad(`target.${moved}`, `target.${moved} must be entered again because the destination has changed.`)
   }
-  // Both halves were checked on their own; together they must still be a target.
+  // The new fields and the stored secrets were validated separately, so the merged target is validated again.
   const whole = { ...body, target: channelTarget.parse(target) }
   const row = await scope.reader.channel(id)
   return save(scope, id, whole, await all(scope), row?.createdMs ?? scope.nowMs)
@@ -56,7 +56,7 @@ export async function deleteChannel(scope: WriteScope, { id }: InputOf<'deleteCh
   return { deleted: true }
 }
 
-/** By id or by name. Rejects with NOT_FOUND. */
+/** Finds a channel by ID or name. Rejects with NOT_FOUND. */
 export async function channelOf(scope: WriteScope, idOrName: string): Promise<OpenChannel> {
   const present = await all(scope)
   const found = present.find(({ id }) => id === idOrName) ?? present.find(({ name }) => name === idOrName)

@@ -11,7 +11,7 @@ import { checkRule } from '../rules/checkRule'
 import { builtinId, type EffectiveRule } from '../rules/effectiveRules'
 import { recordedMetrics, rulesInForce } from './alertRules'
 
-/** Rules as code, in the form of the settings file: everything that people made here, to keep in a repository. */
+/** Exports the rules that users created or edited, in the format of the configuration file. */
 
 export async function alertRuleCode(scope: Scope): Promise<string> {
   const rules = (await rulesInForce(scope)).filter(isOfPeople).map(({ rule }) => withoutDefaults(rule))
@@ -20,7 +20,7 @@ export async function alertRuleCode(scope: Scope): Promise<string> {
 
 const isOfPeople = ({ source, modified }: EffectiveRule) => source === 'database' || modified
 
-/** What a rule has when nothing is said of it needs no line. */
+/** Omits the fields that have their default value. */
 function withoutDefaults(rule: AlertRuleInput): object {
   const { name, measure, comparison, thresholds } = rule
   const plain = new Map(Object.entries(alertRuleInput.parse({ name, measure, comparison, thresholds })))
@@ -33,10 +33,10 @@ function withoutDefaults(rule: AlertRuleInput): object {
 const ruleCode = z.object({ alerts: z.object({ rules: z.array(z.unknown()) }) })
 const named = z.object({ name: z.string().max(200) })
 const maxRules = 2_000
-/** Validation needs memory for each mistake, and aliases can make a short text a million of them. */
+/** Validation allocates memory for each error, and YAML aliases can expand a short text into a million errors. */
 const maxValuesOfRule = 20_000
 
-/** Nothing is changed unless every rule can be; with `check` nothing is changed at all. */
+/** Validates all rules before it saves any. With `check`, it saves nothing. */
 export async function importAlertRules(
   scope: WriteScope,
   { body }: InputOf<'importAlertRules'>,
@@ -99,7 +99,7 @@ function rulesOf(text: string): AlertRuleInput[] {
   return rules
 }
 
-/** `parseYaml` limits the depth. */
+/** Counts the values in a parsed document. `parseYaml` limits the recursion depth. */
 function valuesIn(value: unknown): number {
   const parts = typeof value === 'object' && value !== null ? Object.values(value) : []
   return parts.reduce<number>((sum, part) => sum + valuesIn(part), 1)

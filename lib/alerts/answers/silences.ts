@@ -11,10 +11,8 @@ import { isActive } from '../notify/silencing'
 import { compileMatchers } from '../rules/labelMatch'
 import { firingAlerts } from './firingAlerts'
 
-/** Silences as screens and scripts see and change them. */
-
 const silencesLimit = 1_000
-/** Longer ones are forgotten, and what they hide with them. */
+/** Users would forget a longer silence, along with the alerts that it hides. */
 const longestMs = 366 * 86_400_000
 
 export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<AnswerOf<'silences'>> {
@@ -46,7 +44,7 @@ export async function changeSilence(scope: WriteScope, { id, body }: InputOf<'ch
   return itemOf(scope, row)
 }
 
-/** One that has begun ends now and stays to be seen; any other is gone. */
+/** Expires an active silence, which stays listed. Deletes a pending or expired one. */
 export async function deleteSilence(
   scope: WriteScope,
   { id }: InputOf<'deleteSilence'>,
@@ -62,7 +60,7 @@ export async function deleteSilence(
 }
 
 function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): Omit<SilenceRow, 'id' | 'createdMs'> {
-  // An edited silence that began stays as it began, whatever "now" meant then.
+  // Editing a silence that has already started keeps its start time if the request says "now".
   const began = before !== null && body.startsAt === 'now' && before.startsMs <= nowMs
   const startsMs = began ? before.startsMs : startOf(body.startsAt, nowMs)
   const endsMs = endOf(body.endsAt, Math.max(startsMs, nowMs), nowMs)
@@ -81,11 +79,11 @@ function checked(body: SilenceInput, nowMs: number, before: SilenceRow | null): 
 
 function startOf(written: string, nowMs: number): number {
   if ('fault' in readDuration(written)) return parseInstant(written, nowMs, 'startsAt')
-  // Elsewhere "1h" is an hour ago; of something that is planned it may as well be in an hour.
+  // A bare "1h" is ambiguous. Elsewhere in the API it means an hour ago, but here it could mean in an hour.
   throw bad('startsAt', 'A relative startsAt needs a sign, such as +1h or -1h.')
 }
 
-/** A duration is how long it lasts, with or without its plus. */
+/** Parses `endsAt`. A duration, with or without a plus sign, is relative to `fromMs`. */
 function endOf(written: string, fromMs: number, nowMs: number): number {
   const span = readDuration(written.replace(/^\s*\+/, ''))
   return 'value' in span ? fromMs + Math.round(span.value) : parseInstant(written, nowMs, 'endsAt')

@@ -10,8 +10,8 @@ import { notSent } from '../notify/sendOutcome'
 import { channelOf } from './channels'
 
 /**
- * One message through the channel at once, with the code that sends all others. Its outcome is the channel's health,
- * so that a channel which was mended is tried again without delay.
+ * Sends a test notification immediately, through the regular delivery code. The result updates the channel's health, so
+ * that a repaired channel is retried without delay.
  */
 export async function testChannel(scope: WriteScope, input: InputOf<'testChannel'>): Promise<AnswerOf<'testChannel'>> {
   const channel = await channelOf(scope, input.id)
@@ -35,7 +35,7 @@ export async function testChannel(scope: WriteScope, input: InputOf<'testChannel
   }
 }
 
-/** Over as soon as it is told: nothing stays open at the receiver. PagerDuty takes it as the end of no incident. */
+/** The test alert is already resolved, so it leaves no open incident at the receiver. PagerDuty ignores the resolve. */
 function testMessage(channel: OpenChannel, nowMs: number): Notification {
   const alert: NotifiedAlert = {
     id: 'test',

@@ -74,7 +74,7 @@ export function rule(
     clusters: [],
     missingData: 'resolve',
     labels: {},
-    // The annotation serves readers who cannot open etcdscope, such as users of the rules exported to Prometheus.
+    // The annotation is for readers who cannot open etcdscope, such as users of the rules exported to Prometheus.
     annotations: { summary, description, runbook: runbook.mitigation.join(' ') },
     runbookUrl: null,
     ...more,

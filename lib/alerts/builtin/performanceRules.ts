@@ -23,9 +23,9 @@ const quantile99 = (metric: string): AlertMeasure => {
 const calls = aggregated('sum', rate(handled, 5 * minute), { without })
 const failedCalls = (windowMs: number) =>
   aggregated('sum', rate(handled, windowMs, [{ name: 'grpc_code', op: '=~', value: failedCodes }]), { without })
-/** One burst, as during an election, stays in the five-minute rate for as long as the pending period. */
+/** Without this condition, one burst of errors would stay in the five-minute rate for the whole pending period. */
 const stillFailing = compared(failedCalls(2 * minute), '>', number(0))
-/** The share of failed requests, for methods that are called more often than this. */
+/** The share of failed requests, for methods that are called more often than `callsPerSecond`. */
 const failedShareAbove = (callsPerSecond: number) =>
   expression(
     both(both(divided(failedCalls(5 * minute), calls), stillFailing), compared(calls, '>', number(callsPerSecond))),

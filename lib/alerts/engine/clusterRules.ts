@@ -7,8 +7,8 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 import { endedAlert, openAlert, rememberedState, stepOf } from './outcome'
 
 /**
- * The rules of one cluster with what each remembers. A round evaluates all of them and says what must be written; what
- * it learned counts only once that is on disk, so a round whose write failed is simply done again.
+ * The result of evaluating all rules of one cluster once. It lists the rows to write. The in-memory state advances only
+ * in `commit`, so a cycle whose write fails can simply be repeated.
  */
 
 export interface Round {
@@ -16,7 +16,7 @@ export interface Round {
   readonly alerts: readonly AlertInput[]
   readonly steps: readonly AlertStepInput[]
   readonly faults: readonly RuleFault[]
-  /** To be called when the round is stored. */
+  /** Applies the new rule states. Call it after the cycle's rows are stored. */
   commit(): void
 }
 
@@ -32,17 +32,17 @@ interface Held {
   state: RuleState | null
 }
 
-/** Rounds of very many rules let other work of the process in between. */
+/** A long evaluation cycle yields to the event loop this often. */
 const stepBudgetMs = 8
 
 export class ClusterRules {
   readonly cluster: ClusterRef
   readonly #view: ClusterView
   #held: readonly Held[] = []
-  /** Open alerts as they are stored, by rule: of rules that are gone too, until the next round ends them. */
+  /** The stored open alerts by rule ID. Alerts of removed rules stay here until the next cycle ends them. */
   #open: Map<string, readonly AlertInput[]>
   #faultsSinceMs = new Map<string, number>()
-  /** When the open alerts were last written although nothing happened to them. */
+  /** When unchanged open alerts were last rewritten. */
   #refreshedMs = Number.NEGATIVE_INFINITY
 
   constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[]) {
@@ -53,7 +53,7 @@ export class ClusterRules {
     this.#open = byRule
   }
 
-  /** From the next round on these are evaluated; what they remember stays, also when a rule was edited. */
+  /** Sets the rules for the following cycles. An existing rule keeps its state, even if it was edited. */
   use(rules: readonly EffectiveRule[]): void {
     const before = new Map(this.#held.map((held) => [held.effective.id, held]))
     this.#held = rules.map((effective) => ({
@@ -64,7 +64,7 @@ export class ClusterRules {
     this.#view.cover(this.#held.map((held) => held.prepared.needs))
   }
 
-  /** `refreshAfterMs`: open alerts to which nothing happened are written this often, with their present value. */
+  /** Evaluates every rule. Unchanged open alerts are rewritten with their current value every `refreshAfterMs`. */
   async round({ nowMs, maxStepMs, signal }: RoundOptions, refreshAfterMs: number): Promise<Round> {
     const view = await this.#view.at(nowMs, signal)
     const refresh = nowMs - this.#refreshedMs >= refreshAfterMs || nowMs < this.#refreshedMs
@@ -85,7 +85,7 @@ export class ClusterRules {
         alerts.push(...found.ended)
         steps.push(...found.steps)
       } catch (error) {
-        // What it said before still stands: a rule that cannot be evaluated resolves nothing.
+        // A rule that cannot be evaluated keeps its open alerts.
         const last = this.#open.get(effective.id)
         if (last !== undefined) open.set(effective.id, last)
         const sinceMs = this.#faultsSinceMs.get(effective.id) ?? nowMs
@@ -102,14 +102,14 @@ export class ClusterRules {
       alerts.push(...ended)
       steps.push(...ended.map((alert) => stepOf(alert, alert.phase, nowMs)))
     }
-    const held = this.#held
+    const entries = this.#held
     return {
       nowMs,
       alerts,
       steps,
       faults,
       commit: () => {
-        for (const [at, one] of held.entries()) one.state = states[at] ?? one.state
+        for (const [at, one] of entries.entries()) one.state = states[at] ?? one.state
         this.#open = open
         this.#faultsSinceMs = new Map(faults.map((fault) => [fault.ruleId, fault.sinceMs]))
         if (refresh) this.#refreshedMs = nowMs

@@ -2,7 +2,7 @@ import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../..
 import { FaultList } from './faultList'
 import type { EngineOptions } from './options'
 
-/** A cluster whose rules this process evaluates. A new lease gives a new object, so state from an older lease is dropped. */
+/** A cluster whose rules this process evaluates. Each new lease gets a new object, which drops the old state. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease
@@ -14,7 +14,7 @@ export class ClusterShare {
   leased: readonly LeasedCluster[] = []
   latest: AlertShare | null = null
   #known: readonly ClusterRef[] = []
-  /** What `#known` was looked up for. Renaming or deleting a cluster raises the revision of the rules. */
+  /** The cache key of `#known`. Renaming or deleting a cluster increments the rules revision. */
   #lookedUp: { readonly names: readonly string[]; readonly rulesRevision: number } | null = null
 
   constructor(private readonly options: EngineOptions) {}

@@ -6,13 +6,16 @@ import type { ClusterShare } from './clusterShare'
 import { type EngineOptions, type EngineSettings, leaseRenewMs, leaseTtlMs } from './options'
 import { endedAlert, stepOf } from './outcome'
 
-/** One alert process per database is the coordinator. It stores the file's rules, sends notifications and deletes old alerts. */
+/**
+ * One alert process per database is the coordinator. It stores the rules of the configuration file, sends notifications
+ * and deletes old alerts.
+ */
 
 export interface CoordinatorOptions extends EngineOptions {
   readonly troubles: Troubles
   readonly share: ClusterShare
   readonly report: () => EvaluationReport
-  /** Called when the file's rules are stored, by this process or by another coordinator. */
+  /** Called once the configured rules are stored, or when another process is the coordinator. */
   readonly onRules: () => void
 }
 
@@ -70,7 +73,10 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
 
   let storedRules: EngineSettings['rules'] | null = null
   let configured: string | null = null
-  /** Runs at first and after a reload. Another instance's reload shows as a change in the configured clusters. */
+  /**
+   * Applies the configuration at startup and after a reload. A reload by another instance is detected as a change in
+   * the configured clusters.
+   */
   async function followConfiguration() {
     const { rules } = options.settings()
     if (rules !== storedRules) {
@@ -91,7 +97,7 @@ async function coordinate(ownership: Ownership, options: CoordinatorOptions): Pr
   try {
     await followConfiguration()
     options.onRules()
-    // The first part that fails stops the others. The lease is released after all have stopped.
+    // The first task that fails stops the others. The lease is released after all have stopped.
     const parts = [
       every(leaseRenewMs, renew),
       every(cleanUpEveryMs, cleanUp),
@@ -113,7 +119,7 @@ const keyOf = (clusterIds: readonly number[]) => clusterIds.toSorted().join()
 async function endOrphans(ownership: Ownership, options: CoordinatorOptions): Promise<readonly number[]> {
   const { store, reader, clock, share } = options
   const open = await store.openAlerts()
-  // This comes second, so that it includes every process that opened one of these alerts.
+  // The share is read after the alerts, so that it includes every process that opened one of them.
   const { configured } = await share.renew(leaseTtlMs, options.report())
   const atMs = clock.nowMs()
   const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))

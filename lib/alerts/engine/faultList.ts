@@ -1,12 +1,12 @@
 import type { RuleFault } from '../../store'
 import type { RuleGroup } from './ruleBook'
 
-/** The rules of one cluster that cannot be evaluated, and whether the store has that list. */
+/** Tracks the evaluation errors of one cluster's rules, so that the list is only written when it changes. */
 export class FaultList {
   readonly #groups = new Map<RuleGroup, readonly RuleFault[]>()
   #stored: string | null = null
 
-  /** Returns the list to store, with a function to call afterwards. Null if the store already has it. */
+  /** Returns the list to store and a callback to run after storing it. Returns null if the list is unchanged. */
   changed(group: RuleGroup, found: readonly RuleFault[]): { faults: readonly RuleFault[]; stored: () => void } | null {
     this.#groups.set(group, found)
     const faults = [...this.#groups.values()].flat()

@@ -4,7 +4,7 @@ import type { AlertReader, RecordReader } from '../../store'
 
 type Watched = Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'> & Pick<AlertReader, 'alertEngine'>
 
-/** Waits for commits that matter, whichever process made them. */
+/** Waits for commits that affect the given topics, from any process. */
 export class Movements {
   readonly #reader: Watched
   readonly #clock: Clock
@@ -14,7 +14,7 @@ export class Movements {
   #seen = 0
   #rulesRevision: number | null = null
 
-  /** `spacingMs`: after a commit that did not matter the next look comes so much later. */
+  /** `spacingMs` is the delay before the next check after an irrelevant commit. */
   constructor(reader: Watched, clock: Clock, topics: readonly StreamTopic[], spacingMs = 0) {
     this.#reader = reader
     this.#clock = clock
@@ -22,7 +22,7 @@ export class Movements {
     this.#spacingMs = spacingMs
   }
 
-  /** Resolves as soon as one of the topics has moved or a rule changed since the last call, at that time at the latest, or on abort. */
+  /** Resolves when a topic or a rule has changed since the last call, at `untilMs`, or on abort. */
   async next(untilMs: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       if (await this.#moved()) return
@@ -38,7 +38,7 @@ export class Movements {
     if (version === this.#version) return false
     const { rulesRevision } = await this.#reader.alertEngine()
     const pulses = await this.#reader.pulses()
-    // Only now: what could not be read is looked at again.
+    // The version is saved after the reads, so that a failed read is retried.
     this.#version = version
     let moved = rulesRevision !== this.#rulesRevision
     this.#rulesRevision = rulesRevision

@@ -23,11 +23,11 @@ export interface EngineOptions {
   readonly openView: (cluster: ClusterRef) => ClusterView
   /** Runs while this process is the coordinator. It sends the notifications. */
   readonly alongside?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>
-  /** Called after steps were stored. */
+  /** Called after state transitions were stored. */
   readonly onSteps?: () => void
   readonly log: Log
 }
 
-/** Another machine takes over from a dead process after this time. On the same machine, it does so at once. */
+/** A process on another machine takes over from a dead one after this time. One on the same machine does so at once. */
 export const leaseTtlMs = 10_000
 export const leaseRenewMs = 3_000

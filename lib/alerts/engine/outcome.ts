@@ -7,22 +7,22 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, valueText } from '../rules/template'
 
-/** The state machine's words as rows of the store, and back. Pure. */
+/** Converts between the state machine's alert states and the rows of the store. */
 
 export interface AlertSubject {
   readonly cluster: ClusterRef
   readonly effective: EffectiveRule
-  /** Of value and thresholds. */
+  /** The unit of the value and the thresholds. */
   readonly unit: string
 }
 
-/** The same for all alerts of one severity of one series. */
+/** Identifies a rule, cluster, severity and series. Repeated alerts for them have the same fingerprint. */
 export function fingerprintOf(subject: AlertSubject, state: Pick<AlertState, 'severity' | 'labels'>): string {
   const identity = [subject.effective.id, subject.cluster.name, state.severity, labelsKey(state.labels)]
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16)
 }
 
-/** Of this one alert: evaluating the same moment twice gives the same id. */
+/** Identifies one occurrence of an alert. The ID is deterministic, so a repeated evaluation gives the same one. */
 export function alertIdOf(
   subject: AlertSubject,
   state: Pick<AlertState, 'severity' | 'labels' | 'activeMs'>,
@@ -31,7 +31,7 @@ export function alertIdOf(
   return `${fingerprint}-${state.activeMs.toString(36)}`
 }
 
-/** An alert that is open, as the store keeps it. */
+/** Builds the row of a pending or firing alert. */
 export function openAlert(
   subject: AlertSubject,
   state: AlertState,
@@ -84,7 +84,7 @@ export function openAlert(
   }
 }
 
-/** An alert at its end. */
+/** Builds the final row of an alert: resolved if it was firing, cancelled if it was pending. */
 export function endedAlert(last: AlertInput, atMs: number): AlertInput {
   const phase = last.phase === 'firing' ? 'resolved' : 'cancelled'
   return { ...last, phase, endsMs: atMs, evaluatedMs: atMs, supersededBy: null }
@@ -94,14 +94,14 @@ export function stepOf(alert: AlertInput, kind: AlertStepInput['kind'], atMs: nu
   return { alertId: alert.id, kind, atMs, value: alert.value, summary: alert.summary }
 }
 
-/** What the rule remembered when it was last evaluated; null when no alert of it was open. */
+/** Restores a rule's state from its open alerts. Returns null if it has none. */
 export function rememberedState(alerts: readonly AlertInput[]): RuleState | null {
   const states = alerts.flatMap(({ state }) => (isAlertState(state) ? [state] : []))
   if (states.length === 0) return null
   return { evaluatedMs: Math.max(...alerts.map((alert) => alert.evaluatedMs)), alerts: states, known: [] }
 }
 
-/** Written by us, perhaps by another version: what does not fit any more begins anew. */
+/** Another version may have written the state. A state with an incompatible shape is discarded. */
 function isAlertState(state: unknown): state is AlertState {
   if (typeof state !== 'object' || state === null) return false
   const fields: Partial<Record<keyof AlertState, unknown>> = state
@@ -115,7 +115,7 @@ function isAlertState(state: unknown): state is AlertState {
   )
 }
 
-/** Alerts with the same one are told together: of one rule and cluster, and of each value of the labels it groups by. */
+/** Alerts with the same key share a notification. The key is the rule, the cluster and the `groupBy` label values. */
 function groupKeyOf({ effective, cluster }: AlertSubject, labels: AlertInput['labels']): string {
   const by = effective.rule.groupBy.map((name) => [name, labels[name] ?? ''])
   return JSON.stringify([effective.rule.name, cluster.name, ...by])

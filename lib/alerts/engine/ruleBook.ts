@@ -4,11 +4,10 @@ import { needsOf } from '../evaluation/needs'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
 
-/** The rules in force, read anew when one changed. */
-
-/** `events`: what is measured are changes alone, so they are evaluated the moment one is stored. */
+/** Rules in `events` measure only key changes, and are evaluated as soon as a change is stored. */
 export type RuleGroup = 'events' | 'measures'
 
+/** Caches the effective rules and reloads them when a rule changes. */
 export class RuleBook {
   readonly #reader: Pick<AlertReader, 'alertRules' | 'alertEngine'>
   readonly #builtins: readonly AlertRuleInput[]
@@ -21,7 +20,7 @@ export class RuleBook {
     this.#builtins = builtins
   }
 
-  /** Those of the group that apply to the cluster: the same list until a rule changes. */
+  /** Returns the group's rules that apply to the cluster. The same array is returned until a rule changes. */
   async rules(group: RuleGroup, cluster: ClusterRef): Promise<readonly EffectiveRule[]> {
     const { rulesRevision } = await this.#reader.alertEngine()
     if (rulesRevision !== this.#revision) {

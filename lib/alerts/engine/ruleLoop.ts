@@ -18,25 +18,25 @@ export interface LoopOptions extends EngineOptions {
   readonly leased: () => readonly LeasedCluster[]
   readonly book: RuleBook
   readonly topics: readonly StreamTopic[]
-  /** Evaluations that movements wake are at least this far apart. */
+  /** The minimum time between two evaluations that commits trigger. */
   readonly spacingMs: number
   readonly group: RuleGroup
-  /** After every evaluation of all clusters: when it began, or why it failed. */
+  /** Called after each cycle over all clusters, with its start time or its error. */
   readonly onRound: (outcome: { evaluatedMs: number } | { error: string }) => void
   readonly troubles: Troubles
 }
 
-/** Open alerts to which nothing happens are written this often, so that screens see their present value. */
+/** Unchanged open alerts are rewritten this often, so that the UI shows their current value. */
 const refreshAfterMs = 5_000
 const retryAfterMs = 2_000
-/** Rules look when something moved, and a little later than that would come when nothing does. */
+/** Without a commit, rules are evaluated after this many intervals, slightly later than the next scrape is due. */
 const silenceIntervals = 1.2
-/** Of one core: an evaluation that takes long is followed by a pause so much longer. */
+/** The loop pauses after each cycle, so that it uses at most 1/`cpuShareDivisor` of a core. */
 const busyShare = 4
 
 interface HeldRules {
   readonly rules: ClusterRules
-  /** The list that they were made of. */
+  /** The rule list that was last passed to `setRules`. */
   used: readonly EffectiveRule[] | null
 }
 
@@ -66,7 +66,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
   }
 }
 
-/** Every cluster, also when one of them cannot be evaluated; then rejects with the first failure. */
+/** Evaluates every cluster, even if one fails. Afterwards, rejects with the first failure. */
 async function evaluateAll(options: LoopOptions, held: WeakMap<LeasedCluster, HeldRules>): Promise<void> {
   const failures: unknown[] = []
   for (const leased of options.leased()) {
@@ -83,7 +83,7 @@ async function evaluateAll(options: LoopOptions, held: WeakMap<LeasedCluster, He
   if (failures.length > 0) throw failures[0]
 }
 
-/** Continues the cluster's open alerts. Those of deleted rules go to the `measures` group, which ends them. */
+/** Restores the cluster's open alerts. Alerts of deleted rules go to the `measures` group, which ends them. */
 async function resume({ store, book, group, openView }: LoopOptions, { cluster }: LeasedCluster): Promise<HeldRules> {
   const events = new Set((await book.rules('events', cluster)).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))

@@ -12,9 +12,9 @@ import type { RuleState } from './ruleState'
 import { maxStepOf, type StepOptions, type SteppedRule, step } from './step'
 
 /**
- * What a rule would have done over a stored range: the evaluator and the state machine of the live engine, stepped at
- * whole intervals. It begins earlier by the longest hold, so that what held already is known to; what fired before the
- * range is told from the range's start.
+ * A backtest replays a rule over a stored range with the live engine's evaluator and state machine, at multiples of the
+ * interval. It starts early by the longest pending period, so that conditions that were already true are known. An
+ * alert that fired before the range is reported from the start of the range.
  */
 
 export interface BacktestOptions {
@@ -24,20 +24,20 @@ export interface BacktestOptions {
   readonly fromMs: number
   readonly toMs: number
   readonly intervalMs: number
-  /** Whether the measured values are answered too. */
+  /** Whether the response includes the measured values. */
   readonly series: boolean
-  /** Firings are counted at these as well, with the hold of the rule's least grave severity. */
+  /** Additional thresholds to count firings for. They use the pending period of the rule's lowest severity. */
   readonly thresholds: readonly number[]
   readonly elapsedMs: () => number
   readonly signal?: AbortSignal | undefined
 }
 
-/** Samples are read for so many evaluations at once, within a bound of time. */
+/** Samples are prefetched for this many evaluations, but for no longer than `maxPrefetchMs`. */
 const evaluationsAhead = 360
 const aheadMostMs = 12 * 3_600_000
-/** A hold of a month would double the work of a month's backtest. */
+/** Caps the warm-up, because a pending period of a month would double the work of a one-month backtest. */
 const warmUpMostMs = 86_400_000
-/** Other work of the process gets its turn this often. */
+/** The backtest yields to the event loop this often. */
 const stepBudgetMs = 15
 
 /** Rejects with BAD_REQUEST when there are too many evaluations, or the rule cannot be evaluated. */
@@ -91,7 +91,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestAnswer
   }
 }
 
-/** Whole intervals, so that the moments of the range are the same with and without it. */
+/** The warm-up is a multiple of the interval, so that it does not shift the evaluation times. */
 function warmUpMs(rule: AlertRuleInput, intervalMs: number): number {
   const holdMs = Math.min(warmUpMostMs, Math.max(...rule.thresholds.map(({ forMs }) => forMs)))
   return Math.ceil(holdMs / intervalMs) * intervalMs
@@ -104,7 +104,7 @@ function atThreshold(rule: AlertRuleInput, value: number): AlertRuleInput {
   return { ...rule, thresholds: [{ severity: least?.severity ?? 'warning', forMs: least?.forMs ?? 0, value }] }
 }
 
-/** One rule stepped through the range. */
+/** Runs the state machine of one rule over the range. */
 class Run {
   readonly log: FiringLog
   readonly #rule: SteppedRule

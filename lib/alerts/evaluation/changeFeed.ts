@@ -3,12 +3,12 @@ import type { ChangeTally } from './changeTally'
 import type { ChangesRead } from './states/state'
 
 /**
- * Reads the changes of one cluster in the order of the record, once, into the tallies that count them: first those of
- * the windows before the first moment, then what is new.
+ * Reads each change of a cluster once, in history order, and feeds it to the tallies. The first read covers the longest
+ * window before the first evaluation. Later reads cover only new changes.
  */
 
 const pageLimit = 1_000
-/** What one look may take in: a back-fill of millions is read over several looks, and none is held up. */
+/** Limits one live read. A large backfill is spread over several evaluations, so that it blocks none of them. */
 const pagesPerLook = 50
 
 export interface FedTally {
@@ -24,7 +24,7 @@ export class ChangeFeed {
   #after: ChangePosition | null = null
   #begun = false
   #newestMs = Number.NEGATIVE_INFINITY
-  /** What is read as it comes has been written by now, also where a clock that was ahead has dated it later. */
+  /** Caps change times in live mode. A stored change has already happened, even if a fast clock dated it later. */
   #latestMs = Number.POSITIVE_INFINITY
 
   constructor(
@@ -39,7 +39,7 @@ export class ChangeFeed {
     this.#filter = resources === null ? {} : { resources, orUnnamedWriter }
   }
 
-  /** Takes in everything that the record holds up to that moment. `all`: however much it is, and nothing else. */
+  /** Reads the changes up to `nowMs`. With `isBacktest`, there is no page limit and change times are not capped. */
   async readThrough(nowMs: number, all: boolean, signal?: AbortSignal): Promise<void> {
     if (this.#tallies.length === 0 || this.#newestMs > nowMs) return
     this.#latestMs = all ? Number.POSITIVE_INFINITY : nowMs
@@ -47,14 +47,19 @@ export class ChangeFeed {
     const fromMs = Math.max(0, nowMs - Math.max(...this.#tallies.map(({ windowMs }) => windowMs)))
     const filter = this.#begun ? this.#filter : { ...this.#filter, fromMs }
     const ended = await this.#read(filter, nowMs, all || !this.#begun, signal)
-    // What is not meant is passed over; what stands behind the head of now is read as it comes.
+    // Skips the changes up to the head that the filter excluded, so that the next read starts after them.
     if (head !== undefined && ended && isBehind(head, this.#after)) this.#after = positionOf(head)
     this.#begun = this.#after !== null
   }
 
-  /** True when the record has no more of it. */
-  async #read(filter: ChangeFilter, nowMs: number, all: boolean, signal: AbortSignal | undefined): Promise<boolean> {
-    for (let page = 0; all || page < pagesPerLook; page++) {
+  /** Returns true if it reached the end of the history. */
+  async #read(
+    filter: ChangeFilter,
+    nowMs: number,
+    unlimited: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
+    for (let page = 0; unlimited || page < pagesPerLook; page++) {
       signal?.throwIfAborted()
       const rows = await this.#page(filter, 'asc', pageLimit)
       for (const row of rows) await this.#take(row)

@@ -4,11 +4,14 @@ import { structuralDiff } from '../../query/values/structuralDiff'
 import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
 import { widensAccess } from './rbacWidening'
 
-/** What only the values behind a change tell: whether a path changed, whether a subject may do more. */
+/** Tests of a change that need its old and new value: whether a path changed, and whether RBAC access widened. */
 
 type Reader = Pick<RecordReader, 'valueAt'>
 
-/** `path` as the diff names it, or one above it: `spec.template` means all below. Nothing that the path is part of. */
+/**
+ * Tests whether a change affects `path`, in the notation of the diff. `spec.template` also matches every field below
+ * it, and a change that replaces one of its parents.
+ */
 export function changedPath(
   reader: Reader,
   cluster: ClusterRef,
@@ -18,7 +21,7 @@ export function changedPath(
   return async (change) => {
     const [before, after] = await bothSides(reader, cluster, change)
     return structuralDiff(before, after).some((step) => {
-      // The whole object came or went: the path is in what it held.
+      // The whole object was created or deleted, so the change matches if the object contains the path.
       if (step.path === '') return holdsPath(step.before ?? step.after, bare)
       if (!step.path.startsWith(bare)) return bare.startsWith(step.path) && /^[.[]/.test(bare.slice(step.path.length))
       return step.path.length === bare.length || /^[.[]/.test(step.path.slice(bare.length))
@@ -40,7 +43,7 @@ async function bothSides(reader: Reader, cluster: ClusterRef, change: ChangeRow)
     if (row === null || row.value === null || row.op === 'delete') return undefined
     const shown = presentValue(row.key, row.value, row.revision)
     if (!isJsonObject(shown.object)) return shown.object
-    // These move with every write and say nothing of what was written.
+    // These fields change with every write, so they are ignored.
     const metadata: JsonObject = isJsonObject(shown.object.metadata) ? { ...shown.object.metadata } : {}
     delete metadata.managedFields
     delete metadata.resourceVersion

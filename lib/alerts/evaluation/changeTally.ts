@@ -5,20 +5,20 @@ import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
- * Counts of the changes that one selector means, within a window that moves along with time. What goes in is in the
- * order of the record; what was reconstructed after a gap is no write of that moment and does not count.
+ * Counts the changes that match one selector in a sliding window. Changes must be added in history order. Changes that
+ * were reconstructed after a gap are not counted, because they were not written at their recorded time.
  */
 
-/** Each is kept until its window has passed; a selector that means more is too wide to be counted exactly. */
+/** Each change stays in memory until it leaves the window. A selector that matches more than this is rejected. */
 export const tallyLimit = 200_000
 
 export interface TallyOf {
   readonly means: (change: ChangeRow) => boolean
-  /** Asked only of changes that are meant; reads the values behind them. */
+  /** A second test that reads the change's values. It only runs for changes that `matches` accepts. */
   readonly inspect?: (change: ChangeRow) => Promise<boolean>
   readonly groupOf: (change: ChangeRow) => Labels
   readonly windowMs: number
-  /** Whether nothing at all is a value too: 0 without labels. */
+  /** If true, an empty window gives the value 0 without labels instead of no series. */
   readonly zero: boolean
 }
 
@@ -31,7 +31,7 @@ interface Entry {
 export class ChangeTally {
   readonly #of: TallyOf
   readonly #entries: Entry[] = []
-  /** Entries before it have left the window; those from `#next` on are still to come. */
+  /** Entries before `#first` have left the window. Entries from `#next` on have not entered it yet. */
   #first = 0
   #next = 0
   readonly #counts = new Map<string, { readonly labels: Labels; count: number; details: Labels }>()
@@ -50,7 +50,7 @@ export class ChangeTally {
     if (this.#entries.length <= tallyLimit) this.#entries.push({ atMs: change.atMs, group, details: detailsOf(change) })
   }
 
-  /** Times must not go back. Rejects with BAD_REQUEST when the selector means too much. */
+  /** Returns the counts at `nowMs`, which must not decrease. Throws BAD_REQUEST if too many changes match. */
   at(nowMs: number): readonly Measured[] {
     this.#move(nowMs)
     if (this.#entries.length > tallyLimit) {
@@ -96,7 +96,7 @@ export class ChangeTally {
   }
 }
 
-/** The newest change of a group, for the texts. */
+/** Describes a change for alert templates. A group uses the details of its newest change. */
 function detailsOf(change: ChangeRow): Labels {
   const { resource, namespace, name, manager, op, summary } = change
   const known = {
@@ -115,7 +115,7 @@ function detailsOf(change: ChangeRow): Labels {
 
 const textDecoder = new TextDecoder()
 
-/** A selector of a rule as a test of a change; `path` is asked with the values, see changeInspection. */
+/** Compiles a rule's selector to a predicate. `changedPath` tests `path` separately, because it needs the values. */
 export function selectorTest(where: ChangeSelector): (change: ChangeRow) => boolean {
   const within = (list: readonly string[] | undefined, value: string | null) =>
     list === undefined || (value !== null && list.includes(value))
@@ -138,7 +138,7 @@ export function selectorTest(where: ChangeSelector): (change: ChangeRow) => bool
       textDecoder.decode(change.key).toLowerCase().includes(text))
 }
 
-/** The labels of a change that a rule keeps apart; what it has none of is left out. */
+/** Returns a function that extracts the `by` labels of a change. Missing and empty labels are omitted. */
 export function groupingBy(by: readonly string[]): (change: ChangeRow) => Labels {
   return (change) => {
     const { resource, namespace, name, manager } = change

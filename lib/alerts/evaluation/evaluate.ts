@@ -11,14 +11,14 @@ import type { SampleSeries, View } from './view'
 import { windowValue } from './windowFunctions'
 
 /**
- * An expression's value at one moment: pure, of what the view holds. What reads samples is answered once a moment for
- * all rules that ask the same.
+ * Evaluates an expression at one point in time, using only the data in the view. Leaf results are memoized per view, so
+ * rules with the same leaf share the work.
  */
 
-/** More are a mistake in a rule, and would each become an alert. */
+/** More series than this indicate a mistake in the rule, and each one would become an alert. */
 export const seriesLimit = 1_000
 
-/** Rejects with BAD_REQUEST when values match ambiguously or are too many. */
+/** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */
 export function evaluate(expression: AlertExpression, view: View): readonly Measured[] {
   const answer = operandOf(expression, view)
   const values = 'scalar' in answer ? [{ labels: {}, value: answer.scalar }] : answer.vector
@@ -109,7 +109,7 @@ function matcherOf(leaf: MetricLeaf): LabelMatch {
   return match
 }
 
-/** Series with equal labels (of one metric before and after its buckets changed) count once: the one with data. */
+/** Deduplicates series with equal labels, which occur when a histogram's buckets change. The one with data wins. */
 function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: SampleSeries) => number | null): Measured[] {
   const values = new Map<string, Measured>()
   const matches = matcherOf(leaf)
@@ -122,19 +122,19 @@ function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: Sample
 }
 
 /**
- * The newest sample, unless it is too old or its member has stopped answering since: what Prometheus marks as stale.
- * A counter's total is not in the record: rules that ask for it are refused before they come here.
+ * Returns the newest sample, or null if it is stale: too old, or its member has stopped responding since. Counter
+ * totals are not stored, so validation rejects rules that need them.
  */
 function latestOf(series: SampleSeries, view: View): number | null {
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  // An alarm outlives its member and is still sampled.
+  // A removed member's alarm is still sampled, so only samples older than the latest poll are dropped.
   if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
   return silentSince(view, series.labels.member_id) > newest.atMs ? null : newest.value
 }
 
-/** When the member was last seen not to answer; before everything when it answers. */
+/** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
 function silentSince(view: View, memberId: string | undefined): number {
   if (memberId === undefined) return Number.NEGATIVE_INFINITY
   for (const up of view.series('up')) {

@@ -2,14 +2,14 @@ import type { AlertRuleInput, BacktestAnswer } from '../../contract'
 import { labelsKey } from './measured'
 import type { AlertState, AlertStep, RuleState } from './ruleState'
 
-/** Every time that an alert of the rule fired within a range, from the steps of its state machine. */
+/** Collects the firings of a rule within a range from the transitions of its state machine. */
 
 interface Open {
   readonly alert: AlertState
   readonly firedMs: number
 }
 
-/** More cannot be looked at; the count of a threshold is exact all the same. */
+/** The maximum number of firings that `firings` returns. */
 const keptMost = 5_000
 
 type Firing = BacktestAnswer['firings'][number]
@@ -41,14 +41,14 @@ export class FiringLog {
     }
   }
 
-  /** In the order in which they began; those that still fire have no end. */
+  /** Returns the firings in order of their start. One that is still firing has no end. */
   firings(): Firing[] {
     const ended = this.#ended.map(({ alert, firedMs, endMs }) => this.#firing(alert, firedMs, endMs))
     const open = [...this.#open.values()].map(({ alert, firedMs }) => this.#firing(alert, firedMs, null))
     return [...ended, ...open].sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0)).slice(0, keptMost)
   }
 
-  /** Time in which at least one alert fired. */
+  /** Returns the total time during which at least one alert fired. */
   openMs(): number {
     let sum = 0
     let throughMs = Number.NEGATIVE_INFINITY

@@ -1,19 +1,19 @@
-/** What evaluation gives: values with labels, as Prometheus' instant vectors. */
+/** Evaluation results are labelled values, like Prometheus instant vectors. */
 
 export type Labels = Readonly<Record<string, string>>
 
 export interface Measured {
-  /** What tells one measured series from another; no metric name among them. */
+  /** The labels that identify the series. They do not include the metric name. */
   readonly labels: Labels
-  /** NaN where there is nothing to compare: no observation in the window. It is measured all the same. */
+  /** NaN if the series exists but has no observation in the window. */
   readonly value: number
-  /** Known beside it and free to change, for texts: the prefix that fills the database, the newest term. */
+  /** Extra labels for templates, such as the newest term. They can change without changing the series' identity. */
   readonly details?: Labels
 }
 
 const texts = new WeakMap<Labels, string>()
 
-/** One text for one set of labels, whatever their order. */
+/** Returns a canonical key for a label set, independent of the order of the labels. */
 export function labelsKey(labels: Labels): string {
   const known = texts.get(labels)
   if (known !== undefined) return known

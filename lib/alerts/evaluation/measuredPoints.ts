@@ -2,17 +2,17 @@ import type { BacktestAnswer, Comparison } from '../../contract'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
- * The measured values of a backtest, to be drawn: at most so many points a series, each the value nearest to firing of
- * the evaluations that it stands for, so that no peak is lost.
+ * The maximum number of points per series in a backtest chart. Each point keeps the value of its evaluations that is
+ * closest to firing, so that no peak is lost.
  */
 
 const pointsMost = 2_000
-/** Of a measure with more series the first ones are drawn; firings are told of all. */
+/** Only the first series are charted. Firings are still reported for all of them. */
 const seriesMost = 100
 
 interface Growing {
   readonly labels: Labels
-  /** By bucket. */
+  /** Maps a bucket index to its value. */
   readonly values: Map<number, number>
 }
 

@@ -1,15 +1,15 @@
 import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
 import { metricEquivalents } from '../rules/metricEquivalents'
 
-/** What an expression reads, so that it is loaded in bulk before anything is evaluated. */
+/** The data that an expression reads. It is loaded in bulk before evaluation. */
 export interface Needs {
-  /** Metric name → how far back samples are needed. */
+  /** Maps a metric name to how far back its samples are needed. */
   readonly metrics: Map<string, number>
   readonly changes: { readonly where: ChangeSelector; readonly by: readonly string[]; readonly windowMs: number }[]
   readonly states: { readonly state: AlertStateName; readonly windowMs: number }[]
 }
 
-/** How old the newest sample may be to count as the present value; as in Prometheus. */
+/** The maximum age of a sample that still counts as the current value, as in Prometheus. */
 export const lookbackMs = 300_000
 export const defaultStateWindowMs = 900_000
 

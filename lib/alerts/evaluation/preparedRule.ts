@@ -9,12 +9,12 @@ import type { RuleState, Stepped } from './ruleState'
 import { type StepOptions, step } from './step'
 import type { View } from './view'
 
-/** A rule made ready once, to be evaluated many times. */
+/** A rule that is compiled once and evaluated many times. */
 export interface PreparedRule {
   readonly rule: AlertRuleInput
   readonly expression: AlertExpression
   readonly needs: Needs
-  /** Of value and thresholds. */
+  /** The unit of the value and the thresholds. */
   readonly unit: string
 }
 
@@ -27,21 +27,22 @@ export interface Evaluated extends Stepped {
   readonly measured: readonly Measured[]
 }
 
-/** Samples of the members come with each scrape; silence for longer than this, and than some scrapes, is no slow one. */
+/** Members count as unobserved when no sample has arrived for this long and for several scrape intervals. */
 const unobservedAfterMs = 15_000
 const unobservedAfterScrapes = 2.5
 const paceSamples = 10
 
 /**
- * How this moment counts for the rule. Samples stand for some minutes, so that a slow scrape ends no alert; but while
- * nobody looks at the members, what was seen last does not go on holding: such time brings no alert nearer to firing.
+ * Decides whether the time since the last evaluation counts toward the pending period. Samples stay valid for minutes,
+ * so that a slow scrape does not end an alert. Time during which no member is scraped must still not bring a pending
+ * alert closer to firing.
  */
 export function stepOptionsAt({ needs }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
   const readsMembers = [...needs.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
   return { maxStepMs: readsMembers && !isObserved(view) ? 0 : maxStepMs }
 }
 
-/** The same for all rules of a moment. */
+/** Cached per view, because the result is the same for all rules. */
 const observed = new WeakMap<View, boolean>()
 
 function isObserved(view: View): boolean {
@@ -61,8 +62,8 @@ function looksObserved(view: View): boolean {
 }
 
 /**
- * One rule on one cluster at one moment (`view.nowMs`): what is measured, and the step of the state machine. Rejects
- * with BAD_REQUEST when the measure cannot be evaluated; the previous state then stands.
+ * Evaluates one rule on one cluster at `view.nowMs` and advances its state machine. Throws BAD_REQUEST if the measure
+ * cannot be evaluated. The previous state then remains valid.
  */
 export function evaluateRule(
   prepared: PreparedRule,

@@ -3,17 +3,17 @@ import type { SampleSeries } from './view'
 import { spansWithin, type Within } from './windowFunctions'
 
 /**
- * Prometheus' histogram_quantile over bucket rates: each series' bucket increases within the window, extrapolated as
- * its rate would be, then summed by bound over the series of a group.
+ * Implements Prometheus' histogram_quantile over bucket rates. The increase of each bucket within the window is
+ * extrapolated like a rate, and then summed per bound over the series of a group.
  */
 
 interface Group {
   readonly labels: Labels
-  /** Upper bound → observations at or below it. */
+  /** Maps an upper bound to the number of observations at or below it. */
   readonly cumulative: Map<number, number>
 }
 
-/** `groupOf` names the labels under which series are summed. NaN where a group had no observation. */
+/** `groupOf` selects the labels by which series are summed. A group without observations has the value NaN. */
 export function quantiles(
   quantile: number,
   found: readonly SampleSeries[],
@@ -43,7 +43,7 @@ function countsWithin(series: SampleSeries, within: Within): number[] | null {
   const counts = new Array<number>(series.bounds.length).fill(0)
   for (let at = spans.from; at < spans.to; at++) {
     const row = series.rows[at]
-    // Most scrapes of a quiet member observed nothing.
+    // Most scrapes of an idle member have no observations.
     if (row?.counts === undefined || row.value === 0) continue
     const buckets = row.counts
     for (let bucket = 0; bucket < counts.length; bucket++)
@@ -57,7 +57,7 @@ function quantileOf(quantile: number, cumulative: ReadonlyMap<number, number>): 
   const buckets = [...cumulative].sort(([a], [b]) => a - b)
   const top = buckets.at(-1)
   if (buckets.length < 2 || top?.[0] !== Number.POSITIVE_INFINITY) return Number.NaN
-  // Bounds that only some of the series have make sums that go down; a cumulative count cannot.
+  // If only some series have a bound, the sums can decrease. A cumulative count must not, so it is made monotonic.
   let highest = 0
   const monotonic = buckets.map(([bound, count]): [number, number] => {
     highest = Math.max(highest, count)

@@ -1,14 +1,14 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 
 /**
- * Whether a subject may do more after a change of a Role, ClusterRole or binding. A new role alone gives nobody
- * anything, unless it is added to those that Kubernetes brings along; a new binding does, and so do a rule or a subject
- * more. A role of a name that a binding already waited for is not seen as widening.
+ * Returns true if a change to a Role, ClusterRole or binding gives a subject more access. That is the case for a new
+ * binding, an added subject or an added permission. A new role only counts if it aggregates into other roles. A new
+ * role that an existing binding already refers to is not detected.
  */
 export function widensAccess(before: JsonObject | null, after: JsonObject): boolean {
   if (Array.isArray(after.rules) || isJsonObject(after.aggregationRule)) {
     if (before === null) return isAddedToOthers(after)
-    // Its rules are copies: who wrote the role that they come from is named there.
+    // The rules of a built-in aggregated role are copies. The change is reported for the role that they come from.
     if (isJsonObject(after.aggregationRule) && hasLabel(after, isBuiltIn)) return false
     return rulesWidened(permissionsOf(before), permissionsOf(after))
   }
@@ -19,7 +19,7 @@ export function widensAccess(before: JsonObject | null, after: JsonObject): bool
   return [...added].some((subject) => !known.has(subject))
 }
 
-/** As the operators do that let everybody with `edit` use their resources. */
+/** Kubernetes operators use these labels to give roles such as `edit` access to their resources. */
 const isAddedToOthers = (role: JsonObject) =>
   hasLabel(role, (label, value) => label.startsWith('rbac.authorization.k8s.io/aggregate-to-') && value === 'true')
 
@@ -38,7 +38,7 @@ interface Permission {
   readonly url: string
 }
 
-/** `*` where everything is meant, '' where the field is of no concern. */
+/** Expands a role's rules into single permissions. `*` matches everything, and '' marks a field that does not apply. */
 function permissionsOf(role: JsonObject): Permission[] {
   const rules = Array.isArray(role.rules) ? role.rules.filter(isJsonObject) : []
   return rules.flatMap((rule) => {
@@ -71,7 +71,7 @@ function covers(given: Permission, wanted: Permission): boolean {
 
 const allows = (given: string, wanted: string) => given === '*' || given === wanted
 
-/** A star is every resource; a star before a slash and a name is that subresource of every one. */
+/** `*` matches every resource. A wildcard followed by a slash and a name matches that subresource of every resource. */
 function resourceAllows(given: string, wanted: string): boolean {
   if (allows(given, wanted)) return wanted !== '' || given === ''
   return given.startsWith('*/') && wanted.endsWith(given.slice(1))

@@ -13,17 +13,17 @@ import { stateTable } from './states/stateTable'
 import type { ClusterView, View } from './view'
 
 /**
- * The view of one cluster, fed from the record: samples and changes are read once, as time goes on, and shared by all
- * rules. Live (`aheadMs` 0) each moment reads what is new; a backtest reads some hours at once and steps through them.
- * Moments must not go back.
+ * A cluster view reads samples and changes from the database incrementally, and shares them among all rules. In live
+ * mode (`aheadMs` is 0), each evaluation reads only new data. A backtest prefetches hours at a time. Evaluation times
+ * must not decrease.
  */
 
 export interface FeedOptions {
-  /** How far beyond the moment is read at once. */
+  /** How far beyond the evaluation time data is prefetched. */
   readonly aheadMs: number
 }
 
-/** Rows that states read are read anew this often; live they hold for one look only. */
+/** In live mode, the rows that states depend on are read again after this time. */
 const liveStateMs = 1_000
 
 export function openClusterView(
@@ -54,7 +54,7 @@ export function openClusterView(
     cover(wanted) {
       needs = collect(wanted)
       samples.cover(needs.metrics)
-      // Tallies of what is still wanted would have to be told apart from new ones: rules change seldom, all begin anew.
+      // Rules rarely change, so all tallies are rebuilt if the set of required tallies has changed.
       if (sameKeys(tallies, needs.tallies)) return
       const fed: FedTally[] = []
       tallies = new Map()
@@ -144,7 +144,7 @@ function collect(wanted: readonly Needs[]): Collected {
       }
     }
   }
-  // Whether a member answers decides whether its last values still stand.
+  // Member health and membership determine whether the last samples of a member are still valid.
   const isOfChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
   if (!isOfChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)

@@ -2,40 +2,39 @@ import type { Severity } from '../../contract'
 import type { Labels } from './measured'
 
 /**
- * What the state machine remembers of one rule on one cluster between two evaluations. JSON-safe, so that it survives
- * a restart as it is.
+ * The state of one rule on one cluster between two evaluations. It is JSON-safe, because it is stored across restarts.
  */
 
-/** One severity of one measured series, while its condition holds (or is taken to hold, while data is missing). */
+/** One severity of one series, while its condition is true or missing data is treated as true. */
 export interface AlertState {
   readonly severity: Severity
-  /** Of the measured series; with the severity they identify the alert within its rule. */
+  /** The labels of the series. Together with the severity, they identify the alert within its rule. */
   readonly labels: Labels
   readonly details: Labels
   readonly phase: 'pending' | 'firing'
   readonly threshold: number
-  /** Null while data is missing, or where nothing was there to compare. */
+  /** Null while data is missing or the value is NaN. */
   readonly value: number | null
-  /** The value farthest beyond the threshold; null when it never had one. */
+  /** The value farthest beyond the threshold, or null if there has been no value. */
   readonly peak: number | null
-  /** Observed time for which the condition has held: pauses and clock jumps do not count. */
+  /** How long the condition was observed to be true. Pauses and clock jumps do not count. */
   readonly heldMs: number
-  /** When the condition was first seen to hold. */
+  /** When the condition first became true. */
   readonly activeMs: number
-  /** When it fired; null while pending. */
+  /** When the alert fired, or null while it is pending. */
   readonly firedMs: number | null
-  /** A graver severity of the same series fires: this one is not told. */
+  /** The higher severity of the same series that is firing. It inhibits notifications for this alert. */
   readonly supersededBy: Severity | null
 }
 
 export interface RuleState {
   readonly evaluatedMs: number
   readonly alerts: readonly AlertState[]
-  /** Only for rules whose missing data fires: series that were there, and when they were last. */
+  /** The series seen so far and when each was last seen. Only rules that fire on missing data use it. */
   readonly known: readonly { readonly labels: Labels; readonly seenMs: number }[]
 }
 
-/** `cancelled`: a pending alert whose condition ended; `resolved`: a firing one. `alert` is as it was at its end. */
+/** A pending alert ends as `cancelled`, and a firing one as `resolved`. `alert` is then its last state. */
 export interface AlertStep {
   readonly kind: 'pending' | 'firing' | 'resolved' | 'cancelled'
   readonly atMs: number

@@ -2,13 +2,13 @@ import type { ClusterRef, RecordReader } from '../../store'
 import { SampleSeries } from './view'
 
 /**
- * The samples of one cluster that rules read, in memory: each is read from the record once and dropped when no window
- * reaches it any more. Samples that turn up later than this, behind others of their series, change nothing.
+ * An in-memory cache of the samples that the rules of one cluster read. Each sample is loaded once and dropped when it
+ * has left every window. A sample that arrives after a newer one of its series is ignored.
  */
 
-/** A scrape is stored a moment after it was measured: looks reach back so far for what was not there yet. */
+/** A scrape is stored shortly after its timestamp, so each live read overlaps the previous one by this much. */
 const overlapMs = 15_000
-/** A window's first increase began before it. */
+/** Extra history, because the first increase in a window starts before the window. */
 const marginMs = 60_000
 
 export class SampleStore {
@@ -16,9 +16,9 @@ export class SampleStore {
   readonly #cluster: ClusterRef
   readonly #aheadMs: number
   #wanted: ReadonlyMap<string, number> = new Map()
-  /** Of each metric: through when it is read, and how far back it reaches. */
+  /** For each metric, the time up to which it is loaded and the length of its window. */
   readonly #read = new Map<string, { throughMs: number; windowMs: number; series: Map<number, SampleSeries> }>()
-  /** Every rule asks anew, and the series change only when something is read. */
+  /** Caches the results of `of`. Every rule calls it, but the series only change when samples are loaded. */
   #lists = new Map<string, readonly SampleSeries[]>()
 
   constructor(reader: Pick<RecordReader, 'samples'>, cluster: ClusterRef, aheadMs: number) {
@@ -27,7 +27,7 @@ export class SampleStore {
     this.#aheadMs = aheadMs
   }
 
-  /** Metric → how far back samples are needed. */
+  /** Sets the required metrics. The map gives how far back the samples of each are needed. */
   cover(wanted: ReadonlyMap<string, number>): void {
     this.#wanted = wanted
     this.#lists = new Map()
@@ -46,7 +46,7 @@ export class SampleStore {
   async readThrough(nowMs: number, signal?: AbortSignal): Promise<void> {
     this.#lists = new Map()
     const toMs = nowMs + this.#aheadMs
-    // Metrics that were read equally far are read together.
+    // Metrics that are loaded up to the same time share one query.
     const due = new Map<number, string[]>()
     for (const [metric, windowMs] of this.#wanted) {
       const read = this.#read.get(metric)

@@ -12,7 +12,7 @@ import type { ClusterRef, RecordReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { MomentReader, RecordedState, StateRange } from './state'
 
-/** From `atMs` on, these checks are unmet. */
+/** The checks that are unmet from `atMs` until the next entry. */
 interface Step {
   readonly atMs: number
   readonly unmet: readonly string[]
@@ -24,14 +24,14 @@ interface Subject {
   readonly changes: readonly HolderChange[]
   /** Oldest first. */
   readonly steps: readonly Step[]
-  /** Nothing is known after this time. */
+  /** The application's state is unknown after this time. */
   readonly untilMs: number
 }
 
-/** All live rules share one read, which therefore covers the usual windows. */
+/** All live rules share one read, so it must cover the usual windows. */
 const sharedWindowMs = 900_000
 const sharedForMs = 3_000
-/** A collector reports its position every few seconds. */
+/** A collector reports its position every few seconds, so the last state is assumed to last this much longer. */
 const knownAheadMs = 15_000
 const stepsLimit = { live: 12, backtest: 200 } as const
 
@@ -90,7 +90,7 @@ async function readSubjects(reader: RecordReader, { name }: ClusterRef, range: S
   return subjects
 }
 
-/** Goes back through the changes of an application until it finds a converged state before the range. */
+/** Walks back through the changes of an application until it finds a converged state before the range. */
 async function stepsOf(place: Place, found: Found, span: Span, { fromMs, isNow }: StateRange): Promise<Step[]> {
   const { reader, cluster, epoch } = place
   const filter = { epoch, keyRange: prefixRange(found.root), toRevision: span.toRevision }
@@ -107,7 +107,7 @@ async function stepsOf(place: Place, found: Found, span: Span, { fromMs, isNow }
       unmet: unmet.map(({ title, desired, actual }) => `${title}: ${actual} (desired: ${desired})`),
     }
   }
-  // The usual case needs no search through the heartbeats.
+  // A converged application, the usual case, needs no search through its heartbeat writes.
   const newest = isNow ? await step(span.toRevision, span.from.atMs) : null
   if (newest?.unmet.length === 0) return [newest]
   for (const { revision, atMs } of await reader.changes(
@@ -153,7 +153,7 @@ export const applicationLeaderChanges = counted(() => true)
 export const unplannedApplicationLeaderChanges = counted(({ classification }) => classification !== 'switchover')
 export const applicationFailovers = counted(({ classification }) => classification === 'failover')
 
-/** For how many seconds each application has been in a state without interruption. */
+/** Measures for how many seconds each application has continuously met `condition`. */
 function lasting(holds: (step: Step) => boolean): RecordedState['read'] {
   return async (reader, cluster, range): Promise<MomentReader> => {
     const subjects = await subjectsOf(reader, cluster, range)

@@ -1,7 +1,7 @@
 import type { NotableKind } from '@/lib/store'
 import type { RecordedState } from './state'
 
-/** How many requests of a kind each user made within the window, as the audit log tells; nobody without one. */
+/** Counts each user's requests of one kind within the window. It has no series without an audit log. */
 export const requestsOf = (kind: NotableKind): RecordedState => ({
   kind: 'record',
   metrics: () => ({}),
@@ -20,7 +20,7 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
   },
 })
 
-/** More of them within a window are trouble enough. */
+/** Counting stops here, which is far above any useful threshold. */
 const countedMost = 10_000
 
 type Found = Awaited<ReturnType<Parameters<RecordedState['read']>[0]['notableRequests']>>

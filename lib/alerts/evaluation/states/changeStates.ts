@@ -2,11 +2,11 @@ import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
 import { widened } from '../changeInspection'
 import type { ChangedState } from './state'
 
-/** States that are counted from changes of the record. */
+/** States that count recorded changes. */
 
 export const outsideWrites: ChangedState = {
   kind: 'changes',
-  // Who writes past the apiserver is not named.
+  // A write that bypasses the API server has no field manager.
   reads: { resources: [], orUnnamedWriter: true },
   tally: (_reader, _cluster, windowMs) => ({
     means: ({ summary }) => summary?.startsWith(outsideWords) === true,
@@ -27,7 +27,7 @@ export const rbacWidened: ChangedState = {
   kind: 'changes',
   reads: { resources: Object.keys(kinds) },
   tally: (reader, cluster, windowMs) => ({
-    // The roles that Kubernetes brings along, and repairs at each start, are written by the apiserver itself.
+    // Ignores the built-in roles, which the API server reconciles at every start.
     means: ({ resource, op, significance, manager }) =>
       resource !== null &&
       Object.hasOwn(kinds, resource) &&

@@ -1,7 +1,7 @@
 import { askedDeletions } from '@/lib/query/changes/deletions'
 import type { RecordedState } from './state'
 
-/** Seconds since the deletion of an object was asked for that is still there. */
+/** For each object that still exists, the seconds since its deletion was requested. */
 export const deletionHangsSeconds: RecordedState = {
   kind: 'record',
   metrics: () => ({}),

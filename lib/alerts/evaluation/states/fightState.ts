@@ -1,12 +1,11 @@
 import { contestsWithin, turnsOf } from '@/lib/query/changes/fights'
 import type { RecordedState } from './state'
 
-/** How often a field returned to an earlier value within the window. */
-
 const keptForMs = 60_000
 type Contests = Awaited<ReturnType<typeof contestsWithin>>['contests']
 const kept = new WeakMap<object, Map<string, { readonly atMs: number; readonly contests: Contests }>>()
 
+/** Counts how often a field returned to an earlier value within the window. */
 export const writersFight: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
@@ -15,7 +14,7 @@ export const writersFight: RecordedState = {
     kept.set(reader, own)
     const id = `${cluster.id} ${windowMs}`
     const known = own.get(id)
-    // While it is now, what is a minute old tells of it well enough.
+    // In live mode, a result up to a minute old is accurate enough.
     const isFresh = isNow && known !== undefined && toMs >= known.atMs && toMs - known.atMs < keptForMs
     const contests = isFresh
       ? known.contests

@@ -10,15 +10,15 @@ import type { RecordedState, StateView } from './state'
  */
 
 const processStart = 'process_start_time_seconds'
-/** Start times come from the member's clock, and the times of changes from ours. */
+/** Process start times use the member's clock, but leader changes use etcdscope's clock. */
 const clockSlackMs = 2_000
-/** A leader that is stopped hands over first and ends some seconds later. */
+/** A leader that is shut down transfers leadership first and exits a few seconds later. */
 const stopLagMs = 15_000
-/** How long a change may wait for the scrape that tells what became of the old leader. */
+/** How long a change is not counted while the old leader has not been scraped again. */
 const unknownForMs = 30_000
-/** Scrapes of a member are at most about a minute apart; the old leader may have ended since the last one. */
+/** The longest usual scrape interval. The old leader may have exited at any time within it. */
 const scrapedApartMs = 60_000
-/** A rolling restart ends each process once, a second try twice; more within this time is a crash loop. */
+/** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
 const crashLoopMs = 3_600_000
 const crashLoopRestarts = 3
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
@@ -71,17 +71,17 @@ export function isExplained(change: LeaderChangeInput, view: StateView): boolean
     const wasDown = ups.some(({ atMs, value }) => value === 0 && atMs >= heldMs && atMs <= goneByMs)
     return wasDown || next.value * 1000 <= goneByMs
   }
-  // It was scraped long enough after the change, and with the process that it had: nothing ended.
+  // The same process was still running well after the change, so no restart explains it.
   if (starts.some(({ atMs }) => atMs > goneByMs)) return false
   return view.nowMs - change.atMs < unknownForMs || ups.at(-1)?.value === 0
 }
 
-/** Processes that began within the last hour after one that was seen before: the first one seen is no restart. */
+/** Counts the restarts within the last hour. The first process that was seen is not a restart. */
 function restartsBefore(starts: readonly { atMs: number; value: number }[], nowMs: number): number {
   const lives: number[] = []
   for (const { value } of starts) {
     const startMs = value * 1000
-    // The start of one process may be told a little apart.
+    // The reported start time of one process can vary slightly.
     if (!lives.some((one) => Math.abs(one - startMs) < clockSlackMs)) lives.push(startMs)
   }
   return lives.slice(1).filter((startMs) => startMs > nowMs - crashLoopMs).length
@@ -96,8 +96,8 @@ function rowsOf(view: StateView, metric: string, memberId: string): { atMs: numb
 }
 
 /**
- * Imported metrics tell no terms: there a change of leader is that another member says so of itself than before. Moves
- * that were asked for look the same, and so does an election won back between two scrapes not at all.
+ * Infers leader changes from `etcd_server_is_leader` for imported metrics, which have no Raft terms. This cannot
+ * distinguish a requested transfer from an election, and misses a leader that is re-elected between two scrapes.
  */
 function seenInMetrics(view: StateView): LeaderChangeInput[] {
   if (view.series('etcdscope_raft_term').some((series) => series.firstAfter(view.nowMs) > 0)) return []
@@ -108,7 +108,7 @@ function seenInMetrics(view: StateView): LeaderChangeInput[] {
   const changes: LeaderChangeInput[] = []
   let last: (typeof looks)[number] | null = null
   for (const look of looks) {
-    // One that led when the window began is no change.
+    // A member that was already the leader in its first sample was not elected within the window.
     if (last !== null && look.isFirst) continue
     if (last !== null && look.memberId !== last.memberId) {
       changes.push({
@@ -136,7 +136,10 @@ interface Election {
   readonly isFirst: boolean
 }
 
-/** When the member began to call itself the leader; a deposed one that has not heard yet goes on, which is no change. */
+/**
+ * Finds when a member started to report itself as leader. Only the start counts, because a deposed leader can keep
+ * reporting that for a while.
+ */
 function electionsOf(series: SampleSeries, nowMs: number): Election[] {
   const { member_id: memberId = '', member = '' } = series.labels
   return series.rows.slice(0, series.firstAfter(nowMs)).flatMap(({ atMs, value }, at, rows) => {

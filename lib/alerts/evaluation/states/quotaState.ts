@@ -5,9 +5,9 @@ import { newestWithin } from './sampledStates'
 import type { RecordedState, StateView } from './state'
 
 /**
- * Hours until the database of the fullest member reaches its quota, by a straight line through its size of the last
- * four hours, or since a defragmentation within them; no value while it does not grow, or farther away than a year.
- * What writes most is named beside it.
+ * Forecasts the hours until the first member's database reaches its quota. It fits a line to the size over the last
+ * four hours, or since the last defragmentation in that time. There is no value if the database is not growing or the
+ * result exceeds a year. The details name the prefix with the most bytes written.
  */
 
 const hourMs = 3_600_000
@@ -15,9 +15,9 @@ const fitWindowMs = 4 * hourMs
 const horizonHours = 365 * 24
 const sizeMetric = 'etcd_mvcc_db_total_size_in_bytes'
 const quotaMetric = 'etcd_server_quota_backend_bytes'
-/** One point of the line for each of these; more would change nothing. */
+/** The fit uses one point per minute, because more would not change the result. */
 const fitStepMs = 60_000
-/** Who writes is counted over the hour before. */
+/** The window in which the top prefix is determined. */
 const writersMs = hourMs
 const writersStepMs = 600_000
 
@@ -64,7 +64,7 @@ function quotaOf(view: StateView, memberId: string | undefined): number | null {
   return null
 }
 
-/** The resource (outside Kubernetes: the first segments of the keys) that wrote most bytes in the hour before. */
+/** Returns a lookup of the resource, or key prefix outside Kubernetes, with the most bytes written in the last hour. */
 async function mainWriters(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
   const { series } = await reader.activity(cluster, {
     metric: 'bytes',

@@ -2,13 +2,13 @@ import { gapsWithin } from '@/lib/contract/gaps'
 import type { GapRow } from '@/lib/store'
 import type { RecordedState } from './state'
 
-/** States that are read off the record's own rows: who writes, what gaps have lost. */
+/** States that are computed from the stored history: write shares and gaps. */
 
-/** Buckets of the activity: the width in which writes are counted. */
+/** The width of the buckets in which writes are counted. */
 const bucketMs = 10_000
 const managersShown = 25
 
-/** Share of each manager of all bytes written within the window; no value while nothing was written. */
+/** Each field manager's share of the bytes written within the window. There is no value if nothing was written. */
 export const writerShare: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
@@ -33,7 +33,7 @@ export const writerShare: RecordedState = {
   },
 }
 
-/** Sum over buckets that begin within [fromMs, toMs), in the time that it takes to find two places. */
+/** Returns a function that sums the buckets that start within [fromMs, toMs), using prefix sums and binary search. */
 function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: number, toMs: number) => number {
   const sums = [0]
   for (const [, amount] of points) sums.push((sums.at(-1) ?? 0) + amount)
@@ -49,7 +49,7 @@ function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: nu
   return (fromMs, toMs) => (sums[placeOf(toMs)] ?? 0) - (sums[placeOf(fromMs)] ?? 0)
 }
 
-/** Revisions that gaps found within the window have lost. */
+/** The number of revisions lost in gaps that were detected within the window. */
 export const gapRevisions: RecordedState = {
   kind: 'record',
   metrics: () => ({}),

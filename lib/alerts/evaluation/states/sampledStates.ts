@@ -5,9 +5,9 @@ import { lookbackMs } from '../needs'
 import type { SampleSeries } from '../view'
 import type { SampledState } from './state'
 
-/** States that the collector records as samples of its own, so that they are known at every moment of the past. */
+/** States that the collector stores as samples, so that they are also available for past times. */
 
-/** The newest value of each series of the metric, as a value of the state; null leaves it out. */
+/** Builds a state from the newest sample of each series. If `value` returns null, the series is omitted. */
 function newestOf(
   metric: string,
   value: (newest: number, nowMs: number) => number | null,
@@ -24,7 +24,7 @@ function newestOf(
         if (told === null) continue
         const own = labelsOf(series, labels)
         const known = found.get(labelsKey(own))
-        // One endpoint may be seen by several scrapes: the least is what matters of what they say.
+        // Several series can have the same labels, for example one endpoint in several scrapes. The lowest value wins.
         if (known === undefined || told < known.value) {
           found.set(labelsKey(own), { labels: own, value: told, details: series.labels })
         }
@@ -65,9 +65,9 @@ function ofVoters(state: SampledState): SampledState {
 
 export const appliedLag = ofVoters(newestOf('etcdscope_raft_lag_entries', asIs, ['member']))
 
-/** 1 for each raised alarm. One that is over is a 0, and left out. */
+/** 1 for each active alarm. A cleared alarm is sampled as 0 and omitted. */
 const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['member', 'type'])
-/** CORRUPT is often raised for the cluster and not for a member: etcd cannot tell whose data is wrong. */
+/** CORRUPT is often raised for the cluster instead of a member, because etcd cannot determine whose data is wrong. */
 export const alarm: SampledState = {
   ...raised,
   at: (view, windowMs) =>
@@ -91,13 +91,13 @@ export const clusterIdMismatch: SampledState = {
 }
 export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, [])
 
-/** How long a collector may say nothing before its silence counts: some of its intervals, whatever they are. */
+/** A collector counts as down when it has written no sample for this long and for several of its intervals. */
 const silentAfterMs = 15_000
 const silentAfterIntervals = 3
-/** How far back the last word of a collector is looked for that has died. */
+/** How far back to search for the last sample of a collector that is down. */
 const silenceReachMs = 6 * 3_600_000
 
-/** What the collector says of itself; once it is silent, what that silence means. */
+/** Builds a state from a collector's own metric. While the collector is down, `whenDown` supplies the value. */
 function ofCollector(metric: string, silent: (last: number, silentMs: number) => number): SampledState {
   return {
     kind: 'samples',
@@ -115,14 +115,14 @@ function ofCollector(metric: string, silent: (last: number, silentMs: number) =>
   }
 }
 
-/** Nobody reaches the cluster while the collector is gone. */
+/** The cluster counts as unreachable while the collector is down. */
 export const sourceReachable = ofCollector('etcdscope_source_reachable', () => 0)
-/** Nothing is stored while the collector is gone: the lag grows with its silence. */
+/** Nothing is recorded while the collector is down, so the lag grows with the downtime. */
 const growingLag = ofCollector(
   'etcdscope_recording_lag_seconds',
   (lastSeconds, silentMs) => lastSeconds + silentMs / 1000,
 )
-/** A collector that goes on speaking and tells no lag does not know it: whether anything was written, nobody can say. */
+/** Has no value while the collector is running but reports no lag, which means that the lag is unknown. */
 export const recordingLag: SampledState = {
   kind: 'samples',
   metrics: (windowMs) => ({ ...growingLag.metrics(windowMs), ...sourceReachable.metrics(windowMs) }),

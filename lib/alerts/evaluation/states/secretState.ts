@@ -2,21 +2,21 @@ import type { ChangeRow } from '@/lib/store'
 import type { RecordedState } from './state'
 
 /**
- * Days since the content of each Secret changed, oldest first. Left out: what Helm keeps of releases (never changed by
- * design) and tokens that the control plane rotates by itself. Where the record begins with a Secret that was there
- * already, its age counts from what the object itself says.
+ * Computes the days since the content of each Secret changed, oldest first. It excludes Helm release Secrets, which
+ * never change, and bootstrap tokens, which the control plane rotates. For a Secret that predates the history, the age
+ * starts at the time in the object's metadata.
  */
 
 const dayMs = 86_400_000
 const pageLimit = 1_000
-/** The oldest of more are what matters. */
+/** Only the oldest Secrets are reported. */
 const shownMost = 1_000
-/** Rotation is a matter of days: read anew this often. */
+/** Ages are measured in days, so the list can be cached this long. */
 const keptForMs = 300_000
 
 interface Secret {
   readonly labels: { readonly namespace: string; readonly name: string }
-  /** Content changes and deletions, ascending. */
+  /** Content changes and deletions, oldest first. */
   readonly steps: { readonly atMs: number; readonly alive: boolean }[]
 }
 

@@ -5,8 +5,8 @@ import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 
 /**
- * A state of the record: what it reads, and its value at one moment of what was read. Everything at or before that
- * moment, never anything later: so the backtest sees what the live engine saw.
+ * The input of a state at one point in time. A state may only use data at or before `nowMs`, so that a backtest sees
+ * what the live engine saw.
  */
 
 export interface StateView {
@@ -14,19 +14,19 @@ export interface StateView {
   series(metric: string): readonly SampleSeries[]
 }
 
-/** From samples alone. */
+/** A state that is computed only from samples. */
 export interface SampledState {
   readonly kind: 'samples'
-  /** Metric → how far back it is read for a window of that length. */
+  /** Maps each metric to how far back it must be read for the given window. */
   readonly metrics: (windowMs: number) => Readonly<Record<string, number>>
   readonly at: (view: StateView, windowMs: number) => readonly Measured[]
 }
 
-/** From rows of the record that are read for a stretch of time at once. */
+/** A state that is computed from database rows, which are loaded for a whole time range at once. */
 export interface RecordedState {
   readonly kind: 'record'
   readonly metrics: (windowMs: number) => Readonly<Record<string, number>>
-  /** Reads what moments within [fromMs, toMs] need. */
+  /** Loads the rows that evaluations within [fromMs, toMs] need. */
   readonly read: (reader: RecordReader, cluster: ClusterRef, range: StateRange) => Promise<MomentReader>
 }
 
@@ -34,20 +34,20 @@ export interface StateRange {
   readonly fromMs: number
   readonly toMs: number
   readonly windowMs: number
-  /** It is now: all that is recorded has happened, also where a clock that was ahead has dated it later. */
+  /** True in live mode. Everything stored then counts as past, even if a fast clock dated it later. */
   readonly isNow?: boolean
 }
 export type MomentReader = (view: StateView) => readonly Measured[]
 
-/** Which changes are read at all: the others of a busy cluster cost nothing. */
+/** Filters the changes in the query, so that the other changes of a busy cluster cost nothing. */
 export interface ChangesRead {
-  /** Null: of every resource. */
+  /** Null selects all resources. */
   readonly resources: readonly string[] | null
-  /** Beside them: updates that name no writer. */
+  /** Also selects updates without a field manager. */
   readonly orUnnamedWriter?: boolean
 }
 
-/** Counted from changes. */
+/** A state that counts changes. */
 export interface ChangedState {
   readonly kind: 'changes'
   readonly reads: ChangesRead

@@ -30,7 +30,7 @@ import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
 
-/** Where each state comes from. */
+/** Maps each state name to its implementation. */
 export const stateTable: StateTable = {
   'leader-changes': leaderChanges,
   'unplanned-leader-changes': unplannedLeaderChanges,

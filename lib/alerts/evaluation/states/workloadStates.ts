@@ -15,8 +15,8 @@ import type { Measured } from '../measured'
 import type { RecordedState, StateRange } from './state'
 
 /**
- * What is derived of workloads and Nodes, at a moment. A gap of the record says nothing: neither that a workload is as
- * it should be nor that it is not.
+ * The derived status of workloads or Nodes within one epoch. Their health is unknown during a gap, so a gap counts as
+ * neither healthy nor unhealthy.
  */
 
 interface Lanes {
@@ -24,7 +24,7 @@ interface Lanes {
   readonly isRebuilding: boolean
   readonly lanes: readonly StatusLane[]
   readonly rollouts: ReadonlyMap<number, readonly RolloutRow[]>
-  /** What is known to be wrong with each workload, at the end of the range. */
+  /** The known problems of each workload at the end of the range. */
   readonly insights: ReadonlyMap<number, readonly StoredInsight[]>
 }
 
@@ -42,7 +42,7 @@ export const workloadUnconvergedSeconds: RecordedState = {
   },
 }
 
-/** From the failure of the newest rollout until the workload is Current again or something newer begins. */
+/** Is 1 from the failure of the newest rollout until the workload is Current again or a newer rollout starts. */
 export const rolloutFailed: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
@@ -123,7 +123,7 @@ function notAfter(step: StatusStepRow, nowMs: number): StatusStepRow {
 
 function troubledAt(epochs: readonly Lanes[], nowMs: number) {
   const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
-  // The newest derived state is then one of the past. A rule that fails keeps its open alerts and opens no new ones.
+  // The derived state is stale during a rebuild. A rule that throws keeps its open alerts and opens no new ones.
   if (epoch?.isRebuilding)
     throw new ScopeError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
@@ -150,7 +150,7 @@ function labelsOf({ kind, namespace, name }: StatusLane): Record<string, string>
   return { kind, ...(namespace === null ? {} : { namespace }), name }
 }
 
-/** "Its pods cannot be created: …" says more than "0 of 3 replicas". Null: nothing more is known. */
+/** Returns the most specific known cause, such as "Its pods cannot be created: …", or null if there is none. */
 function deepestOf(insights: readonly StoredInsight[], nowMs: number): string | null {
   const known = insightsAt(insights, nowMs).filter(({ kind }) => kind !== 'Flapping' && kind !== 'StaleConfig')
   const first = known.find(({ kind }) => kind === 'PodsRefused') ?? known[0]
