@@ -6,7 +6,7 @@ import { type RunningAlerts, startAlerts, testRule } from '../support/alertEngin
 import { type CollectorHarness, createCollectorHarness } from '../support/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 
-/** The engine beside a real collector of a real etcd: changes at once, silence in time, restarts in the middle. */
+/** Tests the alert engine with a real collector and a real etcd. */
 
 const rules = [
   testRule('ConfigChanged', {
@@ -44,7 +44,7 @@ afterAll(async () => {
   await cluster?.stop()
 })
 
-it('an alert that is pending when the engine stops fires once, after its whole hold, under the next one', async () => {
+it('fires a pending alert once, after its full pending period, when the engine restarts', async () => {
   const pending = await alerts.step('Slowly', 'pending', 0)
   await alerts.stop()
   alerts = await startAlerts(harness.databaseUrl, rules)
@@ -55,7 +55,7 @@ it('an alert that is pending when the engine stops fires once, after its whole h
   expect(steps.map(({ kind }) => kind)).toEqual(['pending', 'firing'])
 })
 
-it('each changed key is an alert of its own within half a second of the put', async () => {
+it('fires one alert per changed key within half a second of the put', async () => {
   const waits: number[] = []
   for (let i = 0; i < 12; i++) {
     const key = `/config/${i}`
@@ -69,11 +69,11 @@ it('each changed key is an alert of its own within half a second of the put', as
     ({ alert, kind }) => alert.rule === 'ConfigChanged' && kind === 'firing',
   )
   expect(changed).toHaveLength(12)
-  // The middle one: the goal is 500 ms for 99 of 100, which the bench measures on a quiet machine.
+  // This checks the median. The benchmark checks the target of 500 ms at the 99th percentile on an idle machine.
   expect(waits.sort((a, b) => a - b)[6]).toBeLessThan(500)
 })
 
-it('a collector that is gone is told by what it no longer says', async () => {
+it('fires the lag and reachability alerts while the collector is stopped, and resolves them afterwards', async () => {
   const fromMs = Date.now()
   await harness.stop()
   const behind = await alerts.step('Behind', 'firing', fromMs, 40_000)

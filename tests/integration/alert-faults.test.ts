@@ -13,12 +13,12 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
 
 /**
- * Faults injected into a real cluster of three: each fires the alerts that it should, none that it should not, and
- * ranks its own cause first. One cluster lives through all of them, in the order of the file.
+ * Injects faults into a real three-member cluster. Each fault must fire only the expected alerts and be ranked as the
+ * most likely cause. The tests share one cluster and run in file order.
  */
 
 const state = (name: string, windowMs?: number) => ({ measure: { kind: 'state', state: name, windowMs } })
-/** As the built-in rules, with holds and windows that a test can wait for. */
+/** Variants of the built-in rules with pending periods and windows that are short enough for a test. */
 const rules = [
   testRule('MemberDown', {
     measure: { kind: 'metric', metric: 'up', agg: 'last' },
@@ -74,7 +74,7 @@ afterAll(async () => {
 })
 
 async function row(): Promise<ClusterRow> {
-  return await until('the cluster in the record', () => reader.cluster(testClusterName))
+  return await until('the cluster to be recorded', () => reader.cluster(testClusterName))
 }
 
 async function leaderName(): Promise<string> {
@@ -91,7 +91,7 @@ function memberOf(name: string): EtcdMember {
   return found
 }
 
-/** All three answer, one leads, and the rules that fire while that is not so have resolved. */
+/** Waits until all three members are healthy, one is the leader, and no member alert is firing. */
 async function settled(): Promise<void> {
   await until(
     'a healthy cluster without alerts about members',
@@ -115,7 +115,7 @@ async function changeAfter(fromMs: number): Promise<LeaderChangeInput> {
   })
 }
 
-/** The cause that stands first once the scrapes behind the change have come in. */
+/** Expects the given cause to rank first once the scrapes after the leader change have been stored. */
 async function firstCause(change: LeaderChangeInput, expected: string): Promise<void> {
   let causes = await causesOf(reader, await row(), change, Date.now())
   await until(`${expected} to be ranked first, not ${causes[0]?.kind}`, async () => {
@@ -125,7 +125,10 @@ async function firstCause(change: LeaderChangeInput, expected: string): Promise<
   expect(causes.map(({ kind }) => kind)[0], JSON.stringify(causes)).toBe(expected)
 }
 
-/** Whether a leader's process ended is known some seconds after it lost the lead: only then does the change count. */
+/**
+ * Waits for the churn alert to reference the leader change. A change only counts after a few seconds, when it is known
+ * whether the old leader's process exited.
+ */
 async function churnNames(change: LeaderChangeInput): Promise<void> {
   const isNamed = async () => {
     const firing = await reader.alerts({ phases: ['firing'], rule: 'Churn' }, { limit: 1, after: null })
@@ -134,14 +137,14 @@ async function churnNames(change: LeaderChangeInput): Promise<void> {
   await until(`churn that names term ${change.term}`, isNamed, 35_000)
 }
 
-/** Rules with a step of that kind since the moment, each once. */
+/** Returns the distinct rules that had a transition of the given kind since `fromMs`. */
 async function stepped(kind: string, fromMs: number): Promise<string[]> {
   const all = (await alerts.steps()).filter((one) => one.kind === kind && one.atMs >= fromMs)
   return [...new Set(all.map(({ alert }) => alert.rule))].sort()
 }
 
-describe('a fault of a real cluster', () => {
-  it('a rolling restart that moves leadership first: members go down one by one, nothing churns', async () => {
+describe('alerts on a real cluster', () => {
+  it('reports no leader churn for a rolling restart that transfers leadership first', async () => {
     const fromMs = Date.now()
     const movedTerms: bigint[] = []
     for (const member of cluster.members) {
@@ -154,13 +157,13 @@ describe('a fault of a real cluster', () => {
           await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${endpoint}`),
         )
         movedTerms.push(BigInt(Status.raftTerm))
-        await until('the move in the record', async () => {
+        await until('the transfer to be recorded', async () => {
           const moves = await reader.leaderChanges(await row(), fromMs, Date.now())
           return moves.some(({ term }) => term >= BigInt(Status.raftTerm))
         })
       }
       await member.stop()
-      await until('its silence in the record', async () => (await upOf(member.name)) === 0)
+      await until('the member to be recorded as down', async () => (await upOf(member.name)) === 0)
       await member.start()
       await settled()
     }
@@ -170,7 +173,7 @@ describe('a fault of a real cluster', () => {
     expect(movedTerms.filter((term) => reportedTerms.includes(term))).toEqual([])
   })
 
-  it('SIGKILL of the leader: member down, quorum at risk, and its restart stands first', async () => {
+  it('reports a killed leader as down with quorum at risk, and ranks a crash as the cause', async () => {
     const fromMs = Date.now()
     const name = await leaderName()
     await memberOf(name).kill('SIGKILL')
@@ -185,14 +188,14 @@ describe('a fault of a real cluster', () => {
     await settled()
   })
 
-  it('SIGSTOP of the leader: member down, then churn with its term, and the freeze stands first', async () => {
+  it('reports a frozen leader as down, reports churn for its term, and ranks a freeze as the cause', async () => {
     const fromMs = Date.now()
     const name = await leaderName()
     await memberOf(name).kill('SIGSTOP')
     let change: LeaderChangeInput
     try {
       change = await changeAfter(fromMs)
-      // Thawed before its scrape ran out of time, it would only have answered late.
+      // If the member resumed before its scrape timed out, it would only count as slow.
       await alerts.step('MemberDown', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
     } finally {
       memberOf(name).kill('SIGCONT')
@@ -202,13 +205,13 @@ describe('a fault of a real cluster', () => {
     await settled()
   })
 
-  it('the leader cut off from its peers: it has no leader, churn, and the partition stands first', async () => {
+  it('reports an isolated leader as having no leader, reports churn, and ranks a partition as the cause', async () => {
     const fromMs = Date.now()
     const name = await leaderName()
     const id = (await changeSeen(name)) ?? ''
     cluster.links?.isolate({ index: cluster.members.findIndex((member) => member.name === name), id })
     try {
-      // The others are without one too, until they have elected; it stays so.
+      // The other members also have no leader until the election ends. Only the isolated member stays without one.
       await alerts.step('NoLeader', 'firing', fromMs, 20_000, (alert) => alert.labels.member === name)
       const change = await changeAfter(fromMs)
       await churnNames(change)
@@ -220,12 +223,12 @@ describe('a fault of a real cluster', () => {
     expect(await stepped('firing', fromMs)).not.toContain('MemberDown')
   })
 
-  it('a slow disk raises an alert for the member whose fsync is slow', { tags: ['strace'] }, async () => {
+  it('fires an alert for the member whose fsync is slow', { tags: ['strace'] }, async () => {
     const [member] = cluster.members
     const load = new AbortController()
     const writing = writeUntil(load.signal)
     try {
-      // A slow moment of this machine's own disk may have fired it already, and then it would not fire anew.
+      // This machine's own disk may already have fired the alert, which must resolve before it can fire again.
       await until('fsync to be fast', async () => !(await fires('SlowFsync')), 30_000)
       const fromMs = Date.now()
       const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=500000']
@@ -243,7 +246,7 @@ describe('a fault of a real cluster', () => {
     await settled()
   })
 
-  it('a filled quota: NOSPACE on the members that raise it', async () => {
+  it('fires the NOSPACE alarm alert when the quota is exceeded', async () => {
     const fromMs = Date.now()
     const value = 'x'.repeat(1024 * 1024)
     for (let i = 0; i < 40; i++) {

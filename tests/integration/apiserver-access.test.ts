@@ -9,7 +9,7 @@ import { type FakeApiserver, startApiserver } from '../support/apiserver'
 import { type Certificates, makeCertificates } from '../support/etcdCertificates'
 import { until } from '../support/until'
 
-/** The ways into an apiserver, and what is said when there is none. */
+/** Tests each method of authenticating to an API server, and the errors that are reported when it fails. */
 
 let folder = ''
 let certificates: Certificates
@@ -43,7 +43,7 @@ async function begin(server: ServerOptions, options: RecordingOptions): Promise<
   return [started, recording]
 }
 
-/** A change made now is in the record. */
+/** Makes a change and expects it to be recorded. */
 async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)
   server.model.write(paths.pods, 'ADDED', pod('new'))
@@ -61,14 +61,14 @@ async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
 const said = (recording: ApiRecording, words: RegExp) =>
   until(`${words} in ${recording.log.join('; ')}`, () => words.test(recording.status.view(null).error ?? ''))
 
-describe('credentials that are good', () => {
-  it('a client certificate', async () => {
+describe('authentication with valid credentials', () => {
+  it('accepts a client certificate', async () => {
     const user = { 'client-certificate': certificates.clientCertFile, 'client-key': certificates.clientKeyFile }
     const cluster = { 'certificate-authority': certificates.caFile }
     await expectRecorded(...(await begin({ tls }, { user, cluster })))
   })
 
-  it('a token, and the next one after it was revoked', async () => {
+  it('accepts a token, and reloads it after it is revoked', async () => {
     const [server, recording] = await begin({ token: 'first' }, { user: { token: 'first' } })
     await expectRecorded(server, recording)
     server.expectToken('second')
@@ -80,13 +80,13 @@ describe('credentials that are good', () => {
     await until('live', () => recording.status.view(null).state === 'live')
   })
 
-  it('a token file, under the name that kubectl knows it by, as editors save it', async () => {
+  it('reads `tokenFile` and ignores its trailing newline', async () => {
     const file = path.join(folder, 'token')
     writeFileSync(file, 'from-a-file\r\n')
     await expectRecorded(...(await begin({ token: 'from-a-file' }, { user: { tokenFile: file, token: 'older' } })))
   })
 
-  it('an exec plug-in, which is told what is wanted and runs once for all watches', async () => {
+  it('runs an exec plugin once for all watches and passes it KUBERNETES_EXEC_INFO', async () => {
     const plugin = path.join(folder, 'plugin.sh')
     const runs = path.join(folder, 'runs')
     writeFileSync(
@@ -102,7 +102,7 @@ describe('credentials that are good', () => {
     expect(lines[0]).toMatch(/"apiVersion":"client.authentication.k8s.io\/v1".*"interactive":false.* login$/)
   })
 
-  it('the service account of a pod', async () => {
+  it('uses the service account of a Pod', async () => {
     const root = path.join(folder, 'pod')
     const account = path.join(root, 'var/run/secrets/kubernetes.io/serviceaccount')
     await mkdir(account, { recursive: true })
@@ -133,24 +133,24 @@ describe('credentials that are good', () => {
   })
 })
 
-describe('what is wrong is said in one sentence, without secrets', () => {
+describe('connection errors', () => {
   it.each([
-    ['another CA', { tls: true }, { cluster: { 'certificate-authority': 'other' } }, /is not trusted: .*CA/],
-    ['no CA', { tls: true }, {}, /is not trusted/],
+    ['the wrong CA', { tls: true }, { cluster: { 'certificate-authority': 'other' } }, /is not trusted: .*CA/],
+    ['a missing CA', { tls: true }, {}, /is not trusted/],
     ['a wrong token', { token: 'right' }, { user: { token: 'wr0ng' } }, /rejected the kubeconfig credentials \(401\)/],
     [
-      'a plug-in that fails',
+      'a failing plugin',
       { token: 'x' },
       { user: { exec: { apiVersion: 'v1', command: 'false' } } },
       /plugin false failed/,
     ],
     [
-      'a plug-in that is not there',
+      'a missing plugin',
       {},
       { user: { exec: { apiVersion: 'v1', command: '/no/such' } } },
       /no\/such was not found \(ENOENT\)/,
     ],
-  ] as const)('%s', async (_name, server, given, words) => {
+  ] as const)('reports %s without exposing secrets', async (_name, server, given, words) => {
     const options = structuredClone(given) as NonNullable<RecordingOptions> & { cluster?: Record<string, string> }
     if (options.cluster?.['certificate-authority'] !== undefined) {
       options.cluster = { 'certificate-authority': certificates.otherCaFile }
@@ -165,7 +165,7 @@ describe('what is wrong is said in one sentence, without secrets', () => {
     expect(recording.status.view(null).state).toBe('reconnecting')
   })
 
-  it('nobody listens', async () => {
+  it('reports a refused connection', async () => {
     const [server, recording] = await begin({}, {})
     await expectRecorded(server, recording)
     await server.stop()

@@ -12,7 +12,7 @@ import { testClusterName } from '../support/collectorHarness'
 import { allChanges, recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** Which kinds are recorded, and what happens as they come, go, are refused or live elsewhere. */
+/** Tests which kinds are recorded when they are added, removed, forbidden or stored in another etcd. */
 
 const cleanups: (() => Promise<unknown>)[] = []
 afterEach(async () => {
@@ -45,7 +45,7 @@ const shown = ({ revision, op, key }: ChangeRow) => `${revision} ${op} ${Buffer.
 
 async function told(recording: ApiRecording, resource: string, revision: bigint) {
   const { writer, cluster } = recording
-  await until(`${resource} to be told through ${revision}`, async () => {
+  await until(`${resource} to be recorded through ${revision}`, async () => {
     const { epoch } = await writer.cursor(cluster)
     return ((await writer.resourceCursors(cluster, epoch)).get(resource) ?? -1n) >= revision
   })
@@ -53,9 +53,9 @@ async function told(recording: ApiRecording, resource: string, revision: bigint)
 
 describe.each([
   ['aggregated discovery', true],
-  ['discovery group by group, as before 1.26', false],
+  ['per-group discovery, as before Kubernetes 1.26', false],
 ])('%s', (_name, aggregated) => {
-  it('a kind that is defined while this watches is recorded from its first list on, behind a gap', async () => {
+  it('records a newly defined kind from its first list, after a gap', async () => {
     const model = smallCluster()
     const [server, recording] = await begin(model, (started) => {
       started.aggregated = aggregated
@@ -86,7 +86,7 @@ describe.each([
   })
 })
 
-it('a kind that is defined and has no objects yet leaves no gap, and its first one is seen created', async () => {
+it('leaves no gap for a new kind without objects, and records the creation of its first object', async () => {
   const model = smallCluster()
   const [server, recording] = await begin(model)
   model.write(paths.definitions, 'ADDED', definition())
@@ -102,7 +102,7 @@ it('a kind that is defined and has no objects yet leaves no gap, and its first o
   expect(cluster.gaps).toHaveLength(1)
 })
 
-it('a kind that went away while nobody watched ends in the record, behind a gap', async () => {
+it('records a gap and deletions for a kind that was removed while the collector was stopped', async () => {
   const model = smallCluster()
   model.serve(databases)
   model.write(paths.databases, 'ADDED', database('orders', 1))
@@ -125,7 +125,7 @@ it('a kind that went away while nobody watched ends in the record, behind a gap'
   expect(cluster.gaps.at(-1)).toMatchObject({ fromRevision: before + 1n, toRevision: model.head })
 })
 
-it('a kind whose version moves while this watches goes on, and nothing of it ends', async () => {
+it('continues to record a kind whose API version changes, without deleting its objects', async () => {
   const model = smallCluster()
   model.serve(databases)
   model.write(paths.databases, 'ADDED', database('orders', 1))
@@ -148,7 +148,7 @@ it('a kind whose version moves while this watches goes on, and nothing of it end
   expect(cluster.gaps).toHaveLength(1)
 })
 
-it('what may not be read or lives in another etcd is named, and the rest is recorded', async () => {
+it('reports resources that are forbidden or stored in another etcd, and records the others', async () => {
   const model = smallCluster()
   model.serve({
     path: '/apis/metrics.acme.example/v1/readings',
@@ -169,11 +169,11 @@ it('what may not be read or lives in another etcd is named, and the rest is reco
   expect((await record(recording)).rows.map(shown)).toContain(`${model.head} create /registry/pods/shop/new`)
 })
 
-describe('another past', () => {
+describe('a cluster that does not continue the recorded history', () => {
   it.each([
-    ['another cluster answers', 'ffffffff-0000-4000-8000-000000000000', 9, 'cluster id changed'],
-    ['The cluster was rolled back', clusterUid, 0, 'the newest revision fell'],
-  ])('%s: a new epoch begins', async (_name, uid, pods, words) => {
+    ['a different cluster responds', 'ffffffff-0000-4000-8000-000000000000', 9, 'cluster id changed'],
+    ['the cluster was rolled back', clusterUid, 0, 'the newest revision fell'],
+  ])('starts a new epoch when %s', async (_name, uid, pods, words) => {
     const model = smallCluster()
     for (let i = 0; i < 5; i++) model.write(paths.pods, 'ADDED', pod(`p${i}`))
     const [server, recording] = await begin(model)
@@ -194,7 +194,7 @@ describe('another past', () => {
   })
 })
 
-it('no part of a Secret reaches the database, nor the log', async () => {
+it('keeps Secret data out of the database and the log', async () => {
   const canary = 'c4n4ry-7f1d'
   const model = smallCluster()
   const secret = (name: string, value: string, annotations: object = {}) => ({
@@ -246,7 +246,7 @@ it('no part of a Secret reaches the database, nor the log', async () => {
   }
 })
 
-it('beside etcd as the record, discovery gives custom resources the name of their kind', async () => {
+it('resolves the kinds of custom resources through discovery when the source is etcd', async () => {
   const model = smallCluster()
   model.serve(databases)
   const server = await startApiserver(model)

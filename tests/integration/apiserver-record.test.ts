@@ -20,7 +20,7 @@ import { allChanges, recordedCluster } from '../support/recordReading'
 import { seededRandom } from '../support/seededRandom'
 import { until } from '../support/until'
 
-/** The apiserver source against the recorded watch streams of a real cluster, over HTTP. */
+/** Tests the API server source with watch streams that were captured from a real cluster and are replayed over HTTP. */
 
 const keyOf = ({ path, tail }: ServedChange) => prefixOfPath(path) + tail
 
@@ -58,7 +58,7 @@ const inGap = (cluster: ClusterRow, revision: bigint, key: string) =>
 
 const opOf = { ADDED: 'create', MODIFIED: 'update', DELETED: 'delete' } as const
 
-/** Every version that was served is in the record exactly once, or inside a declared gap; nothing else is. */
+/** Expects every served version to be stored exactly once or covered by a gap, and nothing else to be stored. */
 async function expectEqualsModel(recording: ApiRecording, model: ApiserverModel): Promise<ClusterRow> {
   const cluster = await recordedCluster(recording.reader, testClusterName)
   const rows = await allChanges(recording.reader, cluster, 1)
@@ -72,7 +72,7 @@ async function expectEqualsModel(recording: ApiRecording, model: ApiserverModel)
   for (const [id, row] of stored) {
     const change = served.get(id)
     const isInGap = inGap(cluster, row.revision, Buffer.from(row.key).toString())
-    // What vanished unseen is told as a delete at the end of its gap.
+    // An object that disappeared during a gap is recorded as deleted at the end of the gap.
     if (change === undefined) expect([row.op, isInGap], id).toEqual(['delete', true])
     else if (!isInGap) expect(row.op, id).toBe(opOf[change.type])
   }
@@ -99,14 +99,14 @@ async function expectSameState({ reader }: ApiRecording, cluster: ClusterRow, mo
   }
 }
 
-describe('the recorded streams, as they came', () => {
-  it('are in the record version for version, and the same as the etcd source has them', async () => {
+describe('replaying the captured streams', () => {
+  it('stores every version, with the same result as the etcd source', async () => {
     const model = recordedModel(streams)
-    // As the product holds, so that a busy machine is no silence of the streams that are behind.
+    // With the production timeout, a stream that lags on a busy machine is not treated as stalled.
     const { server, recording } = await begin(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
     await everythingTold(server, recording, 300n)
-    // Told after a restart, as to a collector that was away: the objects' own times are days old.
+    // The objects' timestamps are days old, so the events are delivered as backfill after a restart.
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
     server.tellThrough(model.head)
@@ -119,7 +119,7 @@ describe('the recorded streams, as they came', () => {
   })
 })
 
-/** The same history as etcd's watch tells it, recorded beside and compared row by row. */
+/** Records the same history through the etcd source, and compares the two row by row. */
 async function expectEqualsEtcdSource(recording: ApiRecording, cluster: ClusterRow, model: ApiserverModel) {
   const { writer, reader } = recording
   const other = await writer.ensureCluster('through-etcd', 'etcd', false)
@@ -175,9 +175,9 @@ function told({ revision, ordinal, op, key, resource, namespace, name, manager, 
   }
 }
 
-describe('a hostile way to the apiserver', () => {
+describe('an unreliable API server connection', () => {
   it.each(byRun([1], [1, 2, 3]))(
-    'cuts, 410s, refusals, silence: nothing is lost or invented (seed %i)',
+    'neither loses nor invents changes across disconnects, 410s, errors and stalls (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
       const model = recordedModel(streams)
@@ -210,31 +210,31 @@ describe('a hostile way to the apiserver', () => {
         try {
           deed?.()
         } catch {
-          // Nothing follows on that path: there is no line to cut.
+          // The path has no further event to truncate.
         }
         if (random() < 0.4) await new Promise(setImmediate)
         if (random() < 0.2) await until('the watches to come back', () => server.openWatches.length > 0)
       }
       for (const path of paths) server.stall(path, false)
       await recording.recorded(model.head)
-      // Late ones come when their stream is back; a bookmark then says that nothing is behind.
+      // Delayed events arrive when their stream reconnects. A bookmark then confirms that no event is outstanding.
       await until('every watch to be open', () => server.openWatches.length === paths.length, 30_000)
       server.bookmark()
       const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
-      await until('every resource to be told', async () =>
+      await until('every resource to be recorded', async () =>
         [...(await cursors()).values()].every((at) => at >= model.head),
       )
       await expectEqualsModel(recording, model)
     },
   )
 
-  it('a restart of the apiserver that lost nothing leaves no gap', async () => {
+  it('leaves no gap after an API server restart that lost no events', async () => {
     const model = smallCluster()
     const { server, recording } = await begin(model, model.head)
     const gapsOf = async () => (await recording.reader.cluster(recording.cluster.name))?.gaps.length ?? 0
     const before = await gapsOf()
     const asked = server.requests.length
-    // The watch cache is new, and what came before it is forgotten.
+    // Simulates a new watch cache, which has no earlier events.
     model.head += 3n
     server.tellThrough(model.head)
     server.forget(model.head, 'status')
@@ -249,7 +249,7 @@ describe('a hostile way to the apiserver', () => {
     expect(await gapsOf()).toBe(before)
   })
 
-  it('a restart that lost renewals of Leases leaves a gap of Leases alone', async () => {
+  it('limits the gap to Leases after a restart that lost only Lease renewals', async () => {
     const model = smallCluster()
     const leases = '/apis/coordination.k8s.io/v1/leases'
     const lease = {
@@ -274,7 +274,7 @@ describe('a hostile way to the apiserver', () => {
     expect(more).toEqual([])
   })
 
-  it('changes of one resource that are lost leave the others whole', async () => {
+  it('limits the gap to the resource whose changes were lost', async () => {
     const model = smallCluster()
     const { server, recording } = await begin(model, model.head)
     server.stall(paths.pods, true)
@@ -296,12 +296,12 @@ describe('a hostile way to the apiserver', () => {
     await expectEqualsModel(recording, model)
   })
 
-  it('a collector that is killed and started again misses nothing that came late', async () => {
+  it('records delayed events after the collector restarts', async () => {
     const model = recordedModel(streams)
     const { server, recording } = await begin(model, 300n)
     server.stall('/api/v1/pods', true)
     server.tellThrough(900n)
-    // The others are stored past the silent stream, which then has everything to tell below the cursor.
+    // The other resources advance the cursor, so the stalled stream later delivers events below it.
     await recording.recorded(850n)
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)

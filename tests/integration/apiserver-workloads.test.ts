@@ -21,15 +21,16 @@ import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 
 /**
- * One cluster through both sources: its apiserver, and its etcd, of which only the kinds are taken that the recorded
- * streams hold. Both begin with the state at one revision behind a gap, read at the same time, since neither source
- * told what was before; from there on the screens must say the same. Nobody saw the changes live, so their times are
- * bounds out of the objects told so far: with the Pods late these differ by seconds, and durations with them. All else
- * is equal to the letter, revisions included.
+ * Records one cluster through its API server and through its etcd, and expects the same workload responses. The etcd
+ * history is limited to the kinds in the captured streams. Both sources start after a gap, with the state of the same
+ * revision read at the same time.
+ *
+ * All changes are backfilled, so their times are estimated from the objects received so far. The Pods are delayed,
+ * which shifts times and durations by seconds. Everything else, including revisions, must be identical.
  */
 
 const first = 300n
-/** Through its deadline, the undo, the failed node, the crashing release, the end. */
+/** Revisions that cover a missed progress deadline, a rollback, a node failure, a crashing release and the end. */
 const moments = ['301', '800', '1500', '2443', '2600', '3116', '3229', '4400', '5800', '8936', '9400', '9690', '11000']
 const etcdName = 'through-etcd'
 
@@ -55,7 +56,7 @@ async function own(writer: RecordWriter, cluster: ClusterRef): Promise<Ownership
 
 const eventOf = ({ op, ...event }: RecordedEvent): KeyEvent => ({ ...event, type: op })
 
-/** As etcd's range at the first revision and its watch from there tell it. */
+/** Records the history as an etcd range read at the first revision, followed by a watch from that revision. */
 async function recordThroughEtcd(readMs: number): Promise<void> {
   const { writer } = recording
   etcd = await writer.ensureCluster(etcdName, 'etcd', false)
@@ -97,7 +98,7 @@ beforeAll(async () => {
   await everythingTold(server, recording, first)
   await recording.stop()
   const owner = await own(recording.writer, recording.cluster)
-  // Told to a collector that was away; the Pods of the broken release come only after everything about them.
+  // The events arrive as backfill. The Pods of the broken release arrive after all events that refer to them.
   server.stall('/api/v1/pods', true)
   server.tellThrough(3_300n)
   recording.start()
@@ -148,7 +149,7 @@ const time = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/
 const durations = new Set(['usualConvergeMs', 'usualMs', 'convergedMs', 'ratio', 'p50Ms', 'p90Ms', 'p99Ms'])
 const boundsDifferMs = 5_000
 
-/** The same, but for what times and durations are; those are there in both or in neither, and times are close. */
+/** Expects equal responses, except that durations may differ and times may differ by `boundsDifferMs`. */
 function expectSame(a: object, b: object, of: string): void {
   const [own, theirs]: [number[], number[]] = [[], []]
   const timeless = (answer: object, times: number[]) =>
@@ -163,8 +164,8 @@ function expectSame(a: object, b: object, of: string): void {
   expect(apart.filter((ms) => !(ms <= boundsDifferMs))).toEqual([])
 }
 
-describe('the apiserver source shows the same workloads as the etcd source', () => {
-  it('in the list at every moment', async () => {
+describe('workloads from the API server source and the etcd source', () => {
+  it('lists the same workloads at every sampled revision', async () => {
     let listed = 0
     for (const at of [...moments, String(model.head)]) {
       const [a, b] = [await listAt(testClusterName, at), await listAt(etcdName, at)]
@@ -174,7 +175,7 @@ describe('the apiserver source shows the same workloads as the etcd source', () 
     expect(listed).toBeGreaterThan(100)
   })
 
-  it('in the timeline, rollouts and Pods of each, those that are gone included', async () => {
+  it('shows the same timeline, rollouts and Pods for each workload, including deleted ones', async () => {
     const seen = new Map<string, AnswerOf<'workloads'>['items'][number]>()
     for (const at of moments) for (const item of (await listAt(etcdName, at)).items) seen.set(item.key, item)
     const outcomes = new Set<string>()

@@ -8,7 +8,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { isLongRun } from '../support/longRun'
 
-/** Audit log files with events that are too large or deeply nested. The import has a 384 MB heap. */
+/** Tests audit log files with events that are too large or deeply nested. The import runs with a 384 MB heap. */
 
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-audit-limits-'))
 const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
@@ -43,14 +43,14 @@ function importAudit() {
   })
 }
 
-it('an import keeps deeply nested events, and skips and counts those that are too large', async () => {
+it('imports deeply nested events, and skips and counts those that are too large', async () => {
   writeLog()
   const { code, output } = await importAudit()
   expect([code, output]).toEqual([0, expect.stringContaining('Skipped 2 lines')])
   expect(output).toMatch(/\b3 /)
 })
 
-it('following a log reports each event that is too large, and continues', async () => {
+it('reports each oversized event of a followed log, and continues', async () => {
   writeLog()
   const stop = new AbortController()
   const seen = { ids: [] as string[], skipped: 0 }
@@ -73,7 +73,7 @@ const documents: [string, () => string][] = [
   ['contains an event with more than 2,000,000 JSON values', manyObjects],
   ['contains an event larger than 64 MiB', () => longString(70)],
 ]
-it.each(documents.slice(0, isLongRun ? undefined : 1))('an import rejects a document that %s', async (reason, body) => {
+it.each(documents.slice(0, isLongRun ? undefined : 1))('rejects an imported document that %s', async (reason, body) => {
   writeFileSync(file, `{"items": [${event('large', `\n${body()}`)}]}`)
   expect(await importAudit()).toEqual({ code: 1, output: expect.stringContaining(`${file} ${reason}.`) })
 })

@@ -27,7 +27,7 @@ import { auditFile, readAuditText } from '../support/recordedAudit'
 import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** The audit log of a recorded control plane, joined to the history that its etcd kept of the same time. */
+/** Joins the captured audit log of a control plane to an etcd snapshot of the same period. */
 
 const cluster = 'recorded'
 const range = { from: '2026-12-17T19:00:00Z', to: '2026-12-17T20:00:00Z' }
@@ -81,8 +81,8 @@ const newestOf = async (resource: string, name: string, op: 'delete' | 'update')
   return found
 }
 
-describe('who did it', () => {
-  it('the deletion of a namespace leads to who asked for it, from where and with what', async () => {
+describe('attribution', () => {
+  it('traces a namespace deletion to the original user, source address and client', async () => {
     const { revision } = await newestOf('namespaces', 'feature-142', 'delete')
     const found = await author(scope(), { cluster, revision })
     expect(found.request).toMatchObject({ user: 'system:serviceaccount:kube-system:namespace-controller' })
@@ -96,7 +96,7 @@ describe('who did it', () => {
     })
   })
 
-  it('each action of people and tools has its person, or the reason why not', async () => {
+  it('attributes each captured action to its user, or lists that user as a candidate', async () => {
     const timeline = JSON.parse(readAuditText('timeline.json.gz')) as {
       user: string | null
       resourceVersion: string | null
@@ -117,11 +117,11 @@ describe('who did it', () => {
       }
     }
     expect(counts).toMatchObject({ wrong: 0, open: 0 })
-    // A snapshot has no times, so more requests fit each change than in a live recording.
+    // A snapshot has no times, so more requests match each change than in a live recording.
     expect(counts.right, JSON.stringify(counts)).toBeGreaterThan(2 * counts.unsure)
   })
 
-  it('the log is searched by who, with what and from where, and says who was refused', async () => {
+  it('filters changes by user, client and source address, and lists denied requests', async () => {
     const { items } = await changes(scope(), { cluster, user: 'alice', order: 'desc', limit: 100 })
     expect(items.length).toBeGreaterThan(10)
     expect(new Set(items.map(({ by }) => by?.user))).toEqual(new Set(['alice@acme.example']))
@@ -136,8 +136,8 @@ describe('who did it', () => {
   })
 })
 
-describe('who reads', () => {
-  it('the client that lists all Pods is named, with how often', async () => {
+describe('client statistics', () => {
+  it('reports the client that lists all Pods, with its request count', async () => {
     const { items } = await clients(scope(), { cluster, ...range })
     const [most] = items.filter(({ verb, everywhere }) => verb === 'list' && everywhere)
     expect(most).toMatchObject({
@@ -149,8 +149,8 @@ describe('who reads', () => {
   })
 })
 
-describe('a log that is followed', () => {
-  it('is read once and whole through rotations, cut lines and restarts', async () => {
+describe('following an audit log', () => {
+  it('reads every event once across rotations, partial lines and restarts', async () => {
     const lines = readAuditText('audit.log.gz').trimEnd().split('\n').slice(0, 400)
     const file = path.join(folder, 'audit.log')
     const row = await writer.ensureCluster('followed', 'etcd', false)
@@ -177,7 +177,7 @@ describe('a log that is followed', () => {
     writeFileSync(path.join(folder, 'audit-2026-12-17T19-27-50.000.log.gz'), gzipSync(readFileSync(file)))
     writeFileSync(file, `${lines.slice(300).join('\n')}\n`)
     const again = follow(second)
-    await until('what came meanwhile', async () => (await count()) === 400)
+    await until('the events written while stopped', async () => (await count()) === 400)
     second.abort()
     await again
   })

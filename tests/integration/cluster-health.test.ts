@@ -20,7 +20,7 @@ import { etcdBinary } from '../support/etcdBinaries'
 import { type StartEtcdOptions, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
 
-/** The API, `status` and the built-in rules against real etcd, repaired with the commands that etcdscope suggests. */
+/** Tests the API, `status` and the built-in rules on a real etcd, which is repaired with the suggested commands. */
 
 async function watched(options: StartEtcdOptions) {
   const etcd = await startEtcd(options)
@@ -123,7 +123,7 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
 })
 
 describeNewestEtcd('maintenance on etcd %s', (version) => {
-  it('clears NOSPACE and notices the snapshot', async () => {
+  it('clears NOSPACE and detects the snapshot', async () => {
     const { etcd, when, status, advice, shell } = await watched({ version, args: ['--quota-backend-bytes=1000000'] })
     await until(
       'a rejected write',

@@ -13,7 +13,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** The command line beside a running product: over HTTP and from the record, which the product writes meanwhile. */
+/** Tests the CLI against a running instance, both over HTTP and directly on the database that the instance writes. */
 
 const program = path.resolve(import.meta.dirname, '../../dist/etcdscope.js')
 const run = promisify(execFile)
@@ -50,7 +50,7 @@ async function recorded(revision: number) {
   })
 }
 
-/** Of the program as a process. */
+/** Returns the options for running the CLI as a child process. */
 const options = (env: Record<string, string>) => ({
   env: { ...env, PATH: process.env.PATH ?? '', NODE_ENV: 'production' as const },
   cwd: tmpdir(),
@@ -72,14 +72,14 @@ it.each([
   'alerts',
   'get app/none',
   'get app/config --at 99',
-])('%s says the same over HTTP and from the record, without what a terminal would obey', async (line) => {
+])('prints the same output for %s over HTTP and from the database, without terminal escapes', async (line) => {
   const [http, record] = [await runHere(line.split(' '), sources.http), await runHere(line.split(' '), sources.record)]
   expect(http).toEqual(record)
   expect(`${http.out}${http.err}`).not.toBe('')
   expect(http.out).not.toContain('\u001b')
 })
 
-/** `changes --follow` as a process, with the keys that it printed. */
+/** Runs `changes --follow` as a child process and collects the keys that it prints. */
 function follow({ env }: Source) {
   const child = spawn(process.execPath, [program, 'changes', '--follow', '--json', 'load/'], options(env))
   const keys: string[] = []
@@ -94,7 +94,7 @@ function follow({ env }: Source) {
   return { child, keys, ended }
 }
 
-it('--follow neither misses nor doubles a change while the server restarts, and Ctrl C ends it quietly', async () => {
+it('prints each change once with --follow across a server restart, and exits silently on SIGINT', async () => {
   await etcd.etcdctl('put', 'load/first', '0')
   await recorded(5)
   const followers = Object.values(sources).map(follow)
@@ -117,7 +117,7 @@ it('--follow neither misses nor doubles a change while the server restarts, and 
   }
 })
 
-it('backup copies one moment of the record while it is written, and the copy is a record', async () => {
+it('creates a consistent backup during writes, which can be verified and restored', async () => {
   const file = path.join(path.dirname(product.databaseUrl.slice('file:'.length)), "it's a copy.db")
   const writing = setInterval(() => void etcd.etcdctl('put', 'load/meanwhile', 'x').catch(() => {}), 50)
   const { stdout, stderr } = await run(
@@ -139,7 +139,7 @@ it('backup copies one moment of the record while it is written, and the copy is 
     out: expect.stringMatching(/ changes restored\n$/),
   })
   expect(await runHere(history, restored)).toEqual(await runHere(history, copy))
-  // The keys that lie beside the backup came along.
+  // The key files in the backup's directory are restored too.
   const folder = path.join(path.dirname(file), 'restored')
   expect(existsSync(path.join(folder, 'channels.key'))).toBe(true)
   expect(statSync(folder).mode & 0o077).toBe(0)
@@ -150,10 +150,10 @@ it('backup copies one moment of the record while it is written, and the copy is 
   )
 })
 
-it('--follow ends when nobody reads it any more', async () => {
+it('stops --follow when its output pipe is closed', async () => {
   const line = `'${process.execPath}' '${program}' changes --follow load/ | head -n 2; echo "\${PIPESTATUS[0]}"`
   const following = run('bash', ['--norc', '-c', line], options(sources.record.env))
-  // The closed pipe is noticed at the next change.
+  // The closed pipe is detected at the next change.
   const writing = setInterval(() => void etcd.etcdctl('put', 'load/more', 'x').catch(() => {}), 200)
   const { stdout, stderr } = await following.finally(() => clearInterval(writing))
   expect(stdout.trimEnd().split('\n')).toHaveLength(3)

@@ -19,7 +19,9 @@ import { type ControlPlane, startControlPlane } from '../support/controlPlane'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** A real Kubernetes, recorded through its etcd and through its apiserver: what it writes, and what takes it back. */
+/**
+ * Records a real Kubernetes control plane through etcd and the API server, and applies the rollback manifests to it.
+ */
 
 let plane: ControlPlane
 let etcd: CollectorHarness
@@ -115,7 +117,7 @@ const definition = (stored: string) =>
       versions: ['v1', 'v2'].map((name) => version(name, name === stored)),
     },
   })
-/** As an apiserver before 1.16 wrote it: fields that the schema does not name are kept. */
+/** A CRD as stored by Kubernetes before 1.16, which preserves fields that are not in the schema. */
 const storedDefinition = JSON.stringify({
   apiVersion: 'apiextensions.k8s.io/v1beta1',
   kind: 'CustomResourceDefinition',
@@ -150,7 +152,7 @@ const node = JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 
 const kinds =
   'configmaps,secrets,limitranges,persistentvolumeclaims,deployments,services,jobs,cronjobs,roles,rolebindings,serviceaccounts,widgets'
 
-/** What people wrote, by kind and name: without status, and without what each new object gets anew. */
+/** Returns the objects by kind and name, without their status and server-generated fields. */
 async function written(): Promise<Record<string, unknown>> {
   const list = JSON.parse(await plane.kubectl(['get', kinds, '-n', 'shop', '-o', 'json']))
   const text = JSON.stringify(list.items, (name, value) => (anew.has(name) ? undefined : value))
@@ -174,11 +176,11 @@ const anew = new Set([
   'uid',
 ])
 
-/** The newest revision, once both records hold it. */
+/** Waits until both sources have recorded the latest revision, and returns it. */
 async function recorded(): Promise<string> {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
-  // The apiserver tells of no key that it serves to nobody, so its head is what a list says.
+  // The API server does not report keys that it does not serve, so its head revision is taken from a list.
   const list = JSON.parse(await plane.kubectl(['get', '--raw', '/api/v1/namespaces?limit=1']))
   await apiserver.recorded(BigInt(list.metadata.resourceVersion))
   return String(header.revision)
@@ -200,7 +202,7 @@ async function accusations(reader: RecordReader) {
     .map(({ key, summary }) => `${Buffer.from(key)}: ${summary}`)
 }
 
-describe('on a real control plane', () => {
+describe('a real control plane', () => {
   beforeAll(async () => {
     plane = await startControlPlane()
     const { certificates, endpoints } = plane.etcd
@@ -225,8 +227,8 @@ describe('on a real control plane', () => {
   const podNames = async () =>
     (await plane.kubectl(['get', 'pods', '-n', 'shop', '-o', 'name'])).split('\n').filter(Boolean)
 
-  describe('a file of a moment', () => {
-    it('undoes edits and additions where the objects still are', async () => {
+  describe('a point-in-time export', () => {
+    it('reverts edits and additions in an existing namespace', async () => {
       const before = await written()
       const moment = await recorded()
       const edits: [string, object][] = [
@@ -276,7 +278,7 @@ describe('on a real control plane', () => {
       expect(await get('widget/small', '.spec.serial')).toBe('9007199254740993')
     })
 
-    it('makes anew what etcd holds in a version that is not served, and custom resources keep all their fields', async () => {
+    it('re-creates objects that are stored in an unserved version, and preserves unknown custom resource fields', async () => {
       const key = '/registry/apiextensions.k8s.io/customresourcedefinitions/gadgets.acme.example'
       await putRaw(key, Buffer.from(storedDefinition))
       await plane.kubectl(['create', '-f', '-'], volumeClass)
@@ -296,7 +298,7 @@ describe('on a real control plane', () => {
     })
   })
 
-  it('the cluster is the same through both sources', async () => {
+  it('records the same objects through both sources', async () => {
     await recorded()
     const [theirs, ours] = [
       await recordedCluster(await etcd.reader(), testClusterName),
@@ -312,15 +314,15 @@ describe('on a real control plane', () => {
     const [throughEtcd, throughApiserver] = states.map(objectsOf)
     expect(throughApiserver?.size).toBeGreaterThan(150)
     for (const [key, object] of throughApiserver ?? []) {
-      // The apiserver gives each in the version that it prefers, and fills in the phase of a claim.
+      // The API server returns each object in its preferred version, and defaults the phase of a claim.
       const served = { apiVersion: null, ...(key.includes('claims/') ? { status: null } : {}) }
       const stored = throughEtcd?.get(key) ?? {}
       expect({ ...asServed(stored).object, ...served }, key).toEqual({ ...object, ...served })
     }
   })
 
-  describe('what Kubernetes writes by itself', () => {
-    it('is no change of anybody: another key of encryption at rest, another version in storage', async () => {
+  describe('detection of writes that bypass the API server', () => {
+    it('reports no spec change for an encryption key rotation or a storage version migration', async () => {
       await plane.kubectl(['create', 'secret', 'generic', 'rotated', '-n', 'shop', '--from-literal=password=c4n4ry'])
       const from = BigInt(await recorded())
       const config = path.join(plane.etcd.folder, 'encryption.json')
@@ -330,7 +332,7 @@ describe('on a real control plane', () => {
         const resources = [{ resources: ['secrets', 'configmaps'], providers }]
         await writeFile(config, JSON.stringify({ apiVersion, kind: 'EncryptionConfiguration', resources }))
         await plane.restartApiserver([`--encryption-provider-config=${config}`])
-        // As the manual of Kubernetes says.
+        // This is the re-encryption procedure from the Kubernetes documentation.
         const all = await plane.kubectl(['get', 'secrets,configmaps', '-A', '-o', 'json'])
         await plane.kubectl(['replace', '-f', '-'], all)
       }
@@ -363,7 +365,7 @@ describe('on a real control plane', () => {
       ])
     })
 
-    it('accuses nobody: deletions, a drain, and all of the above', async () => {
+    it('flags none of the deletions, the drain or the writes of the earlier tests', async () => {
       const drain = ['drain', 'node-1', '--ignore-daemonsets', '--timeout=1s']
       expect((await plane.tryKubectl(drain)).out).toContain('evicting pod shop/web')
       await plane.kubectl(['delete', 'crd', 'widgets.acme.example'])
@@ -372,7 +374,7 @@ describe('on a real control plane', () => {
       expect(await accusations(apiserver.reader)).toEqual([])
     })
 
-    it('is not what somebody writes past it', async () => {
+    it('flags a direct write to etcd', async () => {
       const key = '/registry/deployments/shop/web'
       const { kvs } = JSON.parse(await plane.etcd.etcdctl('get', key, '-w', 'json'))
       const value = Buffer.from(kvs[0].value, 'base64')
@@ -405,7 +407,7 @@ function objectsOf(state: Map<string, [string, bigint]>): Map<string, JsonObject
   return objects
 }
 
-/** etcdctl takes no binary value. */
+/** Uses a client library, because etcdctl does not accept binary values. */
 async function putRaw(key: string, value: Buffer): Promise<void> {
   const { certificates, endpoints } = plane.etcd
   const credentials = { rootCertificate: certificates?.ca ?? Buffer.alloc(0) }

@@ -14,7 +14,7 @@ import { startProduct } from '../support/product'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
-/** The built product on a PostgreSQL that is locked, and then frozen behind a proxy. */
+/** Tests the built product with a PostgreSQL server that is locked, refuses connections or stops responding. */
 
 const undo: (() => unknown)[] = []
 let [etcd, server, proxy, receiver, product] = []
@@ -49,12 +49,12 @@ afterAll(async () => {
   for (const step of undo.reverse()) await step()
 })
 
-it('a new database has the recommended retention', async () => {
+it('applies the recommended retention to a new database', async () => {
   const { policy } = await (await get('/api/v1/clusters/prod/retention')).json()
   expect(policy).toMatchObject({ heartbeatsMs: 7 * 86_400_000, configurationMs: null })
 })
 
-it('changes that are committed together keep their own times', async () => {
+it('keeps the individual times of changes that are committed together', async () => {
   const client = new Etcd3({ hosts: etcd.endpoints[0] })
   const sql = postgres(server.url, { max: 1 })
   onTestFinished(async () => {
@@ -71,7 +71,7 @@ it('changes that are committed together keep their own times', async () => {
   })
 })
 
-it('other requests are served while one waits for a lock', async () => {
+it('serves other requests while one waits for a lock', async () => {
   const sql = postgres(server.url, { max: 1 })
   await sql.unsafe('BEGIN; LOCK TABLE scope.silence').simple()
   let isWaiting = true
@@ -86,7 +86,7 @@ it('other requests are served while one waits for a lock', async () => {
   expect((await blocked).status).toBe(200)
 })
 
-it('a database that refuses connections gives 503, and recording continues afterwards', async () => {
+it('responds with 503 while the database refuses connections, and resumes recording afterwards', async () => {
   const leaderChanges = async () =>
     (await (await get(`/api/v1/clusters/prod/leader-changes?from=${Date.now() - 600_000}`)).json()).items
   const before = (await leaderChanges()).length
@@ -107,7 +107,7 @@ it('a database that refuses connections gives 503, and recording continues after
   await until('the leader change', async () => (await leaderChanges())?.length === before + 1)
 })
 
-it('a frozen database is reported, and what happened meanwhile is recorded afterwards', async () => {
+it('reports a frozen database, and afterwards records what happened during the freeze', async () => {
   receiver = await startHttpReceiver()
   const created = await fetch(`${product.address}/api/v1/channels`, {
     method: 'POST',

@@ -12,7 +12,7 @@ import { type CollectorHarness, createCollectorHarness, testClusterName } from '
 import { recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** The demo on a machine without etcd: nothing in the path, nobody who may install it. */
+/** Tests the demo on a machine where etcd is not on the PATH and cannot be installed. */
 
 const env = { PATH: '/nowhere' }
 const seed = 4711
@@ -33,7 +33,7 @@ async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) 
   }
 }
 
-/** What the cluster holds by its own word, in the form of `recordedState`: the values of Secrets are not recorded. */
+/** Reads the cluster's keyspace in the format of `recordedState`. Secret values are blank, as they are not recorded. */
 function heldState(endpoints: readonly string[]) {
   return withClient(endpoints, async (client) => {
     const { kvs, header } = await client.kv.range(everythingFrom)
@@ -58,7 +58,7 @@ async function expectSameState(harness: CollectorHarness, reader: RecordReader, 
 }
 
 describe(`the demo without an etcd (seed ${seed})`, () => {
-  it('is recorded like a real one: elections, a member that is away, and the same past after a restart', async () => {
+  it('is recorded like a real cluster through elections, a member outage and a restart', async () => {
     const start = () => {
       const schedule = { firstLeaderMoveMs: 1_500, firstMemberStopMs: 3_000, everyMs: 2_000, awayMs: 1_000 }
       const signal = new AbortController().signal
@@ -74,8 +74,8 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
         const cluster = await reader.cluster(testClusterName)
         return cluster === null ? [] : await reader.leaderChanges(cluster, 0, Date.now())
       }
-      // A planned move, then the leader stopped in its turn.
-      await until('two changes of leader in the record', async () => (await changes()).length >= 2, 30_000)
+      // The first change is a planned transfer. The second follows when the leader is stopped.
+      await until('two recorded leader changes', async () => (await changes()).length >= 2, 30_000)
       await expectSameState(harness, reader, first.endpoints)
       await first.stop()
 
@@ -93,9 +93,9 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
     }
   })
 
-  it('killed outright, goes on where it was; a second one beside it only looks on', async () => {
+  it('lets a standby process take over with the same data after the owner is killed', async () => {
     const demoFolder = join(folder, 'killed')
-    // Beside node_modules, so that packages are found.
+    // The bundle is written inside the repository so that its imports resolve to node_modules.
     const outfile = join(process.cwd(), '.cache/test-simulated-demo.mjs')
     const bundled = { bundle: true, packages: 'external', platform: 'node', format: 'esm' } as const
     await build({ entryPoints: ['lib/demo/main.ts'], outfile, ...bundled })
@@ -113,20 +113,20 @@ describe(`the demo without an etcd (seed ${seed})`, () => {
       return started
     }
     const first = run()
-    await until('it to say what it is', () => first.said.includes('a simulated etcd of three members'), 20_000)
+    await until('the startup message', () => first.said.includes('a simulated etcd of three members'), 20_000)
     const endpoints = (await runningDemo(demoFolder))?.endpoints ?? []
     const harness = await createCollectorHarness({ endpoints })
     try {
       await harness.start()
       await harness.recorded(200n)
       const beside = run()
-      await until('the second one to look on', () =>
+      await until('the second process to stand by', () =>
         beside.said.includes(`already running in process ${first.child.pid}`),
       )
       first.child.kill('SIGKILL')
       await first.gone
-      // The one that looked on takes the cluster over, with all that anybody was told.
-      await until('the other one to run it', () => beside.said.includes('a simulated etcd'), 20_000)
+      // The standby takes over the cluster with every write that was acknowledged.
+      await until('the standby to take over', () => beside.said.includes('a simulated etcd'), 20_000)
       const reader = await harness.reader()
       const { storedRevision = 0n } = (await recordedCluster(reader, testClusterName)).epochs.at(-1) ?? {}
       await harness.recorded(storedRevision + 20n)

@@ -19,7 +19,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-/** Everything of note happens within seconds instead of minutes. */
+/** Runs the scripted events within seconds instead of minutes. */
 const quickly = { firstLeaderMoveMs: 2_000, firstMemberStopMs: 5_000, everyMs: 600_000, awayMs: 2_000 }
 
 const lines: string[] = []
@@ -29,7 +29,6 @@ function start(folder: string): Promise<Demo> {
   return startDemo({ folder, seed, signal, log: (line) => lines.push(line), env: process.env, schedule: quickly })
 }
 
-/** Runs `use` with a client of the demo's members. */
 async function withClient<T>(endpoints: readonly string[], use: (client: Etcd3) => Promise<T>): Promise<T> {
   const client = new Etcd3({ hosts: [...endpoints], defaultCallOptions: () => ({ deadline: Date.now() + 5000 }) })
   try {
@@ -47,7 +46,7 @@ function membersOf(folder: string): number[] {
 }
 
 describe(`the demo cluster (seed ${seed})`, () => {
-  it('writes at once, moves its leader, stops a member and brings it back, ends without a trace, and resumes', async () => {
+  it('writes data, transfers leadership, restarts a member, leaves no processes on stop, and resumes', async () => {
     const folder = join(root, 'story')
     const demo = await start(folder)
     const startedMs = performance.now()
@@ -76,7 +75,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
       membersOf(folder).length === 3 && membersOf(folder).filter((pid) => !pids.includes(pid)).length === 1
     await until('the member to come back', isBack, 30_000)
     const allAnswer = async () => (await Promise.all(demo.endpoints.map(statusOf))).every((status) => status !== null)
-    await until('every member to answer', allAnswer, 30_000)
+    await until('every member to respond', allAnswer, 30_000)
 
     const last = membersOf(folder)
     await demo.stop()
@@ -97,7 +96,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
     }
   })
 
-  it('killed outright, leaves members that the next start stops; a second one beside it only looks on', async () => {
+  it('keeps a second process on standby, and stops orphaned members at the next start after SIGKILL', async () => {
     const folder = join(root, 'killed')
     await build({
       entryPoints: ['lib/demo/main.ts'],
@@ -105,7 +104,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
       packages: 'external',
       platform: 'node',
       format: 'esm',
-      // Beside node_modules, so that packages are found.
+      // The bundle is written inside the repository so that its imports resolve to node_modules.
       outfile: join(process.cwd(), '.cache/test-demo.mjs'),
     })
     const run = () =>
@@ -122,7 +121,11 @@ describe(`the demo cluster (seed ${seed})`, () => {
     beside.stdout.on('data', (chunk) => {
       said += chunk
     })
-    await until('the second one to look on', () => said.includes(`already running in process ${firstRun.pid}`), 20_000)
+    await until(
+      'the second process to stand by',
+      () => said.includes(`already running in process ${firstRun.pid}`),
+      20_000,
+    )
     const orphans = membersOf(folder)
     const besideGone = new Promise((resolve) => beside.once('exit', resolve))
     beside.kill('SIGTERM')
@@ -139,7 +142,7 @@ describe(`the demo cluster (seed ${seed})`, () => {
     expect(readFileSync(clusterFilePath(folder), 'utf8')).toContain('"owner": null')
   })
 
-  it('refuses an ETCD_BIN that cannot be run', async () => {
+  it('rejects an ETCD_BIN that is not executable', async () => {
     const signal = new AbortController().signal
     const wrong = startDemo({ folder: join(root, 'none'), seed, signal, log: () => {}, env: { ETCD_BIN: '/no/etcd' } })
     await expect(wrong).rejects.toThrow('ETCD_BIN is set to /no/etcd, which is not an executable file.')

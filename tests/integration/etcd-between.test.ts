@@ -18,7 +18,7 @@ import { writeSeededLoad } from '../support/seededLoad'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
-/** What stands between etcd and its clients: the record must not show it. */
+/** Tests that proxies, load balancers and learner endpoints do not affect the recorded history. */
 
 const stops: (() => Promise<void>)[] = []
 afterEach(async () => {
@@ -49,7 +49,7 @@ const lost = (session: Watching) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
 describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
-  it('a sign of life is a member’s own, and none once etcd is gone', async () => {
+  it('gets heartbeat headers from a member, and fails once etcd is stopped', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)
     stops.push(stop)
@@ -63,7 +63,7 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     await expect(source.header(2_000)).rejects.toThrow()
   })
 
-  it('back-fill, live and after lost connections, everything is told as by a member; then compaction is', async () => {
+  it('delivers every event during backfill, live and across reconnects, and reports compaction', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)
     stops.push(stop)
@@ -80,15 +80,15 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     await expectComplete(first, cluster, version)
     const head = await headRevision(cluster)
     await cluster.etcdctl('compact', String(head))
-    // A busy proxy now and then forgets to say that it canceled a watch, also twice: silence is what tells then.
+    // A busy proxy sometimes fails to report a canceled watch, even twice in a row. The idle timeout detects that.
     const late = watch({ settings, limits: { idleMs: 2_000 } })
     expect(await late.end(60_000)).toBeNull()
     expect([late.events, late.items.at(-1)]).toEqual([[], { kind: 'compacted', compactRevision: head }])
   })
 })
 
-describe('one address for several members', () => {
-  it('each connection reaches another one, and the record goes on without a false restore', async () => {
+describe('a load balancer in front of several members', () => {
+  it('continues without reporting a restore when each connection reaches a different member', async () => {
     const cluster = await start({ version: '3.5', members: 3 })
     const balancer = await startTcpProxy(cluster.endpoints.map((url) => Number(new URL(url).port)))
     stops.push(() => balancer.stop())
@@ -104,8 +104,8 @@ describe('one address for several members', () => {
   })
 })
 
-describe('an address that etcd keeps for something else', () => {
-  it('a learner is passed over with one sentence, and another member is recorded from', async () => {
+describe('endpoints that serve only some requests', () => {
+  it('skips a learner with one error, and watches another member', async () => {
     const cluster = await start({ version: '3.5' })
     const learner = await startLearner(cluster)
     const session = watch({ settings: clusterSettings([learner, ...cluster.endpoints]) })
@@ -114,7 +114,7 @@ describe('an address that etcd keeps for something else', () => {
     expect(lost(session)).toEqual([expect.stringMatching(/is a learner and cannot serve a watch/)])
   })
 
-  it('leases and users are asked of the next member', async () => {
+  it('requests leases and users from the next member', async () => {
     const cluster = await start({ version: '3.5' })
     const learner = await startLearner(cluster)
     await cluster.etcdctl('lease', 'grant', '300')
@@ -126,7 +126,7 @@ describe('an address that etcd keeps for something else', () => {
   })
 
   it.each([undefined, 'server'] as const)(
-    'metrics taken off the client address by --listen-client-http-urls (TLS: %s): the setting is named',
+    'names the setting to change when --listen-client-http-urls moves the metrics (TLS: %s)',
     async (tls) => {
       const [port] = await freePorts(1)
       const httpUrl = `http://127.0.0.1:${port}`
@@ -143,7 +143,7 @@ describe('an address that etcd keeps for something else', () => {
   )
 })
 
-/** Joins a member that learns and does not vote; answers its client URL once it serves Status. */
+/** Adds a learner, and returns its client URL once it serves Status. */
 async function startLearner(cluster: EtcdCluster): Promise<string> {
   const [clientPort, peerPort] = await freePorts(2)
   const peerUrl = `http://127.0.0.1:${peerPort}`
@@ -163,7 +163,7 @@ async function startLearner(cluster: EtcdCluster): Promise<string> {
   stops.push(() => member.kill('SIGKILL'))
   const connection = connectMember(member.endpoint, clusterSettings([member.endpoint]))
   stops.push(async () => connection.close())
-  await until('the learner to answer', () =>
+  await until('the learner to respond', () =>
     connection.status().then(
       ({ isLearner }) => isLearner,
       () => false,

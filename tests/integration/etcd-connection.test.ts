@@ -56,7 +56,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('never compacted is 0, also on an empty store; afterwards it is the compacted revision', async () => {
+  it('returns the compaction revision, or 0 if the store was never compacted', async () => {
     expect(await findCompactRevision(connection)).toBe(0n)
     for (let i = 0; i < 6; i++) await cluster.etcdctl('put', 'compact/key', String(i))
     expect(await findCompactRevision(connection)).toBe(0n)
@@ -64,7 +64,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     await until('the compaction to be known', async () => (await findCompactRevision(connection)) === 4n)
   })
 
-  it('history that would be too much for the member is left out but for its newest part', async () => {
+  it('limits the backfill to the newest revisions if the history is too large for the member', async () => {
     const settings = clusterSettings(cluster.endpoints)
     const [after, compacted] = [await headRevision(cluster), await findCompactRevision(connection)]
     for (let i = 0; i < 40; i++) await cluster.etcdctl('put', 'large/key', 'x'.repeat(100_000))
@@ -72,18 +72,18 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     expect(await historyTooLarge(connection, settings, { after, compacted })).toBeNull()
     const limitBytes = 2_000_000
     const found = await historyTooLarge(connection, settings, { after, compacted }, limitBytes)
-    // Estimated from the size of the whole.
+    // The size is estimated from the size of the database.
     expect(found?.bytes).toBeGreaterThan(3_500_000)
     const left = Number(head - (found?.through ?? 0n))
     expect(left * 100_000).toBeLessThanOrEqual(limitBytes / 2)
     expect(left).toBeGreaterThan(0)
-    // What is left may be asked for.
+    // The remaining range is within the limit.
     expect(
       await historyTooLarge(connection, settings, { after: found?.through ?? 0n, compacted }, limitBytes),
     ).toBeNull()
   })
 
-  it('Status says what etcdctl says', async () => {
+  it('returns the same Status as etcdctl', async () => {
     const answer = await cluster.etcdctl(`--endpoints=${connection.endpoint}`, 'endpoint', 'status', '-w', 'json')
     const [theirs] = JSON.parse(answer.replace(/:(\d{15,})/g, ':"$1"'))
     const ours = await connection.status()
@@ -96,7 +96,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     expect(ours.dbSizeInUseBytes).toBeGreaterThan(0)
   })
 
-  it('lists the members, and their hashes agree at one revision', async () => {
+  it('lists the members, which have equal hashes at one revision', async () => {
     const { members } = await connection.memberList()
     expect(members.map((member) => member.name).sort()).toEqual(['m1', 'm2', 'm3'])
     expect(members.flatMap((member) => member.clientUrls).sort()).toEqual([...cluster.endpoints].sort())
@@ -114,7 +114,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     expect((await connection.alarms()).alarms).toEqual([])
   })
 
-  it('reads the whole keyspace as it was at one revision, in pages, while it changes', async () => {
+  it('reads the keyspace in pages at one revision while it changes', async () => {
     for (let i = 0; i < 60; i++) await cluster.etcdctl('put', `pages/${String(i).padStart(2, '0')}`, 'x'.repeat(50_000))
     const revision = await headRevision(cluster)
     const keys: string[] = []
@@ -131,7 +131,7 @@ describeNewestEtcd('reading from etcd %s', (version) => {
     expect(keys).toEqual([...keys].sort())
   })
 
-  it('a revision that is compacted while it is read is a typed failure', async () => {
+  it('throws RevisionCompactedError if the revision is compacted during the read', async () => {
     const revision = await headRevision(cluster)
     const reading = async () => {
       for await (const _ of readKeyspace(connection, { revision, pageBytes: 100_000 })) {
@@ -153,8 +153,8 @@ describeNewestEtcd('reading from etcd %s', (version) => {
   })
 })
 
-describe('an endpoint that cannot be used is named with its cause', () => {
-  it('nobody listens', async () => {
+describe('connection errors', () => {
+  it('reports a refused connection', async () => {
     const [port] = await freePorts(1)
     const endpoint = `http://127.0.0.1:${port}`
     const refused = { code: 'UNREACHABLE', message: `Connection refused at 127.0.0.1:${port}.` }
@@ -162,13 +162,13 @@ describe('an endpoint that cannot be used is named with its cause', () => {
     expect(await failureOf(scrapeMetrics(endpoint, null))).toEqual(refused)
   })
 
-  it('the name does not exist', async () => {
+  it('reports a host name that cannot be resolved', async () => {
     const { code, message } = await failureOf(open(clusterSettings(['http://no-such-host.invalid:2379'])).status())
     expect(code).toBe('UNREACHABLE')
     expect(message).toBe('The host name of no-such-host.invalid:2379 cannot be resolved.')
   })
 
-  it('somebody else listens and never answers', async () => {
+  it('reports a server that accepts connections but never responds', async () => {
     const { createServer } = await import('node:net')
     const server = createServer(() => undefined)
     const port = await new Promise<number>((resolve) => {
@@ -189,7 +189,7 @@ describe('an endpoint that cannot be used is named with its cause', () => {
     }
   })
 
-  it('a call given up by its signal ends at once', async () => {
+  it('fails a call whose signal is aborted', async () => {
     const { code } = await failureOf(
       open(clusterSettings(['http://127.0.0.1:1'])).status({ signal: AbortSignal.abort() }),
     )
@@ -224,32 +224,32 @@ describe('TLS', () => {
 
   it.each<[string, () => ClusterSettings, RegExp]>([
     [
-      'a CA that did not sign it',
+      'the wrong CA',
       () =>
         clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { ca: cluster.certificates?.otherCa ?? null }) }),
       /^The certificate of 127\.0\.0\.1:\d+ is not signed by the configured CA \(ETCDCTL_CACERT\)\.$/,
     ],
     [
-      'no CA at all',
+      'a missing CA',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { ca: null }) }),
       /is not signed by the configured CA/,
     ],
     [
-      'no client certificate',
+      'a missing client certificate',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { cert: null, key: null }) }),
       /requires a client certificate signed by a CA that it trusts \(ETCDCTL_CERT, ETCDCTL_KEY\)\.$/,
     ],
     [
-      'another name in the certificate',
+      'a host name mismatch',
       () => clusterSettings(cluster.endpoints, { tls: clientTls(cluster, { serverName: 'other.test' }) }),
       /^The certificate of 127\.0\.0\.1:\d+ does not match the host name/,
     ],
     [
-      'plain http to https',
+      'an http URL for a TLS endpoint',
       () => clusterSettings([`http://127.0.0.1:${portOf(cluster)}`]),
       /^127\.0\.0\.1:\d+ requires TLS\. Use https:\/\/ in (ETCDCTL_ENDPOINTS|metricsUrls)\.$/,
     ],
-  ])('%s: calls, scrapes and the watch all say so', async (_, settingsOf, sentence) => {
+  ])('reports %s for calls, scrapes and watches', async (_, settingsOf, sentence) => {
     const settings = settingsOf()
     const failures = [
       await failureOf(open(settings).status()),
@@ -263,7 +263,7 @@ describe('TLS', () => {
     expect(await watch.end()).toMatchObject({ code: 'TLS', message: expect.stringMatching(sentence) })
   })
 
-  it('https to plain http', async () => {
+  it('reports an https URL for a plain HTTP endpoint', async () => {
     const plain = await startEtcd({ version: '3.5' })
     try {
       const settings = clusterSettings([`https://127.0.0.1:${portOf(plain)}`], { tls: clientTls(cluster) })
@@ -274,7 +274,7 @@ describe('TLS', () => {
     }
   })
 
-  it('a certificate that is no PEM, or without its key, is a wrong setting', () => {
+  it('rejects a certificate that is not PEM or has no key as a bad setting', () => {
     for (const parts of [{ cert: Buffer.from('nonsense') }, { key: null }]) {
       const settings = clusterSettings(cluster.endpoints, { tls: clientTls(cluster, parts) })
       expect(() => open(settings)).toThrow(expect.objectContaining({ code: 'BAD_SETTING' }))
@@ -282,7 +282,7 @@ describe('TLS', () => {
   })
 })
 
-describeNewestEtcd('login at etcd %s', (version) => {
+describeNewestEtcd('authentication with etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {
@@ -294,11 +294,11 @@ describeNewestEtcd('login at etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('a token that has expired, or that the member forgot, is renewed without a word', async () => {
+  it('renews a token that expired or was lost in a member restart', async () => {
     const connection = open(clusterSettings(cluster.endpoints, { auth }))
     await linearizableRead(connection)
     await cluster.members[0]?.restart()
-    await until('the member to answer', () =>
+    await until('the member to respond', () =>
       linearizableRead(connection).then(
         () => true,
         () => false,
@@ -309,7 +309,7 @@ describeNewestEtcd('login at etcd %s', (version) => {
     await linearizableRead(connection)
   })
 
-  it('a catch-up that outlives its token goes on with a new one', async () => {
+  it('continues a backfill with a new token when the old one expires', async () => {
     for (let i = 0; i < 30; i++) await cluster.etcdctl('put', 'login/key', String(i))
     const head = await headRevision(cluster)
     let waited = false
@@ -343,19 +343,19 @@ describeNewestEtcd('login at etcd %s', (version) => {
     ],
     ['no user', null, 'UNAUTHENTICATED', /requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD\.$/],
     [
-      'a user who may read only part',
+      'a user with partial read permission',
       { user: 'reader', password: 'reads' },
       'PERMISSION_DENIED',
       /^User reader lacks permission to read all keys on .* run: etcdctl role grant-permission ROLE read '' --from-key$/,
     ],
-  ])('%s ends the watch with one sentence, free of the password', async (_, who, code, sentence) => {
+  ])('ends the watch for %s with an error that omits the password', async (_, who, code, sentence) => {
     const watch = watching({ settings: clusterSettings(cluster.endpoints, who ? { auth: who } : {}) })
     const error = await watch.end()
     expect(error).toMatchObject({ code, message: expect.stringMatching(sentence) })
     if (who) expect(String(error)).not.toContain(who.password === 'x' ? ' x ' : who.password)
   })
 
-  it('a user for a cluster without login does no harm', async () => {
+  it('ignores credentials if the cluster has authentication disabled', async () => {
     const free = await startEtcd({ version })
     try {
       await linearizableRead(open(clusterSettings(free.endpoints, { auth })))
@@ -365,7 +365,7 @@ describeNewestEtcd('login at etcd %s', (version) => {
   })
 })
 
-describeNewestEtcd('rights and users at etcd %s', (version) => {
+describeNewestEtcd('permissions and users on etcd %s', (version) => {
   let cluster: EtcdCluster
   const auth = { user: 'root', password: 'a right password' }
   beforeAll(async () => {
@@ -373,7 +373,7 @@ describeNewestEtcd('rights and users at etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('a user who may only read needs no more to be recorded from, and logs in once for all connections', async () => {
+  it('records with read permission only, and authenticates once for all connections', async () => {
     await cluster.etcdctl('put', 'login/compacted', '1')
     const compacted = await headRevision(cluster)
     await cluster.etcdctl('compact', String(compacted))
@@ -396,7 +396,7 @@ describeNewestEtcd('rights and users at etcd %s', (version) => {
     expect(logins).toBe(1)
   })
 
-  it('auth enabled, disabled and enabled again while running: calls and the watch go on', async () => {
+  it('continues calls and the watch while authentication is disabled and enabled', async () => {
     const proxy = await startTcpProxy(Number(portOf(cluster)))
     const settings = clusterSettings([proxy.endpoint], { auth })
     const connection = open(settings)
@@ -418,7 +418,7 @@ describeNewestEtcd('rights and users at etcd %s', (version) => {
   })
 })
 
-/** Entries of the raft log, which every login adds to. */
+/** Returns the number of committed Raft entries. Each login adds one. */
 async function committed(cluster: EtcdCluster): Promise<number> {
   const wanted = new Set(['etcd_server_proposals_committed_total'])
   const families = await scrapeMetrics(cluster.endpoints[0] ?? '', null, { wanted })
@@ -426,7 +426,7 @@ async function committed(cluster: EtcdCluster): Promise<number> {
 }
 
 describe('alarms', () => {
-  it('NOSPACE is told with the member that raised it', async () => {
+  it('reports NOSPACE with the member that raised it', async () => {
     const cluster = await startEtcd({ version: '3.5', args: ['--quota-backend-bytes', '4000000'] })
     try {
       const connection = open(clusterSettings(cluster.endpoints))

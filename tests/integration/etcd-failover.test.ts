@@ -27,12 +27,12 @@ afterEach(async () => {
 const isOpen = (w: Watching) => w.items.some((item) => item.kind === 'connection' && item.state === 'open')
 const putOne = (c: EtcdCluster, n: number) => c.etcdctl('put', 'failover/key', String(n))
 
-describe('a lost member', () => {
+describe('member failure', () => {
   describeNewestEtcd('etcd %s', (version) => {
-    it('the watch goes on elsewhere when the member it reads from is killed, leader or not', async () => {
+    it('continues the watch on another member when the watched leader is killed', async () => {
       cluster = await startEtcd({ version, members: 3 })
       const { members } = cluster
-      // The session prefers the first endpoint: the leader is put there.
+      // The session prefers the first endpoint, so the leader is listed first.
       const leader = await leaderOf(cluster)
       const endpoints = [leader.endpoint, ...members.filter((m) => m !== leader).map((m) => m.endpoint)]
       watch = watching({ settings: clusterSettings(endpoints) })
@@ -51,14 +51,14 @@ describe('a lost member', () => {
     })
   })
 
-  it('a member cut off from the quorum is left, although it still answers', async () => {
+  it('leaves a member that has lost quorum, although it still responds', async () => {
     cluster = await startEtcd({ version: '3.5', members: 3 })
     const [first, ...others] = cluster.members
     if (!first) throw new Error('no members')
     const alone = await startEtcd({ version: '3.5', members: 3 })
     stops.push(() => alone.stop())
     const [stranded, ...peers] = alone.members
-    // Three members of which two are down: the third answers Status but has no leader.
+    // With two of three members down, the third responds to Status but has no leader.
     for (const peer of peers) await peer.kill('SIGKILL')
     const connection = connectMember(stranded?.endpoint ?? '', clusterSettings(alone.endpoints))
     stops.push(async () => connection.close())
@@ -71,9 +71,9 @@ describe('a lost member', () => {
   })
 })
 
-describe('a cluster that is not the one it was', () => {
+describe('a restored or replaced cluster', () => {
   describeNewestEtcd('etcd %s', (version) => {
-    it('restored from an older snapshot, the watch says so instead of mixing both pasts', async () => {
+    it('ends the watch with a restore item after a restore from an older snapshot', async () => {
       cluster = await startEtcd({ version })
       await putOne(cluster, 1)
       const file = path.join(cluster.folder, 'snapshot')
@@ -92,7 +92,7 @@ describe('a cluster that is not the one it was', () => {
     })
   })
 
-  it('restored and written beyond the old head meanwhile: the look at each connection decides, before the watch', async () => {
+  it('checks continuity before it watches, which detects a restore even if the head has advanced', async () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
     const asked: bigint[] = []
@@ -105,7 +105,7 @@ describe('a cluster that is not the one it was', () => {
       },
     })
     expect(await watch.end()).toBeNull()
-    // Once at the connection, and three times more before it counts.
+    // The check runs once on connect and three more times to confirm the restore.
     expect([watch.events, asked]).toEqual([[], [2n, 2n, 2n, 2n]])
     expect(watch.items.at(-1)).toMatchObject({
       kind: 'restored',
@@ -113,7 +113,7 @@ describe('a cluster that is not the one it was', () => {
     })
   })
 
-  it('with another cluster id it is another cluster, whatever its revision', async () => {
+  it('treats a different cluster ID as a different cluster, regardless of its revision', async () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
     watch = watching({ settings: clusterSettings(cluster.endpoints), clusterId: 'abc123' })
@@ -123,8 +123,8 @@ describe('a cluster that is not the one it was', () => {
   })
 })
 
-describe('an endpoint that contradicts the record', () => {
-  it('is passed over while another one goes on with it', async () => {
+describe('an endpoint that conflicts with the recorded history', () => {
+  it('is skipped if another endpoint continues the history', async () => {
     cluster = await startEtcd({ version: '3.5' })
     const other = await startEtcd({ version: '3.5' })
     stops.push(() => other.stop())
@@ -147,7 +147,7 @@ describe('an endpoint that contradicts the record', () => {
 })
 
 describe('a slow consumer', () => {
-  it('makes the member wait: what is buffered stays bounded, and nothing is lost', async () => {
+  it('applies backpressure, so that buffers stay bounded and no event is lost', async () => {
     cluster = await startEtcd({ version: '3.5', args: ['--unsafe-no-fsync'] })
     const value = 'x'.repeat(100_000)
     const keys = 1_200
@@ -181,7 +181,8 @@ describe('a slow consumer', () => {
       if (proxy.bytesDown !== settledAt.bytes) settledAt = { bytes: proxy.bytesDown, sinceMs: Date.now() }
       return Date.now() - settledAt.sinceMs > 1_500
     })
-    // 120 MB wait at the member. Passed the proxy: the queue, sixteen messages of 2 MiB, two windows of 8 MiB.
+    // The member has 120 MB to send. Only the queue, sixteen 2 MiB messages and two 8 MiB flow control windows may have
+    // passed the proxy.
     expect(proxy.bytesDown).toBeLessThan(70_000_000)
     letGo()
     await watch.through(head)

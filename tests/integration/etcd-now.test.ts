@@ -9,7 +9,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { clientTls, clusterSettings } from '../support/etcdSettings'
 import { freePorts } from '../support/freePorts'
 
-/** What etcd itself is asked while somebody looks: leases, users, and whether a connection would do. */
+/** Tests the queries that go directly to etcd: leases, users and the connection check. */
 
 const now = (settings: ClusterSettings) => createEtcdNow(() => [{ ...settings, name: 'prod' }], systemClock)
 
@@ -27,7 +27,7 @@ describeEachEtcd('etcd %s with users', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('tells its leases with their keys, and how long they have', async () => {
+  it('lists leases with their keys and remaining TTL', async () => {
     const id = /lease ([0-9a-f]+)/.exec(await cluster.etcdctl('lease', 'grant', '300'))?.[1] ?? ''
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/a', 'x')
     await cluster.etcdctl('put', `--lease=${id}`, '/locks/b', 'x')
@@ -39,11 +39,11 @@ describeEachEtcd('etcd %s with users', (version) => {
     expect(items[0]?.ttlSeconds).toBeGreaterThan(200)
   })
 
-  it('tells its users and roles to root, and why not to others', async () => {
+  it('lists users and roles for root, and reports the missing permission for other users', async () => {
     const answer = await now(as('root', 'for root')).users('prod')
     expect(answer).toMatchObject({
       problem: null,
-      // AuthStatus came with 3.5.
+      // AuthStatus was added in etcd 3.5.
       enabled: version === '3.4' ? null : true,
       users: [
         { name: 'ann', roles: ['reader'] },
@@ -62,9 +62,9 @@ describeEachEtcd('etcd %s with users', (version) => {
   it.each([
     ['no user', '', '', 'sign-in', 'requires authentication'],
     ['a wrong password', 'ann', 'wrong', 'sign-in', 'Authentication failed for user ann'],
-    ['a user who may not read all', 'ann', 'for ann', 'permission', 'role grant-permission ROLE read'],
+    ['a user with partial read permission', 'ann', 'for ann', 'permission', 'role grant-permission ROLE read'],
     ['root', 'root', 'for root', null, 'etcd 3.'],
-  ])('lets %s as far as it goes', async (_, user, password, failing, words) => {
+  ])('stops the connection check for %s at the first failing step', async (_, user, password, failing, words) => {
     const { endpoints } = await now(as('root', '')).check({ endpoints: cluster.endpoints[0], user, password })
     const steps = endpoints[0]?.steps ?? []
     const failed = steps.find(({ outcome }) => outcome === 'failed')
@@ -75,7 +75,7 @@ describeEachEtcd('etcd %s with users', (version) => {
   })
 })
 
-describe('a connection that does not come about', () => {
+describe('the connection check', () => {
   let cluster: EtcdCluster
   beforeAll(async () => {
     cluster = await startEtcd({ version: '3.5', tls: 'mutual' })
@@ -87,7 +87,7 @@ describe('a connection that does not come about', () => {
     return endpoints[0]?.steps.find(({ outcome }) => outcome === 'failed')
   }
 
-  it('says of each step how to mend it', async () => {
+  it('suggests a fix for each failing step', async () => {
     const whole = clientTls(cluster)
     expect(await failedStep(clusterSettings(cluster.endpoints, { tls: whole }))).toBeUndefined()
     expect(await failedStep(clusterSettings(cluster.endpoints, { tls: { ...whole, ca: null } }))).toMatchObject({
@@ -114,7 +114,7 @@ describe('a connection that does not come about', () => {
     [{ endpoints: '10.0.0.1:2379', caFile: '/no/such/file' }, 'caFile'],
     [{ user: 'ann', password: 'x' }, 'endpoints'],
     [{ cluster: 'unknown' }, 'cluster'],
-  ])('refuses %j at its field', async (input, subject) => {
+  ])('rejects %j and names the invalid field', async (input, subject) => {
     await expect(now(clusterSettings(cluster.endpoints)).check(input)).rejects.toMatchObject({
       code: 'BAD_REQUEST',
       subject,
@@ -122,7 +122,7 @@ describe('a connection that does not come about', () => {
   })
 })
 
-it('says of a cluster without a connection that it has none', async () => {
+it('reports that a cluster without endpoints has no etcd connection', async () => {
   const { problem, total } = await now(clusterSettings([])).leases('prod')
   expect({ total, problem }).toEqual({ total: null, problem: expect.stringContaining('no etcd connection') })
 })

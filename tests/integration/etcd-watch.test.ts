@@ -15,7 +15,7 @@ import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
 const seed = 4711
-/** Small stretches, so that a short history already takes many watchers and etcd sends beyond each stretch. */
+/** With small segments, a short history needs many watchers, and etcd sends events beyond the end of each segment. */
 const small = {
   segmentRevisions: 150n,
   staggerAboveRevisions: 300n,
@@ -33,7 +33,8 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     cluster = await startEtcd({ version })
     await writeSeededLoad(cluster.endpoints, { seed, operations: 600, leases: false })
     await writeLargeValues(cluster.endpoints)
-    // More than one batch apart: etcd takes quadratic time to cut a batch that is both large and has many events.
+    // This keeps the large values and the large revision in separate batches. etcd takes quadratic time to fragment a
+    // batch that is large and also has many events.
     await writeSeededLoad(cluster.endpoints, { seed: seed + 1, operations: 1_400, leases: false })
     await writeManyAtOnce(cluster.endpoints)
     await leasesToExpire(cluster)
@@ -42,7 +43,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('the history holds what is hard: large values, 10,000 deletes in one revision, keys beyond UTF-8', () => {
+  it('is tested with large values, 10,000 deletes in one revision, empty values and 64-bit lease IDs', () => {
     const perRevision = new Map<bigint, number>()
     for (const event of witnessed) perRevision.set(event.revision, (perRevision.get(event.revision) ?? 0) + 1)
     expect(Math.max(...perRevision.values())).toBe(10_000)
@@ -52,11 +53,11 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   })
 
   it.each([
-    ['one row of full stretches', {}],
-    ['many small stretches', small],
-    ['hardly any room to reorder', { ...small, reorderBytes: 200_000 }],
+    ['the default limits', {}],
+    ['many small segments', small],
+    ['a small reorder buffer', { ...small, reorderBytes: 200_000 }],
     ['one watcher', { ...small, maxWatchers: 1, firstWatchers: 1 }],
-  ])('catching up tells exactly what etcd’s own client witnesses: %s', async (_, limits) => {
+  ])('backfills exactly the events that etcdctl receives, with %s', async (_, limits) => {
     const watch = watching({ settings: clusterSettings(cluster.endpoints), limits })
     await watch.through(head)
     await watch.stop()
@@ -65,7 +66,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     expect(caughtUp.every((item) => item.kind === 'events' && item.catchingUp)).toBe(true)
   })
 
-  it('a catch-up whose connections are cut again and again loses nothing and repeats nothing', async () => {
+  it('neither loses nor repeats events when the backfill is disconnected repeatedly', async () => {
     const random = seededRandom(seed)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     try {
@@ -89,7 +90,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     }
   })
 
-  it('negative control: a client that resumes from the header, cut once while catching up, loses events', async () => {
+  it('loses events if it resumes from the response header during backfill (negative control)', async () => {
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     try {
       const told = await watchLikeTheStockClient(proxy.endpoint, head, () => proxy.cut())
@@ -99,7 +100,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     }
   })
 
-  it('live events over cut connections: nothing lost, nothing twice, and seen live where it was connected', async () => {
+  it('neither loses nor repeats live events across disconnects, and marks them as live', async () => {
     const from = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from, limits: small })
@@ -139,7 +140,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     }
   })
 
-  it('a member that falls silent is left when the others are ahead', async () => {
+  it('leaves a stalled member when the other members are ahead', async () => {
     const port = Number(new URL(cluster.endpoints[0] ?? '').port)
     const [silent, good] = [await startTcpProxy(port), await startTcpProxy(port)]
     const from = await headRevision(cluster)
@@ -167,7 +168,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     }
   })
 
-  it('compaction while it was away ends the watch with the revision that is gone', async () => {
+  it('ends with the compaction revision if etcd compacts while it is disconnected', async () => {
     const from = await headRevision(cluster)
     const proxy = await startTcpProxy(Number(new URL(cluster.endpoints[0] ?? '').port))
     const watch = watching({ settings: clusterSettings([proxy.endpoint]), after: from })
@@ -194,7 +195,7 @@ function isOpen(items: readonly { kind: string; state?: string }[]): boolean {
   return items.some((item) => item.kind === 'connection' && item.state === 'open')
 }
 
-/** What a load of small random operations would rarely hit. */
+/** Writes large values and a binary key, which the random load rarely produces. */
 async function writeLargeValues(endpoints: readonly string[]): Promise<void> {
   const client = new Etcd3({ hosts: [...endpoints] })
   try {
@@ -213,7 +214,7 @@ async function writeLargeValues(endpoints: readonly string[]): Promise<void> {
   }
 }
 
-/** One revision of 10,000 events, and keys that a lease takes with it. */
+/** Writes one revision with 10,000 events, and keys that are deleted when their lease expires. */
 async function writeManyAtOnce(endpoints: readonly string[]): Promise<void> {
   const client = new Etcd3({ hosts: [...endpoints] })
   try {
@@ -239,7 +240,10 @@ async function leasesToExpire(cluster: EtcdCluster): Promise<void> {
   })
 }
 
-/** Models the stock library's watcher: after each response it would resume behind the response's header. */
+/**
+ * Models the etcd3 library's watcher, which resumes after the header revision of the last response. Returns the number
+ * of events received.
+ */
 async function watchLikeTheStockClient(endpoint: string, until: bigint, cut: () => void): Promise<number> {
   const connection = connectMember(endpoint, clusterSettings([endpoint]))
   const whole = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1), progressNotify: false, fragment: false }
@@ -248,7 +252,7 @@ async function watchLikeTheStockClient(endpoint: string, until: bigint, cut: () 
   try {
     for (let first = true; next <= until; first = false) {
       await new Promise<void>((resolve, reject) => {
-        // What this machine had buffered already is dropped with the connection, as a network would have dropped it.
+        // Responses that are already buffered are dropped with the connection, as they would be on a real network.
         let isCut = false
         const opening = connection.openWatch({
           onResponse: (response) => {

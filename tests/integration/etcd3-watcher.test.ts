@@ -9,8 +9,8 @@ import { clusterSettings } from '../support/etcdSettings'
 import { startTcpProxy } from '../support/tcpProxy'
 import { until } from '../support/until'
 
-/** The reason for the custom watch. If etcd3 stops losing events here, revisit ADR 0020. */
-it("after a disconnect during catch-up, etcd3's watcher loses events and ours does not", async () => {
+/** Shows why etcdscope has its own watch. If etcd3 stops losing events here, revisit ADR 0020. */
+it("keeps the events that etcd3's watcher loses after a disconnect during backfill", async () => {
   const etcd = await startEtcd({ version: '3.5' })
   const proxy = await startTcpProxy(Number(new URL(etcd.endpoints[0] ?? '').port))
   const writer = new Etcd3({ hosts: [...etcd.endpoints] })
@@ -21,7 +21,7 @@ it("after a disconnect during catch-up, etcd3's watcher loses events and ours do
     await proxy.stop()
     await etcd.stop()
   })
-  // etcd sends 1,000 revisions per batch. The cut falls into the second batch.
+  // etcd sends 1,000 revisions per batch. The connection is cut during the second batch.
   const total = 2_000
   const cutBytes = 1_500_000
   for (let written = 0; written < total; written += 100) {

@@ -9,7 +9,7 @@ import { type Fleet, startFleet } from '../support/fleet'
 import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** One cluster over PostgreSQL, and collectors that meet a slow server, a wrong clock and a pause at the worst moment. */
+/** Tests collectors of one cluster on PostgreSQL with a slow server, clock skew and a pause inside a transaction. */
 
 let fleet: Fleet
 let sql: postgres.Sql
@@ -29,7 +29,7 @@ afterAll(async () => {
 
 const token = async () => (await sql`SELECT token FROM lease`)[0]?.token
 
-it('leaves in etcd what a slow server does not take, instead of holding it in memory', async () => {
+it('applies backpressure to etcd instead of buffering when the database is slow', async () => {
   const [{ pid = 0 } = {}] = fleet.collectors
   await sql.unsafe(`CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.5); RETURN NULL; END';
     CREATE TRIGGER slowly AFTER INSERT ON change EXECUTE FUNCTION slowly()`)
@@ -44,7 +44,7 @@ it('leaves in etcd what a slow server does not take, instead of holding it in me
   await fleet.reached(60_000)
 })
 
-it('leaves the cluster with its collector, though the clock of another is an hour ahead', async () => {
+it("keeps the current owner when another collector's clock is an hour ahead", async () => {
   const before = await token()
   const said: string[] = []
   fleet.collect(undefined, 3_600_000).stderr?.on('data', (text) => said.push(String(text)))
@@ -52,7 +52,7 @@ it('leaves the cluster with its collector, though the clock of another is an hou
   expect(await token()).toBe(before)
 })
 
-it('takes over from one that is paused inside a transaction, which writes nothing when it wakes', async () => {
+it('takes over from a collector that is paused in a transaction, and fences its writes', async () => {
   const [first] = fleet.collectors
   const said: string[] = []
   first?.stderr?.on('data', (text) => said.push(String(text)))

@@ -24,14 +24,14 @@ import { startSwitchedProxy } from '../support/switchedProxy'
 import { until } from '../support/until'
 
 /**
- * Collectors that share one PostgreSQL: each cluster has exactly one of them, whoever is killed or paused, and nothing
- * is lost or stored twice when the database itself dies meanwhile.
+ * Tests collectors that share one PostgreSQL database. Each cluster must have exactly one owner when collectors are
+ * killed or paused. No change may be lost or duplicated when the database crashes.
  */
 
 const seed = 2_412
 const mishaps = 3
 
-describe('collectors over one PostgreSQL', () => {
+describe('collectors that share one PostgreSQL database', () => {
   let fleet: Fleet
 
   beforeAll(async () => {
@@ -39,7 +39,7 @@ describe('collectors over one PostgreSQL', () => {
   })
   afterAll(async () => fleet?.dispose())
 
-  it('share the clusters, and one takes over when the lease of another expires', async () => {
+  it('divides the clusters, and reassigns them when a lease expires', async () => {
     const { clusters, collectors, collect, end, reached } = fleet
     const [first] = collectors
     if (first === undefined) throw new Error('no collector runs')
@@ -60,7 +60,7 @@ describe('collectors over one PostgreSQL', () => {
     expect(await sql`SELECT DISTINCT owner FROM lease`).toHaveLength(1)
   })
 
-  it(`lose nothing and store nothing twice through ${mishaps} mishaps, the database's own among them`, async () => {
+  it(`neither loses nor duplicates changes through ${mishaps} faults, including a database crash`, async () => {
     const { clusters, collectors, collect, end, reached, reader, server } = fleet
     const random = seededRandom(seed)
     let writing = true
@@ -81,7 +81,7 @@ describe('collectors over one PostgreSQL', () => {
         await server.kill()
         await server.start()
       } else {
-        // It wakes when others have its clusters, and may write nothing then.
+        // The collector resumes after others have taken over its clusters, and must not write any more.
         victim.kill('SIGSTOP')
         setTimeout(() => victim.kill('SIGCONT'), 9_500)
       }
@@ -97,7 +97,7 @@ describe('collectors over one PostgreSQL', () => {
     }
   })
 
-  it('move to a file and back with their chains whole', async () => {
+  it('migrates to SQLite and back with intact hash chains', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-moved-'))
     const file = `file:${path.join(folder, 'moved.db')}`
     const { databaseUrl, server, collectors, end } = fleet
@@ -125,7 +125,7 @@ describe('collectors over one PostgreSQL', () => {
     }
   })
 
-  it('keep nothing of a transaction whose connection ended between two statements', () => {
+  it('discards a transaction whose connection ends between two statements', () => {
     const [db, other] = [openForWriting(fleet.databaseUrl), openForWriting(fleet.databaseUrl)]
     onTestFinished(() => db.close())
     onTestFinished(() => other.close())
@@ -141,7 +141,7 @@ describe('collectors over one PostgreSQL', () => {
     expect(other.prepare('SELECT name FROM upkeep WHERE value = -7').all()).toEqual([['next']])
   })
 
-  it('refuse a server whose locks hold nothing', async () => {
+  it('rejects a server that does not enforce advisory locks', async () => {
     const url = await createDatabase(fleet.server.url)
     const sql = postgres(url, { max: 1, onnotice: () => undefined })
     const name = new URL(url).pathname.slice(1)
@@ -153,7 +153,7 @@ describe('collectors over one PostgreSQL', () => {
     )
   })
 
-  it("is asked as the store's statements are written, with none of its planner's own joins", () => {
+  it('disables hash joins, merge joins, join reordering and JIT', () => {
     const db = openForReading(databasePath(fleet.databaseUrl))
     onTestFinished(() => db.close())
     const settings = ['enable_hashjoin', 'enable_mergejoin', 'join_collapse_limit', 'jit']
@@ -165,7 +165,7 @@ describe('collectors over one PostgreSQL', () => {
     ])
   })
 
-  it('has the tables and columns that SQLite has', async () => {
+  it('has the same tables and columns as SQLite', async () => {
     const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-tables-'))
     const file = `file:${path.join(folder, 'empty.db')}`
     await (await openWriter({ databaseUrl: file, clock: systemClock })).close()
@@ -180,11 +180,11 @@ describe('collectors over one PostgreSQL', () => {
   })
 })
 
-describe('a standby that takes over without the newest transactions', () => {
+describe('failover to a standby that lacks the latest transactions', () => {
   it.each([
-    ['an address that leads to the server in charge', false],
-    ['an address with both hosts', true],
-  ])('gets from etcd again what it never had, behind %s', async (_, hasBothHosts) => {
+    ['a proxy that points to the primary', false],
+    ['a URL with both hosts', true],
+  ])('records the lost revisions again, using %s', async (_, hasBothHosts) => {
     const server = await startPostgres()
     onTestFinished(() => server.dispose())
     const etcd = await startEtcd({ version: '3.5', members: 1 })
@@ -212,7 +212,7 @@ describe('a standby that takes over without the newest transactions', () => {
     const reached = async () => {
       const head = await headRevision(etcd)
       await until(
-        `the record to reach ${head} (${said.slice(-3).join('')})`,
+        `the history to reach ${head} (${said.slice(-3).join('')})`,
         async () => (await recordedTo()) >= head,
         30_000,
       )
@@ -221,13 +221,13 @@ describe('a standby that takes over without the newest transactions', () => {
     await writeSeededLoad(etcd.endpoints, { seed, operations: 200, leases: false })
     const shared = await reached()
     await standby.lagBehind()
-    // New words, keys and values get ids that the standby will give to others.
+    // The new interned strings, keys and values get IDs that the standby will later assign to different rows.
     await writeSeededLoad(etcd.endpoints, { seed: seed + 1, operations: 200, leases: false })
     expect(await reached()).toBeGreaterThan(shared)
     await server.kill()
     await standby.promote()
     proxy.switch()
-    // Also while nothing is written.
+    // The failover must also be detected while etcd is idle.
     if (hasBothHosts) await reached()
     await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 200, leases: false })
     const head = await reached()
@@ -236,7 +236,7 @@ describe('a standby that takes over without the newest transactions', () => {
     expect(cluster.gaps).toEqual([])
     expect(await recordedEvents(reader, cluster, 1)).toEqual(await witnessEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
-    // Which of the two depends on what it was writing when the other server came.
+    // The message depends on what the collector was writing during the failover.
     expect(said.join('')).toMatch(/lost its latest transactions|switched to a different server/)
   })
 })

@@ -33,7 +33,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-/** A range query with the variables that Grafana fills in. Its only step is in the future, after the newest scrape. */
+/** Runs a range query with the variables that Grafana substitutes. Its only step is later than the newest scrape. */
 async function queryRange(expr: string, stepSeconds: number) {
   const query = expr.replaceAll('$cluster', 'prod').replaceAll(/\$__(rate_)?interval/g, `${stepSeconds}s`)
   const end = String(Date.now() / 1000 + stepSeconds / 2)
@@ -78,7 +78,7 @@ it('marks a leader change once, at its time', async () => {
   const { items } = await getJson(`${product.address}/api/v1/clusters/prod/leader-changes`)
   expect(Math.round(found[0]?.timeMs ?? 0)).toBe(Date.parse(items[0].at))
   expect(Math.abs((found[0]?.timeMs ?? 0) - beforeMs)).toBeLessThan(30_000)
-  // A dashboard that shows months has steps that are much longer than the life of the series.
+  // A dashboard that shows months uses steps that are much longer than the lifetime of the series.
   expect(await annotations('Leader changes', 6 * 3600)).toEqual(found)
 })
 

@@ -16,7 +16,7 @@ import { readConfig } from '@/lib/config/configFile'
 import { chart, helm, renderChart } from '../support/helmChart'
 import { find, type Manifest, renderOverlay } from '../support/kubernetesManifests'
 
-/** What the chart renders. helm-install.test.ts installs and runs it. */
+/** Tests the manifests that the chart renders. helmInstall.test.ts installs and runs them. */
 
 const postgresql = { postgresql: { existingSecret: 'database' }, keys: { existingSecret: 'keys' } }
 const etcd = { source: 'etcd', etcd: { endpoints: ['https://10.0.0.1:2379'], existingSecret: 'etcdscope-etcd' } }
@@ -33,7 +33,7 @@ it('passes helm lint and has the version of the package', async () => {
 })
 
 describe('the chart and the Kustomize manifests', { tags: ['kubectl'] }, () => {
-  /** Everything except names, labels and the way in which settings and the volume reach the Pod. */
+  /** Extracts the fields to compare. Names, labels and the delivery of settings and the volume may differ. */
   function essentials(manifests: Manifest[]) {
     const ofKind = <T>(...kinds: string[]) => manifests.filter(({ kind }) => kinds.includes(kind)) as T[]
     const [workload] = ofKind<V1StatefulSet>('StatefulSet', 'Deployment')
@@ -47,7 +47,7 @@ describe('the chart and the Kustomize manifests', { tags: ['kubectl'] }, () => {
       // HTTP is the default scheme of a probe.
       container: JSON.parse(JSON.stringify(container).replaceAll(',"scheme":"HTTP"', '')),
       mounts: volumeMounts?.filter(({ name }) => name !== 'config').sort((a, b) => a.name.localeCompare(b.name)),
-      // Kustomize passes on `0440`, which Kubernetes reads as octal.
+      // File modes are not compared, because Kustomize passes `0440` through and Kubernetes reads it as octal.
       secrets: volumes.flatMap(({ secret }) => secret?.secretName ?? []),
       claims: claims.map(({ spec }) => spec),
       policy,
@@ -86,7 +86,7 @@ describe('the database size limit', () => {
     [{ persistence: { size: '10G' } }, '7152MiB'],
     [{ config: { retention: { maxDatabaseSize: '1GiB' } } }, '1GiB'],
     [postgresql, undefined],
-  ])('for %j is %s', async (values, limit) => {
+  ])('is derived from %j as %s', async (values, limit) => {
     const { retention } = await configOf(values)
     expect([retention?.heartbeats, retention?.maxDatabaseSize]).toEqual(['7d', limit])
   })
@@ -135,7 +135,7 @@ it('derives the external URL from the Ingress', async () => {
   expect(parse(await configTextOf({ ingress, config })).externalUrl).toBe(config.externalUrl)
 })
 
-it('reaches a proxy on any port, and its own API server directly', async () => {
+it('allows egress to a proxy on any port, and bypasses the proxy for the API server', async () => {
   const manifests = await renderChart({ proxy: { httpsProxy: 'http://proxy.example:9480', noProxy: ['.corp'] } })
   expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toContainEqual({ port: 9480 })
   expect(templateOf(manifests)?.spec?.containers[0]?.env?.slice(-2)).toEqual([

@@ -46,7 +46,7 @@ async function createNamespace(name: string) {
     kubectl,
     helm: (command: string, values?: object) =>
       helm([command, 'etcdscope', ...(values ? [chart] : []), `--namespace=${name}`], values, plane.kubeconfig),
-    /** The Pods that the controllers created for the current Deployment. They exist only if admission accepted them. */
+    /** Returns the Pods of the current Deployment. They exist only if admission accepted them. */
     pods: () =>
       until('the Pods of the Deployment', async () => {
         const { metadata, spec, status }: V1Deployment = JSON.parse(
@@ -159,7 +159,7 @@ for (const [name, rbac] of Object.entries(
     expect(keys.filter((key) => !key.includes(`/${name}-team/`))).toEqual([])
   })
 
-it('is checked by Pod Security', async () => {
+it('is rejected by Pod Security if it allows privilege escalation', async () => {
   const namespace = await createNamespace('privileged')
   const values = { securityContext: { allowPrivilegeEscalation: true } }
   await expect(namespace.helm('install', values)).rejects.toThrow(/would violate PodSecurity/)

@@ -12,7 +12,7 @@ import { type Product, startProduct } from '../support/product'
 import { program } from '../support/programs'
 import { until } from '../support/until'
 
-/** Real Helm on a real control plane. There are no Nodes, so a Deployment with replicas never becomes ready. */
+/** Runs Helm on a real control plane. There are no Nodes, so a Deployment with replicas never becomes ready. */
 
 let plane: ControlPlane
 let product: Product

@@ -17,7 +17,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { allChanges, recordedCluster, recordedState } from '../support/recordReading'
 import { writeSeededLoad } from '../support/seededLoad'
 
-/** Snapshots become history: exact where they hold it, with a declared gap where they do not. */
+/** Tests snapshot imports. Revisions in a snapshot are recorded exactly, and compacted ones become a gap. */
 
 const name = 'archive'
 let folder: string
@@ -59,7 +59,7 @@ async function take(file: string, version: EtcdVersion, cluster = name) {
     writer,
     reader,
     fingerprintKey: Buffer.alloc(32, 7),
-    // A bare name is found in the path, as without the setting.
+    // A bare program name is resolved through PATH, which is the default without ETCD_BIN.
     env: { ...process.env, ETCD_BIN: path.isAbsolute(etcd) ? etcd : '' },
     clock: systemClock,
     signal: new AbortController().signal,
@@ -67,8 +67,8 @@ async function take(file: string, version: EtcdVersion, cluster = name) {
   })
 }
 
-describeNewestEtcd('with the tools of etcd %s', (version) => {
-  it('several snapshots of one cluster join into one history, with the gap between them declared', async () => {
+describeNewestEtcd('importing snapshots of etcd %s', (version) => {
+  it('joins several snapshots of a cluster into one history, and records the gaps', async () => {
     const etcd = await start(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 200, leases: false })
     const compacted = await headRevision(etcd)
@@ -102,7 +102,7 @@ describeNewestEtcd('with the tools of etcd %s', (version) => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('ends where the snapshot ends, although leases run out in the etcd that serves it', async () => {
+  it("ends at the snapshot's head revision, even if leases expire during the import", async () => {
     const etcd = await start(version)
     const lease = /lease (\w+)/.exec(await etcd.etcdctl('lease', 'grant', '1'))?.[1] ?? ''
     await etcd.etcdctl('put', `--lease=${lease}`, 'short', 'lived')
@@ -115,7 +115,7 @@ describeNewestEtcd('with the tools of etcd %s', (version) => {
   })
 })
 
-/** Five days of a cluster in which one clock was two days ahead and one object tells of a plan. */
+/** Five days of writes. One comes from a clock that is two days ahead, and one has a start time in the future. */
 const days: [name: string, writtenDaysAgo: number, status?: { startTime: number } | null, aheadDays?: number][] = [
   ['day-5', 5],
   ['winter', 4.5, { startTime: -30 }],
@@ -125,8 +125,8 @@ const days: [name: string, writtenDaysAgo: number, status?: { startTime: number 
   ['day-1', 1],
 ]
 
-describeNewestEtcd('what lies around of an etcd %s', (version) => {
-  it('is read packed and as a data folder, each change at its own time, and left alone while its etcd runs', async () => {
+describeNewestEtcd('importing other formats of etcd %s', (version) => {
+  it('reads gzip files and data directories with the time of each change, but not a directory in use', async () => {
     const etcd = await start(version)
     const nowMs = Date.now()
     const at = (daysAgo: number) => new Date(nowMs - daysAgo * 86_400_000).toISOString().replace(/\.\d+/, '')
@@ -159,8 +159,8 @@ describeNewestEtcd('what lies around of an etcd %s', (version) => {
   })
 })
 
-describe('what does not fit', () => {
-  it('an older snapshot, another cluster, a watched cluster, and what is no snapshot are refused and change nothing', async () => {
+describe('invalid imports', () => {
+  it('rejects an older snapshot, another cluster, a watched cluster and an invalid file without changes', async () => {
     const etcd = await start('3.5')
     await etcd.etcdctl('put', 'a', '1')
     const old = await snapshotOf(etcd, 'old')

@@ -20,7 +20,7 @@ import {
 } from '../support/kubernetesManifests'
 import { readRecordedLists } from '../support/recordedHistory'
 
-/** What `kubectl apply -k` would send, from `deploy/kubernetes`. */
+/** Tests the manifests that `kubectl apply -k` renders from `deploy/kubernetes`. */
 
 const monitoring = 'monitoring.coreos.com/v1'
 
@@ -33,8 +33,8 @@ const isAllowed = ({ rules }: V1ClusterRole, verb: string, group: string, resour
       (rule.resourceNames === undefined || (name !== undefined && rule.resourceNames.includes(name))),
   )
 
-describe('every manifest', () => {
-  it('is what the schemas of Kubernetes say, in each overlay', async () => {
+describe('the manifests', () => {
+  it('match the Kubernetes schemas in each overlay', async () => {
     const overlays = [[], ['without-secrets'], ['openshift'], ['etcd', 'openshift', 'monitoring']]
     const rendered = [
       ...(await Promise.all(overlays.map((one) => render(...one)))),
@@ -51,12 +51,12 @@ describe('every manifest', () => {
     expect(schemaErrors([broken]).join()).toMatch(/readOnlyRootFileSystem\W+does not exist/)
   })
 
-  it('is given settings that are understood', async () => {
+  it('contain valid settings', async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-example-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     const { caFile, clientCertFile, clientKeyFile } = await makeCertificates(folder)
     const written = readFileSync(`${deploy}/example/etcdscope.yaml`, 'utf8')
-    // What only a pod has.
+    // Replaces the files and the service account that exist only inside a Pod.
     const here = written
       .replace('/etcd/ca.crt', caFile)
       .replace('/etcd/client.crt', clientCertFile)
@@ -74,7 +74,7 @@ describe('every manifest', () => {
     expect(settings.clusters[0]?.endpoints).toHaveLength(3)
   })
 
-  it('fits the others: pods are restricted, ports and labels are found', async () => {
+  it('restrict the Pod and use consistent ports and labels', async () => {
     const manifests = await render('monitoring')
     const { spec: pod, metadata } = find<V1StatefulSet>(manifests, 'StatefulSet').spec?.template ?? {}
     const [container] = pod?.containers ?? []
@@ -116,14 +116,14 @@ describe('the NetworkPolicy', () => {
   })
 })
 
-it('the ServiceMonitor keeps the namespace label of alerts', async () => {
+it('keeps the namespace label of alerts in the ServiceMonitor', async () => {
   expect(find(await render('monitoring'), 'ServiceMonitor')).toMatchObject({
     spec: { endpoints: [{ honorLabels: true }] },
   })
 })
 
-describe('the account may do what the recorder does, and nothing else', () => {
-  it('every request to the apiserver is allowed by its role', async () => {
+describe('the ClusterRole', () => {
+  it('allows every request of the collector, and no writes', async () => {
     const role = find<V1ClusterRole>(await render(), 'ClusterRole')
     const server = await startApiserver(smallCluster())
     onTestFinished(() => server.stop())
@@ -132,7 +132,7 @@ describe('the account may do what the recorder does, and nothing else', () => {
     recording.start()
     await recording.recorded(server.model.head)
     const asked = server.requests.map((request) => new URL(request, server.url))
-    // Discovery and the version are open to every account.
+    // Every account can read discovery and the version.
     const ofObjects = asked.filter(({ pathname }) => /^\/(api|apis\/[^/]+)\/[^/]+\/./.test(pathname))
     expect(ofObjects.length).toBeGreaterThan(5)
     for (const { pathname, searchParams } of ofObjects) {
@@ -146,19 +146,19 @@ describe('the account may do what the recorder does, and nothing else', () => {
     expect(isAllowed(role, 'get', '', 'nodes/proxy', 'node-1')).toBe(false)
   })
 
-  it('without Secrets it lists all other built-in kinds', async () => {
+  it('allows all other built-in kinds when Secrets are excluded', async () => {
     const role = find<V1ClusterRole>(await render('without-secrets'), 'ClusterRole')
     const refused = [...Object.keys(readRecordedLists())].filter((listed) => {
       const parts = listed.split('/')
       return !isAllowed(role, 'watch', parts[1] === 'apis' ? (parts[2] ?? '') : '', parts.at(-1) ?? '')
     })
     expect(refused).toEqual([
-      // Cannot be watched.
+      // This resource cannot be watched.
       '/api/v1/componentstatuses',
       '/api/v1/secrets',
-      // The same as those of the core group.
+      // These duplicate the Events of the core group.
       '/apis/events.k8s.io/v1/events',
-      // Its own custom resource.
+      // This is a custom resource of the captured cluster.
       '/apis/db.acme.example/v1/databases',
     ])
   })

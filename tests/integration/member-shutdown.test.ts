@@ -21,7 +21,7 @@ async function watchedCluster(version: EtcdVersion) {
   onTestFinished(() => members.watch.stop())
   await members.settled()
   const leader = await until('a leader', () => cluster.members.find(({ name }) => name === members.view().leader?.name))
-  /** Returns the time from the signal to the handover, from etcd's log. */
+  /** Stops the leader, and returns the time from the signal to the leadership transfer in etcd's log. */
   async function stopLeader(): Promise<number> {
     const fromMs = Date.now()
     await leader.stop()

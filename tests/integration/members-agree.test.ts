@@ -6,7 +6,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Watching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
-/** Members that were restored from different snapshots: one cluster, one raft log, two histories. */
+/** The members are restored from different snapshots, so they share a Raft log but have different data. */
 
 let cluster: EtcdCluster
 let watching: Watching
@@ -29,11 +29,11 @@ afterAll(async () => {
   await cluster?.stop()
 })
 
-it('the member that is alone is named by its revision, and the alarm that etcd raises for the cluster is seen', async () => {
+it("identifies the divergent member by its revision, and reports etcd's CORRUPT alarm", async () => {
   await until('the difference', () => watching.member('m1').agrees === false, 20_000)
   expect(watching.view().members.map((member) => member.agrees)).toEqual([false, true, true])
   expect(watching.member('m1').difference).toMatch(/^After the same raft entries it is at revision 4, and m[23] at 7$/)
-  // etcd's own check asks for hashes at the leader's revision: only m1 leads at one that the others have.
+  // etcd's corruption check compares hashes at the leader's revision. Only m1's revision exists on all members.
   const leading = cluster.members.find(({ name }) => name === watching.view().leader?.name)
   if (leading?.name !== 'm1') {
     await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)

@@ -6,7 +6,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Watching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
-/** Leader changes on a real three-member cluster, as the record gets them. */
+/** Tests how leader changes of a real three-member cluster are recorded. */
 
 let cluster: EtcdCluster
 let watching: Watching
@@ -35,7 +35,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     await until('another poll', () => watching.views.length > polls)
   })
 
-  it('a killed leader is one unplanned change with its leaderless time, and its lane says down', async () => {
+  it('records a killed leader as down, with one unplanned change and its leaderless time', async () => {
     const old = leaderName()
     const termBefore = watching.view().raftTerm
     await processOf(old).kill('SIGKILL')
@@ -54,7 +54,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.view().healthy).toBe(true)
   })
 
-  it('a leader move that was asked for is one planned change', async () => {
+  it('records a requested leadership transfer as one planned change', async () => {
     const old = leaderName()
     const target = watching.view().members.find((m) => m.name !== old)
     await cluster.etcdctl('move-leader', target?.id ?? '', `--endpoints=${processOf(old).endpoint}`)
@@ -66,7 +66,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(lanesOf(old)).not.toContain('down')
   })
 
-  it('a leader that is killed and back before the next look is unplanned all the same', async () => {
+  it('records an unplanned change if the leader is killed and restarted between two polls', async () => {
     const old = leaderName()
     await until('a scrape', () => watching.writer.samples.length > 1)
     await processOf(old).kill('SIGKILL')
@@ -75,14 +75,14 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: false }])
   })
 
-  it('a leader that is stopped gracefully hands over, and the change is planned', async () => {
+  it('records a planned change if the leader shuts down gracefully', async () => {
     const old = leaderName()
     await processOf(old).stop()
     await until('the change', () => watching.writer.changes.length > 0)
     expect(watching.writer.changes).toMatchObject([{ fromName: old, planned: true, transition: 'shutdown' }])
   })
 
-  it('a leader that hangs is voted out: unplanned', async () => {
+  it('records an unplanned change if the leader freezes', async () => {
     const old = leaderName()
     await processOf(old).kill('SIGSTOP')
     try {
@@ -95,7 +95,7 @@ describeEachEtcd('leader changes on a real cluster of etcd %s', (version) => {
     expect(watching.writer.changes).toHaveLength(1)
   })
 
-  it('a change that happened while nobody looked is recorded once at the next start', async () => {
+  it('records a change once at startup if it happened while the collector was stopped', async () => {
     const now = watching.view()
     await watching.watch.stop()
     watching.writer.newest = {

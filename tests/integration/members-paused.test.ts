@@ -14,10 +14,10 @@ import { testClusterName } from '../support/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
 
-/** A collector that stands still for some seconds, as on a suspended or swapping machine, beside a healthy etcd. */
+/** The collector is paused this long, as on a suspended or swapping machine, while etcd stays healthy. */
 
 const pauseMs = 8_000
-/** About members and their leader; without their hold times, one wrong sample would fire them. */
+/** The rules about members and leadership. Without their pending periods, one wrong sample would fire them. */
 const rules = [
   'etcdMembersDown',
   'etcdInsufficientMembers',
@@ -46,7 +46,7 @@ afterAll(async () => {
   await bundle?.remove()
 })
 
-it('draws a hole with its reason: no member down, no leader change, no alert', async () => {
+it('records a pause as unobserved time, without a member failure, leader change or alert', async () => {
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const fromMs = Date.now()
   const child = spawn(process.execPath, [bundle.file, databaseUrl, cluster.endpoints.join(',')], { stdio: 'ignore' })
@@ -56,7 +56,7 @@ it('draws a hole with its reason: no member down, no leader change, no alert', a
   const row = await until('the cluster', () => record.cluster(testClusterName), 20_000)
   const lanes = () => record.memberStates(row, fromMs, Date.now())
   const seenThrough = async () => Math.max(0, ...(await lanes()).map(({ toMs }) => toMs))
-  await until('all members in the record', async () => new Set((await lanes()).map((s) => s.memberId)).size === 3)
+  await until('all members to be recorded', async () => new Set((await lanes()).map((s) => s.memberId)).size === 3)
 
   for (let round = 0; round < 2; round++) {
     child.kill('SIGSTOP')
@@ -64,13 +64,13 @@ it('draws a hole with its reason: no member down, no leader change, no alert', a
     await until('the pause', () => Date.now() - pausedMs >= pauseMs, pauseMs + 5_000)
     child.kill('SIGCONT')
     const goesOnMs = Date.now()
-    await until('looks after it', async () => (await seenThrough()) > goesOnMs + 3_000, 20_000)
+    await until('polls after the pause', async () => (await seenThrough()) > goesOnMs + 3_000, 20_000)
   }
 
   const toMs = Date.now()
   const states = await lanes()
   expect([...new Set(states.map(({ state }) => state))].sort()).toEqual(['follower', 'leader'])
-  // Two holes in each lane, as long as the pauses.
+  // The two pauses split the timeline of each of the three members into three intervals.
   expect(states).toHaveLength(9)
   expect(await record.leaderChanges(row, fromMs, toMs)).toEqual([])
   const samples = async (metric: string) =>

@@ -7,7 +7,7 @@ import { type CollectorHarness, createCollectorHarness } from '../support/collec
 import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { until } from '../support/until'
 
-/** The members' part of the record, written by the whole collector and read back from the store. */
+/** Tests the member data that the complete collector writes, by reading it back from the store. */
 
 let cluster: EtcdCluster
 let harness: CollectorHarness
@@ -33,7 +33,7 @@ async function snapshot() {
   return parsed.success ? parsed.data : null
 }
 
-it('the snapshot fits its contract and knows members and leader', async () => {
+it('stores a snapshot that matches the schema and lists the members and the leader', async () => {
   const known = await until('all members', async () => {
     const now = await snapshot()
     const complete = now?.members.length === 3 && now.members.every((m) => m.healthy) && now.leader !== null
@@ -42,7 +42,7 @@ it('the snapshot fits its contract and knows members and leader', async () => {
   expect(known).toMatchObject({ healthy: true, error: null, alarms: [] })
 })
 
-it('a killed leader is in the record: the change, its lane, up, and rates without a negative one', async () => {
+it('stores the leader change, member states, `up` samples and non-negative rates after a leader is killed', async () => {
   const fromMs = Date.now() - 60_000
   const ref = await row()
   const before = await until('a leader', async () => (await snapshot())?.leader ?? null)
@@ -54,7 +54,7 @@ it('a killed leader is in the record: the change, its lane, up, and rates withou
   })
   expect(changes).toMatchObject([{ fromName: before.name, planned: false }])
   await process?.start()
-  const lane = await until('the lane back', async () => {
+  const lane = await until('the member to be a follower again', async () => {
     const lanes = await reader.memberStates(ref, fromMs, Date.now())
     const own = lanes.filter((s) => s.name === before.name).map((s) => s.state)
     return own.includes('down') && own.at(-1) === 'follower' ? own : null
@@ -62,7 +62,7 @@ it('a killed leader is in the record: the change, its lane, up, and rates withou
   expect(lane[0]).toBe('leader')
   const series = (metric: string, agg: 'min' | 'rate' | 'p99') =>
     reader.series(ref, { metric, fromMs, toMs: Date.now(), stepMs: 1_000, agg })
-  // The step of the kill, or of the return, can hold both values. A later step shows the member as up.
+  // The step of the kill or the restart can contain both values. A later step shows the member as up.
   const up = async () => (await series('up', 'min')).find((s) => s.labels.member === before.name)?.points ?? []
   await expect.poll(async () => (await up()).map(([, value]) => value).join('')).toMatch(/^1*0[01]*1$/)
   for (const metric of ['etcd_mvcc_put_total', 'etcd_server_proposals_committed_total']) {
@@ -80,14 +80,14 @@ it('a killed leader is in the record: the change, its lane, up, and rates withou
   await until('fsync quantiles', async () => (await series('etcd_disk_wal_fsync_duration_seconds', 'p99')).length >= 2)
 })
 
-it('a collector that starts again goes on from the recorded leader and records no change', async () => {
+it('records no leader change when the collector restarts', async () => {
   const ref = await row()
   const count = async () => (await reader.leaderChanges(ref, 0, Date.now())).length
   const before = await count()
   await harness.stop()
   await harness.start()
   const startedMs = Date.now()
-  await until('looks of the new collector', async () => {
+  await until('polls of the new collector', async () => {
     const now = await snapshot()
     return now?.leader != null && now.members.every((m) => Date.parse(m.seenAt ?? '') > startedMs + 500)
   })

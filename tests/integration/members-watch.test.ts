@@ -6,7 +6,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Watching, watchMembers } from '../support/memberWatching'
 import { until } from '../support/until'
 
-/** What the watch says of a real three-member cluster. */
+/** Tests what member polling reports for a real three-member cluster. */
 
 let cluster: EtcdCluster
 let watching: Watching
@@ -30,7 +30,7 @@ const samplesOf = (metric: string, member?: string) =>
   samples().filter((s) => s.metric === metric && (member === undefined || s.labels.member === member))
 
 describe('members of a real cluster', () => {
-  it('each is known by name, id, version, sizes, raft numbers and quota', async () => {
+  it('reports the name, version, sizes, Raft state and quota of each member', async () => {
     await until('the quota of all', () => watching.view().members.every((m) => m.quotaBytes !== null))
     const view = watching.view()
     expect(view.members.map((m) => m.name)).toEqual(['m1', 'm2', 'm3'])
@@ -53,7 +53,7 @@ describe('members of a real cluster', () => {
     expect(watching.watch.headRevision()).toBeGreaterThan(0n)
   })
 
-  it('the hash agrees on all of them, at one revision', async () => {
+  it('reports equal hashes at one revision', async () => {
     await cluster.etcdctl('put', 'a', '1')
     await cluster.etcdctl('put', 'a', '2')
     await until('the hashes', () => watching.view().members.every((m) => m.hash?.agrees === true))
@@ -63,7 +63,7 @@ describe('members of a real cluster', () => {
     expect(new Set(hashes.map((h) => h?.value)).size).toBe(1)
   })
 
-  it('puts become increases, fsyncs become bucket increases, peers carry names', async () => {
+  it('stores counters and histograms as increases, and labels peers by name', async () => {
     await until('a first scrape', () => samplesOf('etcd_mvcc_db_total_size_in_bytes').length > 0)
     for (let i = 0; i < 20; i++) await cluster.etcdctl('put', `k${i}`, 'v')
     const total = (member: string) => samplesOf('etcd_mvcc_put_total', member).reduce((n, s) => n + s.value, 0)
@@ -79,7 +79,7 @@ describe('members of a real cluster', () => {
       expect(spanMs).toBeGreaterThan(90)
     }
     // A slow scrape shortens the span of the next one.
-    await until('a span of a whole interval', () =>
+    await until('a span of a full interval', () =>
       samplesOf('etcd_disk_wal_fsync_duration_seconds', 'm1').some(({ spanMs }) => spanMs > 500),
     )
     const peers = samplesOf('etcd_network_peer_round_trip_time_seconds', 'm1').map((s) => s.labels.to)
@@ -87,7 +87,7 @@ describe('members of a real cluster', () => {
     expect(samplesOf('up').every((s) => s.value === 1)).toBe(true)
   })
 
-  it('a follower that hangs is unhealthy with one sentence within some seconds, the cluster stays healthy', async () => {
+  it('reports a frozen follower as unhealthy within seconds, while the cluster stays healthy', async () => {
     const name = watching.view().members.find((m) => !m.isLeader)?.name ?? ''
     const process = cluster.members.find((m) => m.name === name)
     await process?.kill('SIGSTOP')
@@ -107,7 +107,7 @@ describe('members of a real cluster', () => {
     expect(Date.now() - back).toBeLessThan(2_000)
   })
 
-  it('a restarted member starts a new life of its counters: nothing negative, nothing huge, seen at once', async () => {
+  it('handles the counter reset of a restarted member without negative or inflated increases', async () => {
     const name = watching.view().members.find((m) => !m.isLeader)?.name ?? ''
     const process = cluster.members.find((m) => m.name === name)
     await until('a first scrape', () => samplesOf('etcd_mvcc_db_total_size_in_bytes', name).length > 0)
@@ -132,7 +132,7 @@ describe('members of a real cluster', () => {
     expect(puts.reduce((n, s) => n + s.value, 0)).toBe(0)
   })
 
-  it('an alarm is seen without asking raft for it', async () => {
+  it('detects an alarm without a Raft request', async () => {
     const small = await startEtcd({ version: '3.4', members: 1, args: ['--quota-backend-bytes', '65536'] })
     const own = watchMembers(small)
     try {
@@ -150,8 +150,8 @@ describe('members of a real cluster', () => {
   })
 })
 
-describe('endpoints that are wrong', () => {
-  it('an endpoint that nobody listens on is said, the rest is watched', async () => {
+describe('unreachable endpoints', () => {
+  it('reports the unreachable endpoint and polls the other members', async () => {
     const one = cluster.endpoints[0] ?? ''
     const own = watchMembers(cluster, { endpoints: ['http://127.0.0.1:9', one] })
     try {
@@ -165,7 +165,7 @@ describe('endpoints that are wrong', () => {
     }
   })
 
-  it('nothing reachable: one sentence, and stop returns', async () => {
+  it('reports an error and stops cleanly if no endpoint is reachable', async () => {
     const own = watchMembers(cluster, { endpoints: ['http://127.0.0.1:9'] })
     try {
       await until('a view', () => own.watch.view() !== null)
@@ -177,8 +177,8 @@ describe('endpoints that are wrong', () => {
   })
 })
 
-describe('a user who may only read, on an etcd that shows Status to root alone', () => {
-  it('sees every member, the leader and its changes, and asks for neither Status nor a login again', async () => {
+describe('a read-only user on an etcd that restricts Status to root', () => {
+  it('reports members, the leader and leader changes, and does not retry Status', async () => {
     const closed = await startEtcd({ version: '3.5', members: 3, auth: { password: 'secret' } })
     await closed.etcdctl('role', 'add', 'reader')
     await closed.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')

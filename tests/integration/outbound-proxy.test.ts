@@ -74,7 +74,7 @@ describe('a notification', () => {
     expect(requestsFor(url)).toEqual([])
   })
 
-  it('to a private target is blocked before it reaches the proxy', async () => {
+  it('is blocked before it reaches the proxy if the target is private', async () => {
     const { url, requests } = await startHttpReceiver()
     vi.stubEnv('HTTP_PROXY', proxy.url)
     for (const target of [url, url.replace('127.0.0.1', 'localhost')]) {
@@ -93,7 +93,7 @@ describe('a notification', () => {
     expect((await post(url.replace('127.0.0.1', 'localhost'))).detail).toContain('does not match the hostname')
   })
 
-  it.each(['http', 'https'])('over %s names a failing proxy, but not its credentials', async (scheme) => {
+  it.each(['http', 'https'])('names a failing proxy for %s, but not its credentials', async (scheme) => {
     const { url, requests } = await startHttpReceiver(scheme === 'https' ? tls : undefined)
     const [closed] = await freePorts(1)
     for (const [proxyUrl, reason] of [
@@ -152,7 +152,7 @@ describe('the API server', () => {
     expect(requestsFor(server.url).length).toBeGreaterThanOrEqual(server.model.kinds.size)
   })
 
-  it("of the pod's own cluster is reached directly", async () => {
+  it('is reached directly with in-cluster credentials', async () => {
     const server = await startServer(false)
     const account = path.join(folder, 'var/run/secrets/kubernetes.io/serviceaccount')
     mkdirSync(account, { recursive: true })
@@ -166,7 +166,7 @@ describe('the API server', () => {
   })
 
   if (isLongRun) {
-    it('of a real control plane is reached through the proxy', { tags: ['kubernetes', 'etcd'] }, async () => {
+    it('is reached through the proxy on a real control plane', { tags: ['kubernetes', 'etcd'] }, async () => {
       const plane = await startControlPlane()
       onTestFinished(() => plane.stop())
       const settings = { kubeconfig: plane.kubeconfig, context: null }

@@ -45,7 +45,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
   const values = async (at?: bigint) =>
     new Map([...(await witnessState(etcd, at ?? (await headRevision(etcd))))].map(([key, [value]]) => [key, value]))
 
-  it('restores every byte, deletes what is new, and fails after a later change', async () => {
+  it('restores every byte, deletes new keys, and fails after a later change', async () => {
     const everyByte = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
     const pairs = [
       [Buffer.concat([Buffer.from('a/'), everyByte]), everyByte],
@@ -69,7 +69,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
     expect(await values()).toEqual(await values(then))
   })
 
-  it('splits what exceeds one transaction, and writes nothing if any key has changed', async () => {
+  it('splits a rollback that exceeds one transaction, and writes nothing if any key has changed', async () => {
     const fill = async (value: string) => {
       await Promise.all(Array.from({ length: 130 }, (_, at) => client.put(`b/${at}`).value(`${value}'$(id)`).exec()))
       for (const key of ['b/x', 'b/y']) await client.put(key).value(value.repeat(800_000))
@@ -112,7 +112,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
 
   // etcd 3.6 has no v2 API.
   if (version === '3.6') return
-  it('says that the v2 API is in use, but only once it is', async () => {
+  it('logs that the v2 API is in use only after a v2 request', async () => {
     const isSaid = () => harness.log.some((line) => line.includes('v2 API'))
     expect(isSaid()).toBe(false)
     await fetch(`${etcd.endpoints[0]}/v2/keys/a?value=1`, { method: 'PUT' })

@@ -11,7 +11,7 @@ import { program } from '../support/programs'
 import { seededRandom } from '../support/seededRandom'
 import { temporaryFolder } from '../unit/store/recordFixture'
 
-/** The exported rules as Prometheus' own tool reads and evaluates them, on series as etcd tells them. */
+/** Checks and evaluates the exported rules with promtool, using series in etcd's format. */
 
 const metric = (name: string, given: object = {}) => ({ kind: 'metric', metric: name, agg: 'last', ...given })
 const members = [
@@ -19,7 +19,7 @@ const members = [
   { id: 'bbb2', name: 'm2', clientUrls: ['http://10.0.0.2:2379'] },
 ]
 
-it('are a file that promtool takes, whatever people write into them', () => {
+it('exports a file that promtool accepts for arbitrary labels and annotations', () => {
   const random = seededRandom(14)
   const pick = <T>(of: readonly T[]): T => of[Math.floor(random() * of.length)] as T
   const pieces = ['{{', '}}', '{{ value }}', '{{ $labels.x }}', '{{ .Nope | html }}', '{{ if }}', '"', "'", '\\', '`']
@@ -87,7 +87,7 @@ it.each<[string, Told]>([
     },
   ],
   [
-    'what does not arrive from one peer',
+    'receive failures from one peer',
     {
       rule: {
         measure: metric('etcd_network_peer_received_failures_total', {
@@ -101,7 +101,7 @@ it.each<[string, Told]>([
     },
   ],
   [
-    'a share',
+    'a ratio',
     {
       rule: {
         measure: {
@@ -128,7 +128,7 @@ it.each<[string, Told]>([
       summary: '1.5GiB to , above 0 B',
     },
   ],
-])('fire and say what etcdscope says: %s', (_what, { rule, series, labels, summary }) => {
+])('fires with the expected labels and summary for %s', (_what, { rule, series, labels, summary }) => {
   const folder = temporaryFolder()
   const given = {
     comparison: '>',

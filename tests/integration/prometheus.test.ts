@@ -24,7 +24,7 @@ import { recordedCluster } from '../support/recordReading'
 import { until } from '../support/until'
 import { openChannel } from '../unit/alerts/notify/notifyFixture'
 
-/** Our rules and the file that is exported of them, side by side on one cluster: both fire for the same members. */
+/** Runs the rules in etcdscope and their export in Prometheus on one cluster. Both must fire for the same members. */
 
 const metric = (name: string, given: object = {}) => ({ kind: 'metric', metric: name, agg: 'last', ...given })
 const isZero = { comparison: '==', thresholds: [{ severity: 'critical', value: 0 }] }
@@ -33,7 +33,7 @@ const rules: AlertRuleInput[] = [
   testRule('SecondDown', {
     measure: metric('up', { where: [{ name: 'member', op: '=', value: 'm2' }] }),
     ...isZero,
-    // Braces of every kind are text there.
+    // Prometheus must treat unknown and unbalanced braces as text.
     annotations: {
       summary: '{{ labels.member }} is down, {{ unknown }} {{ $labels.a.b }} {{',
       description: '{{ value }}',
@@ -81,7 +81,7 @@ afterAll(async () => {
   await cluster?.stop()
 })
 
-/** `Rule member`, of all that fires. */
+/** Returns the firing alerts as `<rule> <member>`. */
 async function oursFiring(): Promise<string[]> {
   const reader = await harness.reader()
   const firing = await reader.alerts({ phases: ['firing'] }, { limit: 100, after: null })
@@ -111,7 +111,7 @@ const bothFire = (expected: string[]) =>
   })
 
 describe('the exported rules on a real Prometheus', () => {
-  it('fire when ours do, member by member', async () => {
+  it('fire for the same members as in etcdscope', async () => {
     await bothFire(['Missing '])
     await cluster.members[1]?.stop()
     await bothFire(['MemberDown m2', 'Missing ', 'SecondDown m2'])
@@ -122,7 +122,7 @@ describe('the exported rules on a real Prometheus', () => {
   })
 })
 
-it('the queries of the dashboard are PromQL', async () => {
+it('generates valid PromQL for the dashboard', async () => {
   const some = ['ALERTS', 'etcdscope_members', 'etcdscope_http_requests_total', 'process_start_time_seconds']
   const queries = some.map((name) => {
     const labels = /ALERTS|members/.test(name) ? { cluster: 'prod' } : {}
@@ -178,7 +178,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
     ca: null,
   })
 
-  it('takes our alerts behind basic auth, gets them again after its restart, and ends them', async () => {
+  it('accepts alerts with basic auth, accepts them again after a restart, and resolves them', async () => {
     const receiver = await startHttpReceiver()
     const webConfig = path.join(cluster.folder, 'web.yml')
     // The password is sesame.
@@ -214,13 +214,15 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
       await until('its message', () => receiver.requests.length > 0)
       await running.stop()
       running = await start()
-      // Each minute all is told again.
+      // etcdscope resends all firing alerts every minute.
       expect(await deliver(channel, told())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
       expect(await deliver(channel, told({ firing: false, endsMs: Date.now() }))).toMatchObject({ ok: true })
-      await until('its end', () => receiver.requests.some(({ body }) => JSON.parse(body).status === 'resolved'))
+      await until('the resolved notification', () =>
+        receiver.requests.some(({ body }) => JSON.parse(body).status === 'resolved'),
+      )
 
-      // What our own webhook says of the same alert has the fields of theirs, in their form.
+      // etcdscope's webhook payload has the same fields and types as Alertmanager's.
       await deliver(openChannel('hook', { target: { kind: 'webhook', url: `${receiver.url}/ours` } }), told())
       const bodyAt = (at: string) => JSON.parse(receiver.requests.find((one) => one.path === at)?.body ?? '{}')
       const [theirs, ours] = [bodyAt('/theirs'), bodyAt('/ours')]

@@ -10,7 +10,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
 
-/** A user with the role of the README, who may read the keyspace and nothing else; this etcd 3.5 keeps Status for root. */
+/** A user with the role from the README, which can only read keys. The tested etcd 3.5 restricts Status to root. */
 
 const auth = { user: 'reader', password: 'sesame-of-keys' }
 let etcd: EtcdCluster
@@ -41,7 +41,7 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     })
   }
 
-  it('an empty keyspace is live, complete and without lag', async () => {
+  it('reports an empty keyspace as live, without gaps or lag', async () => {
     const snapshot = await shown(
       'a live state at revision 1',
       (now) => now.state === 'live' && now.storedRevision === '1',
@@ -50,7 +50,7 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     expect((await recordedCluster(await harness.reader(), testClusterName)).gaps).toEqual([])
   })
 
-  it('all that is written is recorded', async () => {
+  it('records every write', async () => {
     for (let i = 0; i < 5; i++) await etcd.etcdctl('put', `app/${i % 3}`, String(i))
     await etcd.etcdctl('del', 'app/0')
     const head = await headRevision(etcd)
@@ -61,14 +61,14 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     expect(await shown('no lag', (now) => now.lagMs === 0)).toMatchObject({ state: 'live' })
   })
 
-  it('and the password stays out of the database and the log', async () => {
+  it('keeps the password out of the database and the log', async () => {
     const files = ['', '-wal'].map((suffix) => readFileSync(`${harness.databaseUrl.slice('file:'.length)}${suffix}`))
     expect(files.some((file) => file.includes('app/1'))).toBe(true)
     expect(files.some((file) => file.includes(auth.password))).toBe(false)
     expect(harness.log.join('\n')).not.toContain(auth.password)
   })
 
-  it('and the user can write nothing', async () => {
+  it('cannot write', async () => {
     const asReader = `--user=${auth.user}:${auth.password}`
     const attempts = [
       ['put', 'app/1', 'x'],

@@ -13,7 +13,7 @@ import { watching } from '../support/etcdWatching'
 import { startDistantServer } from '../support/tcpProxy'
 import { until } from '../support/until'
 
-/** An etcd with so many thousand keys under `many/`. */
+/** Starts an etcd with the given number of thousands of keys under `many/`. */
 async function filled(version: EtcdVersion, thousands: number, valueBytes: number) {
   const etcd = await startEtcd({ version, args: ['--max-txn-ops=1000', '--max-request-bytes=4000000'] })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
@@ -27,10 +27,10 @@ async function filled(version: EtcdVersion, thousands: number, valueBytes: numbe
   return { etcd, head: await headRevision(etcd), settings: clusterSettings(etcd.endpoints) }
 }
 
-describeNewestEtcd('a big etcd %s', (version) => {
-  it('tells one deletion of 100,000 keys on the watch that is open', async () => {
+describeNewestEtcd('a large keyspace on etcd %s', (version) => {
+  it('delivers one deletion of 100,000 keys without reconnecting', async () => {
     const { etcd, head, settings } = await filled(version, 100, 0)
-    // From behind, so that it begins with fragments.
+    // The watch starts behind the head, so that it is opened with fragmentation.
     const watch = watching({ settings, after: head - 40n })
     onTestFinished(watch.stop)
     await watch.through(head)
@@ -40,7 +40,7 @@ describeNewestEtcd('a big etcd %s', (version) => {
     expect(watch.items.filter((item) => item.kind === 'connection' && item.state === 'lost')).toEqual([])
   })
 
-  it('tells a history of large transactions in whole batches, each event once', async () => {
+  it('backfills large transactions in unfragmented batches, with each event once', async () => {
     const { head, settings } = await filled(version, 40, 200)
     const watch = watching({ settings })
     onTestFinished(watch.stop)
@@ -51,7 +51,7 @@ describeNewestEtcd('a big etcd %s', (version) => {
     expect(states).toEqual(['connecting', 'open', 'connecting', 'open'])
   })
 
-  it('tells in fragments what is too large for one answer', async () => {
+  it('falls back to fragments for a response that is too large', async () => {
     const { head, settings } = await filled(version, 20, 3_500)
     const watch = watching({ settings })
     onTestFinished(watch.stop)
@@ -61,7 +61,7 @@ describeNewestEtcd('a big etcd %s', (version) => {
   })
 })
 
-it('a first read holds back while etcd is slow, says so with how far it has come, and ends', async () => {
+it('throttles the initial keyspace read while etcd is slow, reports its progress, and completes', async () => {
   const { etcd, head } = await filled('3.5', 30, 2_000)
   await etcd.etcdctl('compact', String(head))
   const proxy = await startDistantServer(Number(new URL(etcd.endpoints[0] ?? '').port), 0)
@@ -74,7 +74,7 @@ it('a first read holds back while etcd is slow, says so with how far it has come
   await until('a prompt read', async () => (await said())?.healthy)
   proxy.move(1_500)
   const { backfill } = await until(
-    'it to hold back',
+    'the backfill to be throttled',
     async () => {
       const now = await said()
       return now?.backfill?.heldBack && now

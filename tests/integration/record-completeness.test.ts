@@ -11,7 +11,7 @@ import { byRun } from '../support/longRun'
 import { recordedCluster, recordedEvents, recordedState } from '../support/recordReading'
 import { writeSeededLoad } from '../support/seededLoad'
 
-/** Everything that etcd's own client witnesses is in the record: exactly once, in order, whole revisions. */
+/** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
 
 describeEachEtcd('the history of etcd %s', (version) => {
   describe.each(byRun<(1 | 3)[]>([version === '3.4' ? 1 : 3], [1, 3]))('with %i member(s)', (members) => {
@@ -24,13 +24,13 @@ describeEachEtcd('the history of etcd %s', (version) => {
     beforeAll(async () => {
       etcd = await startEtcd({ version, members })
       harness = await createCollectorHarness(etcd)
-      // Written before the first start: the back-fill must bring it.
+      // These writes precede the first start, so they must be backfilled.
       await writeSeededLoad(etcd.endpoints, { seed, operations: 1_500 })
       await harness.start()
-      // Written while the back-fill and then the live watch run.
+      // These writes happen during the backfill and the live watch.
       await writeSeededLoad(etcd.endpoints, { seed: seed + 1, operations: 1_500 })
       await harness.stop()
-      // Written while nobody watches: the catch-up must bring it.
+      // These writes happen while the collector is stopped, so they must be caught up.
       await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 500 })
       await etcd.etcdctl('put', 'last', 'one')
       await harness.start()
@@ -45,7 +45,7 @@ describeEachEtcd('the history of etcd %s', (version) => {
       await etcd?.stop()
     })
 
-    it(`holds every event exactly once and in order (seed ${seed})`, async () => {
+    it(`contains every event exactly once and in order (seed ${seed})`, async () => {
       const { etcdctl } = await etcdBinary(version)
       const cluster = await recordedCluster(reader, testClusterName)
       const witness = await witnessEvents(etcd, etcdctl, 1n, head)
@@ -55,14 +55,14 @@ describeEachEtcd('the history of etcd %s', (version) => {
       expect(cluster.gaps).toEqual([])
     })
 
-    it('gives the state at any revision as etcd gives it', async () => {
+    it('returns the same state as etcd at any revision', async () => {
       const cluster = await recordedCluster(reader, testClusterName)
       for (const revision of [2n, head / 3n, head / 2n, head - 1n, head]) {
         expect(await recordedState(reader, cluster, 1, revision)).toEqual(await witnessState(etcd, revision))
       }
     })
 
-    it('verifies', async () => {
+    it('has an intact hash chain', async () => {
       const cluster = await recordedCluster(reader, testClusterName)
       expect((await reader.verify(cluster)).firstBad).toBeNull()
     })

@@ -17,7 +17,7 @@ import { writeSeededLoad } from '../support/seededLoad'
 import { seededRandom } from '../support/seededRandom'
 import { until } from '../support/until'
 
-/** A collector killed with SIGKILL at random moments, again and again, loses nothing and stores nothing twice. */
+/** A collector that is repeatedly killed with SIGKILL must neither lose nor duplicate changes. */
 
 const seed = 1_122
 const kills = byRun(8, 20)
@@ -41,7 +41,7 @@ describe('a collector that is killed', () => {
     await bundle?.remove()
   })
 
-  it(`${kills} times at random moments has the whole record in the end (seed ${seed})`, async () => {
+  it(`stores the complete history after ${kills} kills at random times (seed ${seed})`, async () => {
     const random = seededRandom(seed)
     const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
     const start = () =>
@@ -69,7 +69,7 @@ describe('a collector that is killed', () => {
     child = start()
     const reader = await openReader({ databaseUrl })
     await until(
-      'the record to reach the head',
+      'the history to reach the head',
       async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? 0n) >= head,
       60_000,
     )

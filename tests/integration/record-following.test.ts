@@ -62,7 +62,7 @@ async function extraMember({ folder }: EtcdCluster, peerScheme = 'http'): Promis
   return member
 }
 
-/** Settings as the product loads them from a configuration file. */
+/** Loads the cluster's settings from a configuration file, as the product does. */
 async function loadCluster({ folder, endpoints }: EtcdCluster, fields: object) {
   const file = path.join(folder, 'etcdscope.yaml')
   await writeFile(file, JSON.stringify({ clusters: [{ name: testClusterName, endpoints, ...fields }] }))

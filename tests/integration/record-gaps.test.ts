@@ -11,7 +11,7 @@ import { allChanges, recordedCluster, recordedState } from '../support/recordRea
 import { writeSeededLoad } from '../support/seededLoad'
 import { until } from '../support/until'
 
-/** What cannot be recorded is declared: one gap with exact bounds, and exact states again behind it. */
+/** Revisions that cannot be recorded must become one gap with exact bounds. The states after the gap must be exact. */
 
 let etcd: EtcdCluster | null = null
 let harness: CollectorHarness | null = null
@@ -30,7 +30,7 @@ async function begin(version: EtcdVersion) {
 }
 
 describeNewestEtcd('on etcd %s', (version) => {
-  it('compaction while disconnected leaves exactly one gap with the right bounds', async () => {
+  it('records exactly one gap for a compaction while disconnected', async () => {
     const { etcd, harness } = await begin(version)
     await writeSeededLoad(etcd.endpoints, { seed: 1, operations: 300, leases: false })
     await harness.start()
@@ -56,7 +56,7 @@ describeNewestEtcd('on etcd %s', (version) => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('a record that begins after a compaction declares what lies before it', async () => {
+  it('records a gap for the revisions that were compacted before recording began', async () => {
     const { etcd, harness } = await begin(version)
     await writeSeededLoad(etcd.endpoints, { seed: 4, operations: 300, leases: false })
     const compacted = await headRevision(etcd)
@@ -76,7 +76,7 @@ describeNewestEtcd('on etcd %s', (version) => {
   it.each([
     ['with the same cluster id and fewer revisions', undefined],
     ['with another cluster id', 'another-token'],
-  ])('a snapshot restore %s starts a new epoch and mixes nothing', async (_, token) => {
+  ])('starts a separate epoch after a snapshot restore %s', async (_, token) => {
     const { etcd, harness } = await begin(version)
     await writeSeededLoad(etcd.endpoints, { seed: 5, operations: 200, leases: false })
     const file = path.join(etcd.folder, 'snapshot.db')

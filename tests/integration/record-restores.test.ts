@@ -10,8 +10,8 @@ import { recordedCluster, recordedState } from '../support/recordReading'
 import { until } from '../support/until'
 
 /**
- * A restore with the same names, addresses and token keeps the cluster's id, and writes may pass the record's end before
- * anybody looks. The record then begins a new epoch and says why; whatever else happens while nobody looks begins none.
+ * A restore with the same names, addresses and token keeps the cluster ID, and new writes can pass the last stored
+ * revision before the collector reconnects. That must start a new epoch. Other events during an outage must not.
  */
 
 let etcd: EtcdCluster | null = null
@@ -24,7 +24,7 @@ afterEach(async () => {
   etcd = null
 })
 
-/** Both pasts write these keys. */
+/** Writes the same keys before and after the restore. `label` distinguishes the values. */
 async function write(cluster: EtcdCluster, past: string, count: number) {
   for (let i = 0; i < count; i++) await cluster.etcdctl('put', `app/${i % 3}`, `${past} ${i}`)
 }
@@ -37,12 +37,12 @@ async function secondEpoch(reader: RecordReader, head: bigint) {
   })
 }
 
-describe('restored from a snapshot under the same id while nobody watched', () => {
+describe('a snapshot restore with the same cluster ID while the collector is stopped', () => {
   it.each([
-    { version: '3.4', moment: 'written past the end of the record', writes: 9, compacted: false },
-    { version: '3.5', moment: 'written exactly up to the end of the record', writes: 5, compacted: false },
-    { version: '3.5', moment: 'written past it and compacted there', writes: 9, compacted: true },
-  ] as const)('etcd $version, $moment: a new epoch with its reason', async ({ version, writes, compacted }) => {
+    { version: '3.4', situation: 'writes pass the last stored revision', writes: 9, compacted: false },
+    { version: '3.5', situation: 'writes reach the last stored revision', writes: 5, compacted: false },
+    { version: '3.5', situation: 'the new writes are compacted', writes: 9, compacted: true },
+  ] as const)('starts a new epoch on etcd $version when $situation', async ({ version, writes, compacted }) => {
     etcd = await startEtcd({ version })
     harness = await createCollectorHarness(etcd)
     await write(etcd, 'shared', 4)
@@ -77,7 +77,7 @@ describe('restored from a snapshot under the same id while nobody watched', () =
   })
 })
 
-it('restarts, a lost member, and compactions up to and past the end of the record begin no epoch', async () => {
+it('starts no epoch for restarts, a member failure, or compactions at or past the last stored revision', async () => {
   etcd = await startEtcd({ version: '3.5', members: 3 })
   harness = await createCollectorHarness(etcd)
   await write(etcd, 'first', 5)
@@ -93,7 +93,7 @@ it('restarts, a lost member, and compactions up to and past the end of the recor
   await member?.start()
   await harness.stop()
 
-  // Of the first revision behind the record a delete is all there was: a watch from there on would not hear of it.
+  // The next revision contains only a delete. After compaction, a watch from that revision would miss it.
   const end = await headRevision(etcd)
   await etcd.etcdctl('del', 'app/0')
   await etcd.etcdctl('compaction', String(end + 1n))

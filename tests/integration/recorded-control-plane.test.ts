@@ -11,12 +11,12 @@ import { byRun } from '../support/longRun'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../support/workloadRecord'
 
 /**
- * A real apiserver on the recorded cluster as it was at the end takes the file of each earlier moment, object for
- * object; what it cannot take, the file itself names.
+ * Restores the final state of the captured cluster behind a real API server, and dry-runs the exports of earlier
+ * revisions. The API server must accept every object, except those that the export marks as immutable.
  */
 
 const fixture = path.join(import.meta.dirname, '../fixtures/kubernetes/snapshot.db.gz')
-describe('the recorded cluster', () => {
+describe('an API server with the captured cluster', () => {
   let plane: ControlPlane
   let record: WorkloadRecord
   beforeAll(async () => {
@@ -31,7 +31,7 @@ describe('the recorded cluster', () => {
     await record?.close()
   })
 
-  it.each(byRun(['4500'], ['1500', '4500', '12000']))('takes the file of revision %s', async (at) => {
+  it.each(byRun(['4500'], ['1500', '4500', '12000']))('accepts the export of revision %s', async (at) => {
     const { out: file } = await runHere(['export', '/registry/', '--at', at], {
       env: { DATABASE_URL: record.databaseUrl },
     })
@@ -50,7 +50,7 @@ describe('the recorded cluster', () => {
   })
 })
 
-/** kubectl prints one object after the other, or a list. */
+/** kubectl prints either consecutive objects or one list. */
 function namesIn(out: string): string[] {
   const objects = out.split(/\n(?=\{)/).flatMap((text) => (text.trim() === '' ? [] : [JSON.parse(text)]))
   return objects

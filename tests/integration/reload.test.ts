@@ -15,7 +15,7 @@ import { type Product, startProduct } from '../support/product'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
 
-/** The built product and a real etcd. The tests run in order, and each continues from the one before it. */
+/** Tests configuration reloads with the built product and a real etcd. Each test continues from the previous one. */
 
 let etcd: EtcdCluster
 let product: Product
@@ -38,7 +38,7 @@ function swap(text: string): void {
   renameSync(path.join(folder, '..data_tmp'), path.join(folder, '..data'))
 }
 
-/** Returns the first line that matches after `action`. */
+/** Runs `action`, and returns the first new log line that matches. */
 async function logged(pattern: RegExp, action: () => unknown, of = product): Promise<string> {
   const from = of.output.length
   await action()
@@ -75,7 +75,7 @@ function query(sql: string) {
     tables.close()
   }
 }
-/** The token grows each time a collection starts. */
+/** Returns the fencing token, which increases each time recording of the cluster starts. */
 const leaseToken = (name: string) =>
   query(`SELECT token FROM lease JOIN cluster ON id = cluster_id WHERE name = '${name}'`)
 
@@ -92,7 +92,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-it('check prints no warning for a TLS endpoint that is an IP address', () => {
+it('prints no warning in `check` for a TLS endpoint that is an IP address', () => {
   const cli = path.resolve(import.meta.dirname, '../../dist/etcdscope.js')
   const env = { ETCDSCOPE_CONFIG: file }
   expect(spawnSync(process.execPath, [cli, 'check'], { cwd: etcd.folder, env, encoding: 'utf8' })).toMatchObject({
@@ -101,7 +101,7 @@ it('check prints no warning for a TLS endpoint that is an IP address', () => {
   })
 })
 
-it('a ConfigMap update adds a cluster, a rule and a channel', async () => {
+it('adds a cluster, a rule and a channel after a ConfigMap update', async () => {
   const receiver = await startHttpReceiver()
   const measure = { kind: 'changes', where: { prefix: '/tokens/' }, windowMs: 600_000 }
   alerts = {
@@ -125,7 +125,7 @@ it('a ConfigMap update adds a cluster, a rule and a channel', async () => {
 
 const redacting = () => cluster('extra', { redact: { keyPrefixes: ['/tokens/'] }, retention: { events: '2d' } })
 
-it('SIGHUP to the process group applies redaction and retention, and names what needs a restart', async () => {
+it('applies redaction and retention on SIGHUP to the process group, and lists settings that need a restart', async () => {
   const shown = async (key: string) => JSON.stringify(await api(`/clusters/extra/value?key=${key}`))
   expect(await shown('/tokens/old')).toContain('hunter1')
   expect(
@@ -143,7 +143,7 @@ it('SIGHUP to the process group applies redaction and retention, and names what 
   expect(leaseToken('steady')).toEqual([1])
 })
 
-it('an invalid file keeps the old configuration, also for child processes that restart', async () => {
+it('keeps the old configuration if the file is invalid, also for child processes that restart', async () => {
   const error = await logged(/not reloaded/, () => {
     writeFileSync(`${file}.swp`, 'clusters:\n  - name: steady\n    endpoints: [127.0.0.1')
     renameSync(`${file}.swp`, file)
@@ -155,7 +155,7 @@ it('an invalid file keeps the old configuration, also for child processes that r
   await recorded('extra', '/after-crash')
 })
 
-it('a removed cluster keeps its history, ends its alerts and is not an error', async () => {
+it('keeps the history of a removed cluster, resolves its alerts and reports no error', async () => {
   await until('an alert for each cluster', async () => (await firing()).length === 2)
   const token = leaseToken('steady')
   await reload(yamlOf([cluster('steady')]))
@@ -180,7 +180,7 @@ it('a removed cluster keeps its history, ends its alerts and is not an error', a
   })
 })
 
-it('an admin renames a recorded cluster and deletes an archived one', { tags: ['browser'] }, async () => {
+it('lets an admin rename a recorded cluster and delete an archived one', { tags: ['browser'] }, async () => {
   const browser = await launchBrowser()
   onTestFinished(() => browser.close())
   const page = await browser.newPage()
@@ -213,7 +213,7 @@ it('an admin renames a recorded cluster and deletes an archived one', { tags: ['
   expect(proof.ok).toBe(true)
 })
 
-it('SIGTERM to the process group stops everything quietly', async () => {
+it('stops all processes without errors on SIGTERM to the process group', async () => {
   const from = product.output.length
   const processes = processTree(product.serverPid())
   signalGroup('SIGTERM')
@@ -247,7 +247,7 @@ if (isLongRun)
       await product.start()
       await stateIs('b', 'archived')
       await stateIs('c', 'stopped')
-      // After a start, retention and workload derivation briefly hold the leases of clusters that nobody records.
+      // After a start, retention and workload derivation briefly hold the leases of clusters that no collector records.
       const whenUnused = (route: string, method: string) =>
         until(`${route} to be accepted`, async () => (await api(route, method)).http === 200)
       await whenUnused('/clusters/c/archive', 'POST')

@@ -9,18 +9,18 @@ import { clusterSettings } from '../support/etcdSettings'
 import { asWitnessed, watching } from '../support/etcdWatching'
 import { bytesOf, seededRandom } from '../support/seededRandom'
 
-/** The simulated etcd is only worth something while it answers as the real one does. */
+/** Sends the same calls to the simulated etcd and a real one, and compares the responses. */
 
 type Call = (client: Etcd3) => Promise<unknown>
 
 const everything = Buffer.from([0])
 
-/** Calls of every kind, right and wrong ones, over few keys, so that they meet. */
+/** Generates valid and invalid calls of every kind. They use few keys, so that they affect each other. */
 function seededCalls(seed: number, count: number): { readonly what: string; readonly call: Call }[] {
   const random = seededRandom(seed)
   const upTo = (n: number) => Math.floor(random() * n)
   const key = () => (random() < 0.02 ? Buffer.alloc(0) : Buffer.from(`k/${upTo(15)}`))
-  /** Left out and not empty: an empty one that is sent means "to the end" to etcd. */
+  /** A single-key request omits `range_end`, because etcd reads an explicit empty value as "to the end". */
   const end = () => [{}, { range_end: Buffer.from(`k/${upTo(15)}`) }, { range_end: everything }][upTo(3)] ?? {}
   const some = () => random() < 0.5
   const lease = () => (random() < 0.3 ? 1 + upTo(4) : 0)
@@ -101,7 +101,7 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
   })
 }
 
-/** Of an answer all but who gave it; of an error its kind and words. */
+/** Returns the response without the fields that identify the server, or the error text. */
 async function answerOf(client: Etcd3, call: Call): Promise<unknown> {
   try {
     return JSON.parse(
@@ -114,7 +114,7 @@ async function answerOf(client: Etcd3, call: Call): Promise<unknown> {
   }
 }
 
-it('the simulated etcd answers, and tells watchers, what the real one does', async () => {
+it('returns the same responses and watch events as a real etcd', async () => {
   const real = await startEtcd({ version: '3.5' })
   const simulated = await startSimulatedEtcd({ names: ['m1'], clock: systemClock, random: seededRandom(1) })
   const clients = [real, simulated].map(({ endpoints }) => new Etcd3({ hosts: [...endpoints] }))

@@ -11,11 +11,11 @@ import { startProduct } from '../support/product'
 import { openTables } from '../support/recordTables'
 import { until } from '../support/until'
 
-/** The built program as a person meets it at the terminal. Builds nothing: `npm test` did. */
+/** Tests startup and shutdown of the built program. `npm test` builds it first. */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
 const program = path.join(projectDir, 'dist/etcdscope.js')
-/** A port that nothing listens on. */
+/** An address that nothing listens on. */
 const unreachable = '127.0.0.1:1'
 
 let folder = ''
@@ -35,9 +35,9 @@ function run(args: string[], env: Record<string, string>) {
   })
 }
 
-describe('a wrong setting ends the start with one sentence on the terminal', () => {
+describe('startup errors', () => {
   it.each<[string, string[], Record<string, string>, RegExp]>([
-    ['HOST', [], { HOST: 'a b' }, /^etcdscope: HOST is not a host name or address/],
+    ['an invalid HOST', [], { HOST: 'a b' }, /^etcdscope: HOST is not a host name or address/],
     [
       'a broken YAML file',
       [],
@@ -51,24 +51,24 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
       /The data directory .*\/file is not writable/,
     ],
     [
-      'a file that is no database',
+      'a file that is not a database',
       [],
       { DATABASE_URL: 'file:./noise.db' },
       /noise\.db is corrupt or is not a SQLite file/,
     ],
     [
-      'PostgreSQL that is not there',
+      'an unreachable PostgreSQL server',
       [],
       { DATABASE_URL: 'postgresql://me:hush@127.0.0.1:1/scope' },
       /postgresql:\/\/127\.0\.0\.1:1\/scope cannot be opened/,
     ],
     [
-      'verify without a record',
+      'verify without a database',
       ['verify'],
       { DATABASE_URL: 'file:./none.db' },
       /No database exists at .* Set DATABASE_URL/,
     ],
-  ])('%s', (_name, args, env, sentence) => {
+  ])('exits with a one-line error for %s', (_name, args, env, sentence) => {
     writeFileSync(path.join(folder, 'file'), '')
     writeFileSync(path.join(folder, 'broken.yaml'), '{ clusters: [')
     writeFileSync(path.join(folder, 'noise.db'), 'x'.repeat(5000))
@@ -79,13 +79,13 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
     expect(status).toBe(1)
   })
 
-  it('a wrong call has a code of its own', () => {
+  it('exits with code 2 for an unknown command', () => {
     const { status, stderr } = run(['sevre'], {})
     expect(stderr).toBe('etcdscope: Unknown command "sevre". Did you mean "serve"?\n')
     expect(status).toBe(2)
   })
 
-  it('a database of a newer version', async () => {
+  it('rejects a database of a newer version', async () => {
     const databaseUrl = `file:${path.join(folder, 'newer/etcdscope.db')}`
     const writer = await openWriter({ databaseUrl, clock: { nowMs: () => Date.now(), sleep: async () => {} } })
     await writer.close()
@@ -101,12 +101,12 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
     expect(status).toBe(1)
   })
 
-  it('a PORT that is taken', async () => {
+  it('reports a PORT that is in use', async () => {
     const squatter = createServer()
     await new Promise<void>((resolve) => squatter.listen(0, '127.0.0.1', resolve))
     const address = squatter.address()
     const port = String(typeof address === 'object' ? address?.port : '')
-    // Asynchronously, because the squatter lives in this process.
+    // The child runs asynchronously, because the server that occupies the port runs in this process.
     const child = spawn(process.execPath, [program], {
       cwd: folder,
       env: { ...baseEnv, NODE_ENV: 'production', ETCDCTL_ENDPOINTS: unreachable, PORT: port },
@@ -123,14 +123,14 @@ describe('a wrong setting ends the start with one sentence on the terminal', () 
 })
 
 describe('the running program', () => {
-  it('is useful while its cluster cannot be reached, says so, and refuses foreign Hosts before anything else', async () => {
+  it('serves pages and reports the error while its cluster is unreachable, and rejects unknown Host headers', async () => {
     const product = await startProduct({ ETCDCTL_ENDPOINTS: unreachable, ETCDSCOPE_CLUSTER: 'away' })
     try {
       const said = product.output.join('\n')
       expect(said).toContain(`watching  away: http://${unreachable}`)
       expect(said).toContain(`data      ${product.databaseUrl.slice('file:'.length)}`)
       const error = await until(
-        'the cluster to say what is wrong',
+        'the cluster to report an error',
         async () => {
           const answer = await fetch(`${product.address}/api/v1/clusters`)
           const { items } = (await answer.json()) as { items: { name: string; error: string | null }[] }
@@ -159,7 +159,7 @@ describe('the running program', () => {
     }
   })
 
-  it('ends on SIGINT with code 0 within five seconds, streams open or not, and leaves no process behind', async () => {
+  it('exits with code 0 within five seconds of SIGINT despite an open stream, and leaves no processes', async () => {
     const product = await startProduct({ ETCDCTL_ENDPOINTS: unreachable, ETCDSCOPE_CLUSTER: 'away' })
     const pids = processTree(product.serverPid())
     expect(pids.length).toBeGreaterThanOrEqual(2)
@@ -174,7 +174,7 @@ describe('the running program', () => {
     await product.dispose()
   })
 
-  it('a second start on the same data is harmless, and killed outright it takes its children along', async () => {
+  it('tolerates a second instance on the same data, and its children exit when it is killed', async () => {
     const product = await startProduct({ ETCDCTL_ENDPOINTS: unreachable, ETCDSCOPE_CLUSTER: 'away' })
     const second = await startProduct({
       ETCDCTL_ENDPOINTS: unreachable,
@@ -194,7 +194,7 @@ describe('the running program', () => {
   })
 })
 
-/** `fetch` does not let a Host be chosen. */
+/** Uses `node:http`, because `fetch` cannot set the Host header. */
 function statusWithHost(address: string, target: string, host: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     const outgoing = request(`${address}${target}`, { headers: { Host: host } }, (answer) => {

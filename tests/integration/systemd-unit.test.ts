@@ -8,14 +8,14 @@ import { expect, it, onTestFinished } from 'vitest'
 
 const unit = path.resolve(import.meta.dirname, '../../deploy/etcdscope.service')
 const analyze = (...args: readonly string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' })
-/** Of 100; systemd calls what is below 20 "OK", and a service that says nothing has 96. */
+/** The exposure score ranges to 100. systemd rates scores below 20 as "OK", and a unit without hardening scores 96. */
 const mostExposed = '16'
 
-it('systemd accepts every line of the unit and rates it as hardened', () => {
+it("passes systemd's verification and security rating", () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-unit-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const copy = path.join(folder, 'etcdscope.service')
-  // Nothing is installed on this machine, and a program that is missing would be all that it says.
+  // etcdscope is not installed here, and systemd would report only the missing executable.
   writeFileSync(copy, readFileSync(unit, 'utf8').replace('ExecStart=etcdscope', `ExecStart=${process.execPath}`))
   expect(analyze('verify', copy)).toMatchObject({ status: 0, stderr: '' })
   expect(analyze('security', '--offline=true', `--threshold=${mostExposed}`, copy).status).toBe(0)

@@ -23,7 +23,7 @@ const export_ = z.object({
   ),
 })
 
-it('where settings ask, the log is JSON lines and spans go out by OTLP, both without keys, values and secrets', async () => {
+it('writes JSON logs and exports OTLP spans when configured, without keys, values or secrets', async () => {
   const receiver = await startHttpReceiver()
   const etcd = await startEtcd({ version: '3.4' })
   onTestFinished(() => etcd.stop())

@@ -6,7 +6,7 @@ import { isLongRun } from '../support/longRun'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** Deeply nested and very large input, in a product whose processes have a 384 MB heap. */
+/** Tests deeply nested and very large input on a product whose processes have a 384 MB heap. */
 
 let etcd: EtcdCluster
 let product: Product
@@ -31,7 +31,7 @@ async function ask(route: string, parameters: Record<string, string> = {}, body?
   return { status: response.status, body: await response.text() }
 }
 
-/** Through etcd's HTTP gateway, because the values are too long for a command line. */
+/** Writes through etcd's HTTP gateway, because the values are too long for a command line. */
 async function write(action: 'put' | 'deleterange', key: string, value?: string): Promise<string> {
   const body = JSON.stringify({ key: btoa(key), value: value && btoa(value) })
   const { header } = await (await fetch(`${etcd.endpoints[0]}/v3/kv/${action}`, { method: 'POST', body })).json()
@@ -104,13 +104,13 @@ async function expectEveryRouteToRespond(key: string, valueAt: Case[1], more: [s
 describe.each(isLongRun ? [...cases, ...longCases] : cases)('%s', (title, valueAt, note) => {
   const name = title.replaceAll(/\W+/g, '-')
 
-  it('as a JSON value', async () => {
+  it('is served by every route as a JSON value', async () => {
     const bodyOf = await expectEveryRouteToRespond(`/limits/${name}`, valueAt)
     expect(bodyOf('value')).toMatchObject({ encoding: note === null ? 'json' : 'text', note, text: valueAt('2') })
     expect([bodyOf('blame').language, bodyOf('diff').language]).toEqual(Array(2).fill(note === null ? 'json' : 'text'))
   })
 
-  it('in a Deployment', async () => {
+  it('is served by every route inside a Deployment', async () => {
     const key = `/registry/deployments/shop/${name}`
     const workload = `workloads/Deployment/shop/${name}`
     await write('put', key, deployment(name, '0', '[]'))

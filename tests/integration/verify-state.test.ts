@@ -17,7 +17,7 @@ import { recordedCluster } from '../support/recordReading'
 import { openTables } from '../support/recordTables'
 import { writeSeededLoad } from '../support/seededLoad'
 
-/** The record's newest state is etcd's own, and where it is not, the key and what differs are named. */
+/** Tests `compareState`, which compares the latest stored state with etcd and reports the first key that differs. */
 
 let etcd: EtcdCluster | null = null
 let harness: CollectorHarness | null = null
@@ -62,8 +62,8 @@ async function recorded(version: EtcdVersion) {
   return { etcd, compare, alter, head }
 }
 
-describeNewestEtcd('against etcd %s', (version) => {
-  it('the whole state is equal, also after etcd went on', async () => {
+describeNewestEtcd('comparing with etcd %s', (version) => {
+  it('finds no difference, even after later writes to etcd', async () => {
     const { etcd, compare } = await recorded(version)
     await etcd.etcdctl('put', 'zz/later', 'not recorded')
     const { keys, firstDifference } = await compare()
@@ -72,34 +72,39 @@ describeNewestEtcd('against etcd %s', (version) => {
   })
 })
 
-describe('a record that was altered', () => {
+describe('comparing altered history', () => {
   it.each([
     [
-      'loses a key',
+      'lacks a key',
       'DELETE FROM change WHERE revision = $head',
       'zz/last',
       'the key is missing from the recorded history',
     ],
     [
-      'keeps a deleted key',
+      'has a renamed key',
       "UPDATE key SET key = x'7a7a7a' WHERE key = x'7a7a2f6c617374'",
       'zz/last',
       'the key is missing from',
     ],
-    ['counts otherwise', 'UPDATE change SET version = 7 WHERE revision = $head', 'zz/last', 'history has version 7 '],
     [
-      'holds another value',
+      'has a different version',
+      'UPDATE change SET version = 7 WHERE revision = $head',
+      'zz/last',
+      'history has version 7 ',
+    ],
+    [
+      'has a different value',
       'UPDATE change SET value_id = (SELECT min(id) FROM value) WHERE revision = $head',
       'zz/last',
       'the values differ',
     ],
     [
-      'holds a redacted value of another length',
+      'has a redacted value of a different length',
       'UPDATE change SET value_bytes = 3 WHERE fingerprint IS NOT NULL',
       '/registry/secrets/shop/db',
       'the values differ',
     ],
-  ])('that %s is told by the key', async (_, sql, key, reason) => {
+  ])('reports the key if the history %s', async (_, sql, key, reason) => {
     const { compare, alter, head } = await recorded('3.5')
     expect(alter(sql.replace('$head', String(head)))).toBe(1)
     const { firstDifference } = await compare()
