@@ -10,7 +10,7 @@ export const role = z
   )
 const namespaceName = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'the name of a Kubernetes namespace')
 
-/** A role and where it holds. */
+/** A role and the clusters and namespaces that it applies to. */
 export const grant = z.object({
   role,
   clusters: z.array(clusterName).min(1).max(500).nullable().describe('Accessible clusters. Null means all clusters.'),
@@ -23,7 +23,7 @@ export const grant = z.object({
 })
 export type Grant = z.infer<typeof grant>
 
-/** `null` and `never` mean for good; otherwise how long from now, or an instant. */
+/** `null` and `never` mean no expiry. Any other value is a duration from now or an expiry time. */
 const tokenLife = z
   .string()
   .max(100)
@@ -54,13 +54,13 @@ export const createdToken = apiToken.extend({
   token: z.string().describe('Returned only once. Only a hash of the token is stored.'),
 })
 
-/** As in mail addresses, so that either may be a name. */
+/** Allows the characters of email addresses, so that an email address can be a user name. */
 const userName = z
   .string()
   .trim()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._@+-]{0,99}$/, 'letters, digits, ".", "_", "@", "+" and "-", at most 100')
 
-/** A new one. Length is what counts: https://pages.nist.gov/800-63-4/sp800-63b.html */
+/** Only the length is checked, as NIST recommends: https://pages.nist.gov/800-63-4/sp800-63b.html */
 const newPassword = z.string().min(12, 'must have at least 12 characters').max(200)
 
 export const sessionAnswer = z.object({

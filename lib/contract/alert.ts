@@ -3,10 +3,8 @@ import { severity } from './alertRule'
 import { clusterName, int64, pageParams, time } from './common'
 
 /**
- * Alerts: what fires now, what fired before, and who was told. Who fills what:
- * - lib/alerts (engine): every alert with its state, value and times, and the history of its states;
- * - notifications: `silencedBy`, `notified`, silences and channels, with lib/contract/{silence,channel}.ts;
- * - people: `acknowledged`, through POST /alerts/{id}/acknowledge.
+ * Schemas for active and past alerts. The alert engine sets the state, value and times and records state transitions.
+ * The notifier provides `silencedBy` and `notified`. Users set `acknowledged` through POST /alerts/{id}/acknowledge.
  */
 
 export const alertPhase = z.enum(['pending', 'firing', 'resolved'])
@@ -54,7 +52,7 @@ export const alertsQuery = z.object({
   ...pageParams,
 })
 
-/** One step of an alert's life, newest first. */
+/** One state transition or acknowledgement of an alert. */
 export const alertEvent = z.object({
   id: z.string(),
   at: time,

@@ -3,9 +3,8 @@ import { regexFault } from '../core/linearRegex'
 import { alertStates, changeGroupNames, comparisons } from './words'
 
 /**
- * What a rule measures, written as data. One small language expresses every built-in rule: values with labels, as
- * Prometheus has them, and beside metrics also events of the record and states that etcdscope knows. Every node is
- * evaluated at one moment and gives a list of (labels, value).
+ * The expression language of alert rules, represented as data. As in Prometheus, each node is evaluated at one point in
+ * time and returns a list of labelled values. Expressions can read metrics, recorded changes and cluster states.
  */
 
 const duration = z
@@ -53,7 +52,7 @@ export const windowFunction = z.enum([
 ])
 export type WindowFunction = z.infer<typeof windowFunction>
 
-/** Which changes of the record count; a list means any of these, and a missing one means all. */
+/** Selects the changes to count. A list matches any of its entries, and an omitted filter matches all changes. */
 export const changeSelector = z.object({
   resources: z
     .array(z.string().min(1).max(200))
@@ -89,7 +88,7 @@ export const changeSelector = z.object({
 })
 export type ChangeSelector = z.infer<typeof changeSelector>
 
-/** One value for each of these; without any, one for all changes together. */
+/** A field to group changes by. Without any, all changes are counted together. */
 export const changeGroup = z.enum(changeGroupNames)
 const changeGroups = z
   .array(changeGroup)
@@ -105,7 +104,7 @@ export const comparison = z.enum(comparisons)
 export type Comparison = z.infer<typeof comparison>
 
 const labelList = z.array(labelName).max(20)
-/** Deeper trees are a mistake, and would let one rule cost any amount of time. */
+/** Bounds the evaluation cost of a rule. A deeper tree is almost certainly a mistake. */
 export const expressionDepthLimit = 12
 
 export type AlertExpression =
@@ -197,7 +196,7 @@ const expressionNode = z.discriminatedUnion('op', [
   z.object({ op: z.literal('state'), state: alertState, windowMs: duration.optional() }),
 ])
 
-/** What the editor offers: a metric, an event or a state; anything else is an expression. */
+/** The forms that the rule editor offers: a metric, a change count, a state or a free-form expression. */
 export const alertMeasure = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('metric'),

@@ -4,10 +4,7 @@ import { clusterName, instantParam, time } from './common'
 import { point } from './series'
 import { severities } from './words'
 
-/**
- * Rules of alerting: what is measured, when it counts as trouble, whom to tell. Filled by lib/alerts. A rule is data:
- * the live engine, the backtest and the export to Prometheus read the same one.
- */
+/** Schemas for alert rules. The alert engine, backtests and the Prometheus export all read the same rule definition. */
 
 export const severity = z.enum(severities)
 export type Severity = z.infer<typeof severity>
@@ -31,7 +28,7 @@ export const ruleName = z
   .string()
   .regex(/^[A-Za-z][A-Za-z0-9_ .:()%/-]{0,119}$/, 'a name that begins with a letter, at most 120 characters')
 
-/** A rule as it is written: the body of POST and PUT, and of `alerts.rules` in the settings file. */
+/** A rule definition: the body of POST and PUT, and an entry of `alerts.rules` in the configuration file. */
 export const alertRuleInput = z.strictObject({
   name: ruleName.describe('Unique rule name. It must begin with a letter.'),
   enabled: z.boolean().default(true).describe('Whether the rule is evaluated.'),
@@ -107,7 +104,7 @@ export const alertRulesQuery = z.object({
   state: z.enum(['inactive', 'pending', 'firing', 'disabled']).optional(),
 })
 
-/** At most so many evaluations of one backtest: a month at one minute, with room. */
+/** The maximum number of evaluations per backtest. It allows more than a month at a one-minute interval. */
 export const backtestPointsLimit = 100_000
 
 export const backtestInput = z.strictObject({

@@ -7,7 +7,7 @@ import { searchAnswer, searchQuery } from './search'
 import { point } from './series'
 import { healthCounts, statusCounts, workloadItem } from './workload'
 
-/** Questions about all clusters at once. */
+/** Schemas for queries that span several clusters. */
 
 const names = z
   .string()
@@ -15,7 +15,7 @@ const names = z
   .transform((text) => text.split(',').filter((part) => part !== ''))
   .optional()
 
-/** Which clusters are meant; neither: all. */
+/** Selects clusters by name or label. If both are omitted, all clusters are selected. */
 const someClusters = {
   cluster: names.describe('Comma-separated cluster names.'),
   label: names.describe(
@@ -30,7 +30,7 @@ export const overviewQuery = z.object({
   step: durationParam.optional(),
 })
 
-/** What is known of a cluster beside its own state; null: not for who asks, absent: not known at present. */
+/** Additional data about a cluster. A field is null if the caller has no access, and absent if it is not yet known. */
 export const overviewItem = z.object({
   cluster: clusterName,
   leaderChanges: z
@@ -67,7 +67,7 @@ const perDay = {
   bytesPerDay: z.number().int().describe('Database growth, estimated from a sample.'),
 }
 
-/** What the record of a cluster takes in the database. */
+/** The database growth caused by one cluster's history. */
 export const recordCost = z.object({
   cluster: clusterName,
   overMs: z.number().int().describe('Length of the recorded part of the range. Daily values are extrapolated from it.'),

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { change } from './change'
 import { instantParam, pageOf, pageParams, revisionParam, time } from './common'
 
-/** Who did it, and who reads: from the apiserver's audit log. */
+/** Schemas for data from the API server's audit log. */
 
 export const auditRequest = z.object({
   id: z.string().describe('The auditID of the event.'),
@@ -102,7 +102,7 @@ export const auditEventsQuery = z.object({
   timeout: z.string().max(100).optional().describe('Ignored. The API server adds this parameter to every request.'),
 })
 
-/** What the apiserver's webhook posts, and whatever exports hold: read by lib/audit, not by a schema. */
+/** The request body has no schema here, because lib/audit parses it. */
 export const auditEventsAnswer = z.object({
   stored: z.number().int(),
   doubles: z.number().int().describe('Number of events that were already stored.'),

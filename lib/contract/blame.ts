@@ -8,7 +8,7 @@ export const blameQuery = z.object({
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
-/** The version that a part of a value is ascribed to; all null when it is older than what was looked at. */
+/** The version that last changed a part of a value. The fields are null if it is older than the examined versions. */
 const origin = {
   revision: int64.nullable(),
   at: time.nullable(),

@@ -106,7 +106,7 @@ export const changesQuery = z.object({
   ...pageParams,
 })
 
-/** Which epoch a revision in `at`, `from` or `to` belongs to; default: the newest. Times find theirs alone. */
+/** The epoch of a revision in `at`, `from` or `to`. Defaults to the newest. Times do not need an epoch. */
 const epochParam = z.coerce.number().int().min(1).optional()
 
 export const keysQuery = z.object({
@@ -118,7 +118,7 @@ export const keysQuery = z.object({
   ...pageParams,
 })
 
-/** A live key at a moment, or with a delimiter also a branch of the tree. */
+/** A key that exists at the requested time or, if a delimiter is set, a branch of the key tree. */
 export const keyItem = z.union([
   z.object({
     ...keyFields,

@@ -5,8 +5,8 @@ import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } fro
 import { time } from './common'
 
 /**
- * Channels: where notifications go. Sent by lib/alerts/notify through the outbox. Secrets go in and never come out:
- * an answer holds `secretSet` instead, and a PUT without the secret keeps the stored one.
+ * Schemas for notification channels. Secrets are write-only. A response contains `secretSet` instead, and a PUT without
+ * the secret keeps the stored one.
  */
 
 const text = z.string('a value is required').min(1, 'a value is required').max(200)
@@ -38,7 +38,7 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
 }
 const secret = z.string().min(1).max(4_000)
 
-/** A secret may be left out: a PUT without it keeps the stored one. */
+/** Secrets are always optional, because a PUT without one keeps the stored value. */
 function schemaOf({ type, hint, description = hint, optional, secret: isSecret }: ChannelField): z.ZodType {
   const schema = isSecret !== undefined && type === 'text' ? secret : fieldSchemas[type]
   const whole = (optional === true && type !== 'port' && type !== 'encryption') || isSecret ? schema.optional() : schema
@@ -53,7 +53,7 @@ const kindSchemas = channelKindNames.map((kind) =>
 )
 const [firstKind, ...otherKinds] = kindSchemas
 if (firstKind === undefined) throw new Error('No channel kinds are defined.')
-/** One row of channelKinds.ts each. */
+/** A union with one variant per entry of `channelKinds`. */
 export const channelTarget = z.discriminatedUnion('kind', [firstKind, ...otherKinds]) as unknown as z.ZodType<
   ChannelTarget,
   ChannelTarget
@@ -158,12 +158,12 @@ export const channel = z.object({
 })
 export type Channel = z.infer<typeof channel>
 
-/** Ids of channels of the settings file: their name, which is unique there. */
+/** Derives the ID of a channel in the configuration file from its name, which is unique in that file. */
 export function settingsChannelId(name: string): string {
   return `settings-${name}`
 }
 
-/** The name again; an id of another kind is its own name. */
+/** The inverse of `settingsChannelId`. Any other ID is returned unchanged. */
 export function settingsChannelName(id: string): string {
   return id.replace(/^settings-/, '')
 }

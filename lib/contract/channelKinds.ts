@@ -1,6 +1,6 @@
 /**
- * Where notifications can go: one row a kind. Its fields make the schema, the form, the checks, what is kept secret and
- * what is blanked out of an error. How it sends stands in lib/alerts/notify/senders.
+ * A field of a notification channel. The fields of a kind determine its schema, form and validation, and which values
+ * are encrypted and removed from error messages. The senders are in lib/alerts/notify/senders.
  */
 export interface ChannelField {
   readonly name: string
@@ -11,8 +11,8 @@ export interface ChannelField {
   readonly description?: string
   readonly optional?: true
   /**
-   * Goes in and never comes out. `sent` ones go to the receiver as they are: a channel that is led to another receiver
-   * needs them anew. `kept` ones stay here, or are the address itself.
+   * Marks a write-only field. A `sent` secret is transmitted to the receiver, so it must be entered again when the
+   * destination changes. A `kept` secret is never transmitted, or is the destination URL itself.
    */
   readonly secret?: 'kept' | 'sent'
 }
@@ -33,7 +33,7 @@ interface FieldTypes {
 
 interface Kind {
   readonly label: string
-  /** The field that tells people where it goes. */
+  /** The name of the field that is displayed as the channel's destination. */
   readonly place: string | null
   readonly fields: readonly ChannelField[]
 }
@@ -226,7 +226,7 @@ export type ChannelKind = keyof typeof channelKinds
 export const channelKindNames = Object.keys(channelKinds) as ChannelKind[]
 
 type FieldOf<K extends ChannelKind> = (typeof channelKinds)[K]['fields'][number]
-/** Those with a value of their own are always there; a secret may be left out where it is stored already. */
+/** These fields have defaults, so they are always present. */
 type AlwaysThere = { readonly type: 'port' | 'encryption' }
 type MayLack<F> = F extends AlwaysThere ? never : F extends { optional: true } | { secret: string } ? F : never
 type Has<F> = Exclude<F, MayLack<F>>
@@ -238,7 +238,9 @@ export type ChannelTarget = {
 
 export const fieldsOf = (kind: ChannelKind): readonly ChannelField[] => channelKinds[kind].fields
 
-/** A field that the kind needs and that is not there: secrets may be left out only where they are stored. */
+/**
+ * Returns the name of the first required field that is missing, including secrets, which the schema lets callers omit.
+ */
 export function missingField(target: ChannelTarget): string | null {
   const given = new Map<string, unknown>(Object.entries(target))
   return fieldsOf(target.kind).find(({ name, optional }) => !optional && given.get(name) === undefined)?.name ?? null

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from './common'
 
-/** Where a cluster's collector is: each word is shown as it is. `archived`: imported, or no longer configured. */
 export const backfill = z.object({
   keys: z
     .object({ read: z.number().int(), total: z.number().int().nullable() })
@@ -16,6 +15,7 @@ export const backfill = z.object({
 })
 export type Backfill = z.infer<typeof backfill>
 
+/** The UI shows these values verbatim. An `archived` cluster was imported or is no longer configured. */
 export const collectorState = z.enum(['backfilling', 'live', 'reconnecting', 'stopped', 'archived'])
 export type CollectorState = z.infer<typeof collectorState>
 
@@ -52,7 +52,7 @@ export const alarm = z.object({
   type: z.enum(['NOSPACE', 'CORRUPT', 'UNKNOWN']),
 })
 
-/** Something that this cluster does not let us see: what and why in words, and the command that would show it. */
+/** Information that etcdscope cannot read from a cluster, with the reason and the command that would grant access. */
 export const restriction = z.object({ what: z.string(), remedy: z.string().nullable() })
 export type Restriction = z.infer<typeof restriction>
 
@@ -60,10 +60,10 @@ export type Restriction = z.infer<typeof restriction>
 export const foreignEndpoint = z.object({ endpoint: z.string(), clusterId: hexId })
 export type ForeignEndpoint = z.infer<typeof foreignEndpoint>
 
-/** What the settings call a cluster by: `environment: production`. */
+/** Cluster labels from the configuration, such as `environment: production`. */
 export const clusterLabels = z.record(z.string(), z.string())
 
-/** One watched cluster as the lists and the switcher show it. Unknown is null, never a guess. */
+/** A cluster as shown in lists and the cluster switcher. Unknown values are null and are never estimated. */
 export const cluster = z.object({
   name: clusterName,
   clusterId: hexId.nullable(),

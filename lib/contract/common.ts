@@ -3,34 +3,33 @@ import { readDuration, type Typed } from '../core/quantity'
 import { readRevision, readTime } from '../core/typedTime'
 
 /**
- * The conventions of the HTTP interface: int64 are decimal strings, ids lower-case hex, times RFC 3339 UTC with
- * milliseconds, `t` in series epoch milliseconds, sizes end in Bytes, durations in Ms.
+ * API conventions: int64 values are decimal strings, IDs are lowercase hex, and times are RFC 3339 UTC with
+ * milliseconds. Series use epoch milliseconds. Size fields end in Bytes and duration fields in Ms.
  */
 
-/** A non-negative int64 as a decimal string: revisions, raft numbers, lease ids. */
+/** Used for revisions, Raft terms and indexes, and lease IDs. Never negative. */
 export const int64 = z
   .string()
   .regex(/^\d{1,19}$/, 'a decimal number')
   .describe('An int64 as a decimal string.')
-/** A member or cluster id: lower-case hex. */
+/** A member or cluster ID. */
 export const hexId = z
   .string()
   .regex(/^[0-9a-f]{1,16}$/)
   .describe('A 64-bit ID in lowercase hexadecimal.')
-/** RFC 3339, milliseconds, UTC. */
 export const time = z
   .string()
   .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/)
   .describe('An RFC 3339 time in UTC, with milliseconds.')
 
-/** A key: `key` when it is valid UTF-8, otherwise `keyBase64`; exactly one of the two is present. */
+/** Exactly one of the two is present: `key` if the key is valid UTF-8, otherwise `keyBase64`. */
 export const keyFields = { key: z.string().optional(), keyBase64: z.string().optional() }
 
 export const clusterName = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/, 'letters, digits, ".", "_" and "-", at most 63')
 
-/** Text that the reader understands; a refusal says why. */
+/** Builds a schema for strings that `read` can parse. The validation error contains the parser's reason. */
 export function typed(read: (text: string) => Typed<unknown>) {
   return z
     .string()
@@ -41,32 +40,31 @@ export function typed(read: (text: string) => Typed<unknown>) {
     })
 }
 
-/** An instant given by a person or a script; lib/query/common/instant.ts makes it milliseconds. */
+/** A time entered by a user or script. lib/query/common/instant.ts converts it to milliseconds. */
 export const instantParam = typed((text) => readTime(text, { nowMs: 0, zone: 'utc' })).describe(
   'An RFC 3339 time, a date, Unix seconds or milliseconds, "now", or a relative time such as "-1h". The ' +
     'default time zone is UTC.',
 )
 
-/** How wide something is: milliseconds, or a duration such as `30s`. */
 export const durationParam = typed((text) => (/^\d{1,12}$/.test(text) ? { value: text } : readDuration(text))).describe(
   'Milliseconds, or a duration such as "30s".',
 )
 
-/** A revision of a request; separators between its thousands, as screens and spreadsheets write them, are left out. */
+/** A revision in a request. Thousands separators are removed, so that copied numbers are accepted. */
 export const revisionParam = z
   .string()
   .max(40)
   .transform((text) => readRevision(text) ?? text)
   .pipe(int64)
 
-/** A moment of the record: a revision (`12345`), otherwise an instant as {@link instantParam} takes it. */
+/** A point in history: a revision such as `12345`, or a time in the format of {@link instantParam}. */
 export const atParam = z
   .string()
   .min(1)
   .max(60)
   .transform((text) => readRevision(text) ?? text)
 
-/** Of an answer about a key or a prefix. */
+/** Part of every response about a key or a prefix. */
 export const meant = z
   .string()
   .optional()
@@ -84,7 +82,7 @@ export function pageOf<T extends z.ZodType>(item: T) {
   return z.object({ items: z.array(item), nextCursor: z.string().nullable() })
 }
 
-/** RFC 9457 problem details; `parameter` names the request parameter at fault. */
+/** RFC 9457 problem details. `parameter` names the invalid request parameter. */
 export const problem = z.object({
   type: z.string(),
   title: z.string(),

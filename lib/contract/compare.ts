@@ -3,7 +3,7 @@ import { changeOp, significance } from './change'
 import { atParam, clusterName, int64, keyFields, meant, pageParams, time } from './common'
 import { thinned } from './retention'
 
-/** Two moments of the keyspace compared, and one moment of it as a file. */
+/** Schemas for comparing the keyspace at two points in time, and for exporting it at one. */
 
 const epochParam = z.coerce
   .number()
@@ -32,7 +32,7 @@ export const compareQuery = z.object({
   cursor: z.string().max(4096).optional(),
 })
 
-/** A key whose content differs between the two moments. */
+/** A key whose value differs between the two points in time. */
 export const compareItem = z.object({
   ...keyFields,
   op: z

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { time } from './common'
 
-/** An object that somebody asked to delete, and that is still there. */
+/** An object whose deletion was requested but has not completed. */
 export const hangingDeletion = z.object({
   key: z.string(),
   resource: z.string(),

@@ -3,7 +3,7 @@ import { change } from './change'
 import { int64, time } from './common'
 import { rollout, workloadItem } from './workload'
 
-/** How changes were delivered: by Helm, Argo CD or Flux. */
+/** Schemas for changes deployed by Helm, Argo CD or Flux. */
 
 export const releaseRevision = z.object({
   namespace: z.string(),

@@ -1,6 +1,8 @@
 import { z } from 'zod'
 
-/** How the objects of one resource were written, when any of them was encrypted by the apiserver. */
+/**
+ * The objects of a resource that share an encryption provider and key. Only resources with encrypted objects appear.
+ */
 export const encryptionUse = z.object({
   resource: z.string(),
   state: z

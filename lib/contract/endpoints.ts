@@ -102,8 +102,8 @@ import {
 } from './workload'
 
 /**
- * Every path of the interface with its parameters and answer: routes parse with it, the OpenAPI document is made
- * from it, and a test holds it equal to the route files.
+ * An API route with its request and response schemas. Route handlers parse requests with it, and the OpenAPI document
+ * is generated from it. A test checks that the endpoints match the route files.
  */
 export interface Endpoint<
   P extends z.ZodObject = z.ZodObject,
@@ -114,13 +114,13 @@ export interface Endpoint<
   readonly summary: string
   readonly params: P
   readonly query: Q
-  /** Of POST and PUT: the JSON that the request carries. */
+  /** The JSON request body of a POST or PUT. */
   readonly body?: B
-  /** The JSON answer's schema; null when the answer is not JSON. */
+  /** The schema of the JSON response. Null if the response is not JSON. */
   readonly answer: A
-  /** Media type of the answer. */
+  /** The media type of the response. */
   readonly produces: string
-  /** Its answer goes on for a while, and takes one of the few places there are for that (lib/http/limits.ts). */
+  /** The pool of limited slots that a long-running request occupies. See lib/http/limits.ts. */
   readonly place?: 'costly' | 'stream'
 }
 
@@ -157,7 +157,7 @@ const ofUser = z.object({ id: z.string().min(1).max(100) })
 const ofToken = z.object({ id: z.string().min(1).max(100) })
 const ofChannel = z.object({ id: z.string().min(1).max(200) })
 const done = z.object({ done: z.literal(true) })
-/** What every endpoint about one alert or rule shares. */
+/** Defaults for JSON endpoints without query parameters. */
 const json = { query: none, produces: 'application/json' } as const
 
 export const leaderChangesQuery = z.object(range)
@@ -662,7 +662,7 @@ export const endpoints = {
 } as const satisfies Record<string, Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
 
 export type EndpointName = keyof typeof endpoints
-/** The checked input of an endpoint: path and query parameters in one object, and the body, where there is one. */
+/** The validated input of an endpoint: its path and query parameters in one object, plus `body` if it has one. */
 export type InputOf<N extends EndpointName> = z.output<(typeof endpoints)[N]['params']> &
   z.output<(typeof endpoints)[N]['query']> &
   BodyOf<(typeof endpoints)[N]>

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { int64, keyFields, time } from './common'
 import { connectionSteps } from './words'
 
-/** What etcd itself is asked while somebody looks; none of it is recorded. */
+/** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
 
 const asked = {
   at: time,
@@ -45,7 +45,7 @@ export const etcdUsersAnswer = z.object({
 })
 export type EtcdUsersAnswer = z.infer<typeof etcdUsersAnswer>
 
-/** As etcdctl names them, so that what was tried here can be set as it stands. */
+/** The fields correspond to etcdctl's settings, so that tested values can be copied to the configuration unchanged. */
 export const connectionInput = z.object({
   cluster: z
     .string()

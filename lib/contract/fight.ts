@@ -3,7 +3,7 @@ import { instantParam, pageOf, time } from './common'
 
 export const fightsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
 
-/** A field that keeps returning to an earlier value. */
+/** A field that keeps returning to an earlier value, usually because two field managers overwrite each other. */
 export const fight = z.object({
   key: z.string(),
   resource: z.string(),

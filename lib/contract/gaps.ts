@@ -9,7 +9,7 @@ interface Gap {
 /** After a change of scope, the earlier revisions are a gap of the new epoch, but the previous epoch has them. */
 export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
 
-/** The gaps of a record. What was compacted before anybody watched is no loss of it: it begins behind that. */
+/** Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count. */
 export function gapsWithin<G extends Gap>(record: {
   readonly gaps: readonly G[]
   readonly epochs: readonly { readonly epoch: number }[]

@@ -1,4 +1,4 @@
-/** The HTTP interface, version 1, as schemas: the server checks with them, the browser takes its types from them. */
+/** The schemas of API version 1. The server validates with them, and the browser imports only their types. */
 import './withoutEval'
 
 export * from './access'

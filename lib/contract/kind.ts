@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** What discovery tells of a kind, where the apiserver of a cluster is known. */
+/** A kind from API discovery. Available only if the cluster's API server is configured. */
 export const kindItem = z.object({
   resource: z.string().describe('Resource name as used in changes, such as deployments or databases.db.acme.example.'),
   apiVersion: z.string(),

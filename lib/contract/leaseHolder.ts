@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { int64, keyFields, time } from './common'
 import { thinned } from './retention'
 
-/** A Lease of Kubernetes that controllers compete for: whoever holds it does the work. */
+/** A Kubernetes Lease that controllers use for leader election. */
 export const leaseHolder = z.object({
   ...keyFields,
   namespace: z.string(),

@@ -57,7 +57,7 @@ export const member = z.object({
 })
 export type Member = z.infer<typeof member>
 
-/** One stretch of one member's life as its lane shows it. Between stretches nothing was observed. */
+/** An interval in which a member's state did not change. The member was not observed between intervals. */
 export const memberState = z.object({
   memberId: hexId,
   name: z.string(),

@@ -2,8 +2,8 @@ import type { Metric } from './series'
 import { activeStreamsMetric, revisionsMetric, standstillMetric } from './words'
 
 /**
- * What etcd's metrics mean, as data: the screens' labels, units and help. The unit is that of the default
- * aggregation (counters: the rate; histograms: the quantile). Names are etcd's own, 3.4 to 3.7.
+ * The unit, kind and help text of the known metrics of etcd 3.4 to 3.7. The unit is that of the default aggregation,
+ * which is the rate for counters and the quantile for histograms.
  */
 type Row = readonly [name: string, unit: Metric['unit'], kind: Metric['kind'], help: string]
 
@@ -195,7 +195,7 @@ export const metricCatalogue: ReadonlyMap<string, Metric> = new Map(
   rows.map(([name, unit, kind, help]) => [name, { name, unit, kind, help }]),
 )
 
-/** What is known of a metric: the catalogue's row, or for a name it does not hold, what the name itself tells. */
+/** Returns the catalogue entry for a metric. For an unknown metric, the unit is inferred from its name. */
 export function describeMetric(name: string, kind: Metric['kind']): Metric {
   const known = metricCatalogue.get(name)
   if (known) return { ...known, kind }

@@ -12,8 +12,9 @@ import { leaderChange, member, memberState } from './member'
 import { ledgerRow, metric } from './series'
 import { silence } from './silence'
 
-/** The OpenAPI 3.1 document, made from the schemas that the routes themselves parse with. */
+/** Generates the OpenAPI 3.1 document from the schemas that the routes validate with. */
 export function openapiDocument(version: string): Record<string, unknown> {
+  // These keys become the public component names.
   const named = {
     alert,
     alertEvent,
@@ -39,7 +40,7 @@ export function openapiDocument(version: string): Record<string, unknown> {
     if (endpoint.answer && !registry.has(endpoint.answer))
       registry.add(endpoint.answer, { id: `${capital(name)}Answer` })
   }
-  // A body is what stands before defaults are filled in; what contains itself needs a name to refer to.
+  // Request bodies are described before defaults are applied. A recursive schema needs an ID to refer to itself.
   const bodies = z.registry<{ id: string }>()
   bodies.add(alertExpression, { id: 'AlertExpressionInput' })
   for (const [name, { body }] of Object.entries<Documented>(endpoints)) {
@@ -101,7 +102,7 @@ function operation(
   }
 }
 
-/** Transforms are ours: a client sends what stands before them. */
+/** Describes the input of a schema, because clients send values before the server's transforms are applied. */
 const inputOptions = { io: 'input', unrepresentable: 'any' } as const
 
 function parametersOf(schema: z.ZodObject, place: 'path' | 'query') {
@@ -115,7 +116,7 @@ function parametersOf(schema: z.ZodObject, place: 'path' | 'query') {
   }))
 }
 
-/** Component schemas stand inside one document: their own `$schema` and `$id` would change how `$ref` resolves. */
+/** Removes `$schema` and `$id`, which would change how `$ref` resolves inside the enclosing document. */
 function bare(schema: Record<string, unknown>): Record<string, unknown> {
   const { $schema: _dialect, $id: _id, ...rest } = schema
   return rest

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { chainHash } from './change'
 import { pageParams, time } from './common'
 
-/** What people changed, who it was, and what it was before. */
+/** A change that a user made in etcdscope, with the state before and after it. */
 
 export const operatorLogEntry = z.object({
   seq: z.number().int(),

@@ -2,12 +2,12 @@ import { basePath } from '../core/basePath'
 import type { Alert } from './alert'
 
 /**
- * The addresses of the pages. Messages and reports link to them for years, so an address that was given out keeps
- * working. `shared` is what stays when one moves on: range, zoom, axis, pause.
+ * URL builders for the web UI. Notifications and reports keep these links for years, so published URLs must keep
+ * working. `shared` is the query string that is preserved during navigation: range, zoom, axis and pause.
  */
 type Search = Readonly<Record<string, string | null | undefined>>
 
-/** A screen of one cluster, `members` or `alerts/rules`, with its own parameters; null and empty ones are left out. */
+/** A page of one cluster, such as `members` or `alerts/rules`. Null and empty parameters are omitted. */
 export function screenHref(cluster: string, screen: string, params: Search = {}, shared = ''): string {
   return `${basePath}/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, shared)}`
 }
@@ -26,18 +26,18 @@ export function allHistoryHref(params: Search, shared = ''): string {
   return `${allHistoryPath}${searchOf(params, shared)}`
 }
 
-/** A key is named by its text, or by its bytes where they are no UTF-8. */
+/** Identifies a key as text, or as base64 if it is not valid UTF-8. */
 export interface KeyName {
   readonly key?: string | undefined
   readonly keyBase64?: string | undefined
 }
 
-/** The parameters that name a key in an address or a request; exactly one of the two. */
+/** Returns the query parameter that identifies a key: either `key` or `keyBase64`. */
 export function keyParams(named: KeyName): Record<'key', string> | Record<'keyBase64', string> {
   return named.key === undefined ? { keyBase64: named.keyBase64 ?? '' } : { key: named.key }
 }
 
-/** The versions of one key. `from` and `to` name versions as changeId.ts writes them. */
+/** The version history of one key. `from` and `to` are change IDs. */
 export function objectHref(
   cluster: string,
   named: KeyName,
@@ -47,17 +47,17 @@ export function objectHref(
   return screenHref(cluster, 'history/object', { ...keyParams(named), ...ends }, shared)
 }
 
-/** Which workload; `namespace` is null for a cluster-scoped one, `kind` is `Kind.group` for a custom resource. */
+/** `namespace` is null for a cluster-scoped workload. `kind` is `Kind.group` for a custom resource. */
 export interface WorkloadName {
   readonly kind: string
   readonly namespace: string | null
   readonly name: string
 }
 
-/** Kinds of Kubernetes itself need no group to be told apart. */
+/** The kinds in these API groups are unambiguous, so URLs omit the group. */
 const ownGroups = ['', 'apps', 'batch']
 
-/** How an address names a workload: custom resources by `Kind.group`, as two groups may share a kind. */
+/** Returns the name of a workload in URLs. Custom resources use `Kind.group`, because two groups can share a kind. */
 export function workloadName(item: WorkloadName & { readonly group: string }): WorkloadName {
   const kind = ownGroups.includes(item.group) ? item.kind : `${item.kind}.${item.group}`
   return { kind, namespace: item.namespace, name: item.name }
@@ -70,7 +70,7 @@ export function workloadHref(cluster: string, item: WorkloadName & { readonly gr
   return screenHref(cluster, workloadScreen(workloadName(item)), {}, shared)
 }
 
-/** The page of one leader change, named by the term that it began. */
+/** The page of one leader change, identified by the new Raft term. */
 export function incidentHref(cluster: string, term: string, shared = ''): string {
   return screenHref(cluster, `members/incidents/${encodeURIComponent(term)}`, {}, shared)
 }
@@ -90,12 +90,12 @@ export function alertsHref(cluster: string, tab: AlertsTab, shared = ''): string
   return screenHref(cluster, tab === 'firing' ? 'alerts' : `alerts/${tab}`, {}, shared)
 }
 
-/** One alert, also after its end. */
+/** The page of one alert. It remains valid after the alert resolves. */
 export function alertHref({ cluster, id }: Pick<Alert, 'cluster' | 'id'>, shared = ''): string {
   return screenHref(cluster, `alerts/firing/${encodeURIComponent(id)}`, {}, shared)
 }
 
-/** `new` stands for a rule that is not there yet. */
+/** Pass `new` as the rule to open the form for a new rule. */
 export function ruleHref(cluster: string, rule: string): string {
   return screenHref(cluster, `alerts/rules/${encodeURIComponent(rule)}`)
 }
@@ -105,7 +105,7 @@ export function silenceHref(cluster: string, labels: Readonly<Record<string, str
   return screenHref(cluster, 'alerts/silences', { new: JSON.stringify(labels) })
 }
 
-/** `prefix` empty: the whole keyspace. Without `from` it is the start of the page's range. */
+/** An empty `prefix` compares the entire keyspace. `from` defaults to the start of the page's time range. */
 export function compareHref(
   cluster: string,
   given: { readonly prefix?: string; readonly from?: string; readonly to?: string },
@@ -114,7 +114,7 @@ export function compareHref(
   return screenHref(cluster, 'compare', given, shared)
 }
 
-/** Where the cause of an alert is to be seen, besides its chart. Null where nothing more is known than the chart. */
+/** Returns a link to the page that is likely to show an alert's cause, or null if its labels suggest none. */
 export function causeHref(
   cluster: string,
   alert: Pick<Alert, 'labels'>,

@@ -1,6 +1,6 @@
 /**
- * What the pages need of the contract at run time: addresses, rights and closed sets of words. The schemas stay on the
- * server; of them the pages take only the types.
+ * The parts of the contract that the browser needs at run time: URLs, permissions and enum values. Schemas are exported
+ * only as types, which keeps zod out of the browser bundle.
  */
 
 export * from './channelKinds'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { atParam, int64, time } from './common'
 
-/** Which revision of each ConfigMap and Secret was in force when a running container started, and which is now. */
+/** Compares the revision of each ConfigMap and Secret at container start with its current revision. */
 
 export const podConfigQuery = z.object({
   namespace: z.string().max(300).optional(),

@@ -1,4 +1,4 @@
-/** Sets of resources that audits commonly ask about. */
+/** Sets of resources that audits commonly cover. */
 export const presetNames = ['rbac', 'secrets', 'admission'] as const
 export type PresetName = (typeof presetNames)[number]
 

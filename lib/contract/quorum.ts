@@ -1,7 +1,7 @@
 import type { Cluster } from './cluster'
 import type { Member } from './member'
 
-/** The only definition of member health and quorum. The API, the screens, `/metrics` and alerts all use it. */
+/** The only definition of member health and quorum. The API, the UI, `/metrics` and alerts all use it. */
 
 export type MemberHealth = 'healthy' | 'unhealthy' | 'unknown'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** A rule of the settings: what it says, what it was taken for, and what it covers in the record as it is now. */
+/** A configured redaction rule, how it was interpreted, and what it currently matches in the history. */
 export const redactionRule = z.object({
   typed: z.string().describe('The rule as written in the configuration.'),
   resources: z.array(z.string()).describe('Matching resources, named as in changes. Empty for a keyPrefix rule.'),

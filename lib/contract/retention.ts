@@ -1,10 +1,7 @@
 import { z } from 'zod'
 import { int64, time } from './common'
 
-/**
- * What of the record may go, and when. Four classes of changes, the least important first: that is also the order in
- * which a limit on the size takes them.
- */
+/** The classes of changes that retention distinguishes, least important first. The size limit prunes in this order. */
 export const retentionClass = z
   .enum(['heartbeats', 'events', 'status', 'configuration'])
   .describe(
@@ -14,10 +11,10 @@ export const retentionClass = z
 export type RetentionClass = z.infer<typeof retentionClass>
 
 const hourMs = 3_600_000
-/** Below this a policy would eat what people are looking at. */
+/** A shorter period would remove changes that users are still viewing. */
 export const minKeptMs = hourMs
 export const maxKeptMs = 100 * 366 * 24 * hourMs
-/** Below this nothing but the newest versions would remain of any real cluster. */
+/** With a lower limit, only the newest versions of any real cluster would remain. */
 export const minDatabaseBytes = 16 * 1024 * 1024
 
 const kept = z
@@ -28,7 +25,7 @@ const kept = z
   .nullable()
   .describe('Retention period in milliseconds. Null means forever.')
 
-/** Ages that a policy keeps each class for; the newest version of a live key always stays. */
+/** The retention period of each class. The newest version of an existing key is never removed. */
 export const retentionPolicy = z.strictObject({
   heartbeatsMs: kept,
   eventsMs: kept,
@@ -60,7 +57,7 @@ const classFigures = z.object({
   bytes: z.number().describe('Estimated from a sample of changes. Includes indexes.'),
 })
 
-/** Where a class is thinned: at or below the revision only what was in force there is sure to be kept. */
+/** How far a class was pruned. At or below `revision`, only the versions current at that revision are guaranteed. */
 export const retentionHorizon = z.object({
   epoch: z.number().int(),
   class: retentionClass,
@@ -69,14 +66,14 @@ export const retentionHorizon = z.object({
 })
 export type RetentionHorizon = z.infer<typeof retentionHorizon>
 
-/** Beside a state or a list: what of it retention may have removed. Empty where nothing has been. */
+/** Tells clients which part of a result retention may have removed. Empty if nothing was pruned. */
 export const thinned = z
   .array(retentionHorizon)
   .describe(
     'Retention classes that were pruned in the requested period. If any are listed, the result may be incomplete.',
   )
 
-/** Changes of one key that retention removed, between two that are kept. */
+/** A range of one key's changes that retention removed, between two retained changes. */
 export const removedChanges = z.object({
   epoch: z.number().int(),
   fromRevision: int64,
@@ -129,7 +126,7 @@ export const retentionPreview = z.object({
 })
 export type RetentionPreview = z.infer<typeof retentionPreview>
 
-/** What runs here, and where it keeps what it records. */
+/** The version of the running server, its database and its clusters. */
 export const aboutAnswer = z.object({
   version: z.string(),
   node: z.string(),

@@ -1,18 +1,18 @@
-/** What somebody may do, each word with all of the one before it. */
+/** Each role includes all permissions of the previous one. */
 export const roles = ['viewer', 'editor', 'admin'] as const
-/** Tokens may also be for sending audit events alone, as an apiserver does. */
+/** A `sender` token can only send audit events. It is meant for the API server's audit webhook. */
 export const tokenRoles = [...roles, 'sender'] as const
 export type Role = (typeof tokenRoles)[number]
 
-/** Who may ask an endpoint. Checked before its handler runs, by app/api/_http/routeOf.ts. */
+/** Who can call an endpoint. The route wrapper in app/api/_http checks this before the handler runs. */
 export interface Rights {
   readonly needs: 'anyone' | Role
   /**
-   * What somebody gets who is limited to some clusters or namespaces:
-   * - `filtered`: what is theirs;
-   * - `byCluster`: what is of their clusters, and nothing where they may see only some namespaces;
-   * - `refused`: the same under `/clusters/{cluster}`, and elsewhere nothing;
-   * - `never`: nothing, not even for their own clusters.
+   * What a caller receives who is limited to some clusters or namespaces:
+   * - `filtered`: only the data that the caller has access to.
+   * - `byCluster`: the data of the caller's clusters. Callers limited to namespaces are denied.
+   * - `refused`: like `byCluster` under `/clusters/{cluster}`. Other paths are denied.
+   * - `never`: always denied, even for the caller's own clusters.
    */
   readonly limited: 'filtered' | 'byCluster' | 'refused' | 'never'
 }
@@ -27,7 +27,7 @@ const whatIs = { viewer: 'a viewer', editor: 'an editor', admin: 'an admin', sen
 export const ofAllNamespaces = 'This shows the whole cluster, and you are limited to some namespaces.'
 export const ofAllClusters = 'This concerns all clusters, and you are limited to some.'
 
-/** What somebody was given; null: of all clusters, of all namespaces. */
+/** A caller's role and scope. Null means all clusters or all namespaces. */
 interface Given {
   readonly role: Role
   readonly clusters: readonly string[] | null
@@ -39,7 +39,7 @@ function reaches(role: Role, needs: Role): boolean {
   return roles.indexOf(role) >= roles.indexOf(needs)
 }
 
-/** Why somebody may not ask this endpoint at all, in one sentence; null: they may. The same for server and screens. */
+/** Returns why the caller is denied access to an endpoint, or null if it is allowed. The server and UI both use it. */
 export function refusalOf({ needs, limited, path }: Rights & { readonly path: string }, of: Given): string | null {
   if (needs === 'anyone') return null
   if (!reaches(of.role, needs)) return `Only ${whoMay[needs]} may do this, and you are ${whatIs[of.role]}.`

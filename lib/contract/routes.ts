@@ -1,17 +1,17 @@
 import type { Rights } from './rights'
 
 /**
- * Every endpoint by its name: where it is and who may ask it. Apart from the schemas, so that the pages know it without
- * loading them; {@link endpoints} adds what goes in and what comes out.
+ * The path and required permissions of an endpoint. Routes are separate from {@link endpoints}, which adds the request
+ * and response schemas, so that the browser can use them without loading zod.
  */
 export interface Route extends Rights {
-  /** GET unless it says otherwise. Several endpoints may share a path. */
+  /** Defaults to GET. Several endpoints can share a path. */
   readonly method?: 'POST' | 'PUT' | 'DELETE'
-  /** As OpenAPI writes it: `/api/v1/clusters/{cluster}`. */
+  /** An OpenAPI path template, such as `/api/v1/clusters/{cluster}`. */
   readonly path: string
 }
 
-/** The rights there are; `…OfAll`: nothing for somebody who is limited. */
+/** The `…OfAll` permissions require access to all namespaces, and to all clusters unless the path names one. */
 const anyone = { needs: 'anyone', limited: 'filtered' } as const
 const viewer = { needs: 'viewer', limited: 'filtered' } as const
 const viewerOfAll = { needs: 'viewer', limited: 'refused' } as const

@@ -3,7 +3,7 @@ import { change } from './change'
 import { int64, keyFields, time } from './common'
 import { leaderClassifications } from './leaderTransition'
 
-/** Whoever searches knows a name, a key, a revision or a term, and wants to be there. */
+/** Searches by name, key, revision or Raft term. */
 export const searchQuery = z.object({
   q: z
     .string()

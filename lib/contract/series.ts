@@ -11,7 +11,7 @@ export const metric = z.object({
 })
 export type Metric = z.infer<typeof metric>
 
-/** `[epoch ms, value]`; null where nothing was measured. */
+/** `[epoch ms, value]`. The value is null if nothing was measured. */
 export const point = z.tuple([z.number(), z.number().nullable()])
 
 export const seriesAnswer = z.object({
@@ -24,7 +24,7 @@ export const seriesAnswer = z.object({
 export type SeriesAnswer = z.infer<typeof seriesAnswer>
 
 const rangeParams = { from: instantParam.default('-1h'), to: instantParam.default('now') }
-/** The server widens it so that no more than 2,000 points are sent. */
+/** The server increases the step if the response would exceed 2,000 points. */
 const stepParam = durationParam.optional()
 
 export const seriesQuery = z.object({

@@ -2,12 +2,12 @@ import { z } from 'zod'
 import { labelMatcher } from './alertExpression'
 import { instantParam, time } from './common'
 
-/** Silences hold notifications back while alerts go on. Matched by lib/alerts/notify. */
+/** A silence mutes notifications. The alerts themselves continue to be evaluated. */
 
 const reason = z.string().trim().min(1, 'a reason is required').max(2_000)
 const author = z.string().trim().min(1, 'a name is required').max(120)
 
-/** Labels are those of the alert, and `alertname`, `severity` and `cluster`. All matchers must match. */
+/** All matchers must match. They apply to the alert's labels, plus `alertname`, `severity` and `cluster`. */
 export const silenceInput = z.strictObject({
   matchers: z.array(labelMatcher).min(1).max(20),
   author,

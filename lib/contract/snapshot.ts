@@ -17,7 +17,9 @@ const storedMembership = z.object({
 })
 export type StoredMembership = z.infer<typeof storedMembership>
 
-/** What the collector knows now of a cluster, written every two seconds at least and read by every web process. */
+/**
+ * The collector's current view of a cluster. It is written at least every two seconds and read by every web process.
+ */
 export const clusterSnapshot = z.object({
   state: collectorState,
   since: time,
@@ -38,7 +40,7 @@ export const clusterSnapshot = z.object({
   alarms: z.array(alarm),
   alarmsKnown: z.boolean().default(true),
   endpoint: z.string().nullable().describe('The endpoint that the watch reads from.'),
-  // Snapshots of earlier versions are without it.
+  // Snapshots written by earlier versions lack this field.
   restrictions: z.array(restriction).default([]),
   membership: storedMembership.optional(),
   /** The user's profiles, so that every reader interprets the keys as the collector did. */

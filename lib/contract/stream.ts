@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { clusterName } from './common'
 
 /**
- * Frames of `/stream`. They say *that* something changed, not what: the client invalidates its queries by topic.
- * The SSE id is the cursor; a reconnect with Last-Event-ID gets one `changed` frame for each topic that moved since.
+ * Frames of `/stream` name only the topic that changed, and the client refetches its queries for that topic. The SSE ID
+ * is the cursor. A client that reconnects with Last-Event-ID gets one `changed` frame per topic that changed since.
  */
 export const streamTopic = z.enum(['changes', 'members', 'leader', 'metrics', 'state', 'alerts', 'workloads'])
 export type StreamTopic = z.infer<typeof streamTopic>
@@ -15,7 +15,7 @@ export const changedFrame = z.object({
 })
 export type ChangedFrame = z.infer<typeof changedFrame>
 
-/** The client was too slow or its cursor is unknown: everything it shows may be old. */
+/** Sent if the client was too slow or its cursor is unknown. All of its data may be stale. */
 export const resyncFrame = z.object({ reason: z.string() })
 
 export const streamQuery = z.object({ cluster: clusterName.optional() })

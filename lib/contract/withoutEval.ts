@@ -1,4 +1,4 @@
 import { z } from 'zod'
 
-// Zod makes code from its schemas where it may. The pages' policy forbids that, and the browser would report each try.
+// Zod compiles schemas with eval if it can. The Content Security Policy forbids that, and would report each attempt.
 if (typeof document !== 'undefined') z.config({ jitless: true })

@@ -1,22 +1,22 @@
-/** The closed sets of words that schemas check and screens list. No schemas here, so that pages load none for them. */
+/** Enum values and constants shared by the schemas and the UI. This file has no schemas, so the browser can load it. */
 
-/** Of a request for a page, set by our own server: the id of the stream's newest frame. */
+/** A request header that the web server sets on page requests. It contains the ID of the stream's newest frame. */
 export const streamPositionHeader = 'etcdscope-stream-position'
 
-/** What must work before a cluster can be recorded, in the order in which one thing needs the other. */
+/** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const
 export type ConnectionStep = (typeof connectionSteps)[number]
 
 export const severities = ['info', 'warning', 'critical'] as const
 export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
 
-/** What changes can be counted by: one value for each. */
+/** The fields that change counts can be grouped by. */
 export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key'] as const
 
-/** States that the record holds beside metrics. Each gives one value a subject, with the labels named here. */
+/** The states that alert rules can measure in addition to metrics. Each has one value per combination of its labels. */
 export const alertStates = [
-  'leader-changes', // changes of leader within the window; labels: none
-  'unplanned-leader-changes', // of these the ones that nobody asked for and no member restart explains
+  'leader-changes', // leader changes within the window
+  'unplanned-leader-changes', // those that were neither requested nor explained by a member restart
   'recent-leader-changes', // the same over a fixed 15 minutes, with an equivalent in PromQL
   'application-leader-changes', // labels: application, root
   'unplanned-application-leader-changes', // labels: application, root
@@ -29,32 +29,32 @@ export const alertStates = [
   'cluster-id-mismatch', // 1 for each endpoint that belongs to another cluster; labels: endpoint
   'backup-age-hours', // hours since etcd last served a snapshot
   'failures-tolerated', // further member failures until quorum is lost
-  'applied-lag', // entries behind the furthest member; labels: member
-  'alarm', // 1 for each raised alarm; labels: type, and member unless it is the cluster's
+  'applied-lag', // entries behind the most advanced member; labels: member
+  'alarm', // 1 for each raised alarm; labels: type, and member unless it is cluster-wide
   'hash-divergence', // 1 for a member that differs from the majority, by revision or hash; labels: member
   'quota-hours-left', // hours until the database reaches its quota; labels: prefix
   'certificate-days-left', // labels: endpoint
-  'writer-share', // 0 to 1, of all bytes written within the window; labels: manager
+  'writer-share', // fraction of all bytes written within the window; labels: manager
   'recording-lag-seconds', // age of the oldest revision that is not yet stored
-  'gap-revisions', // revisions that gaps found within the window have lost
-  'source-reachable', // 1 while the cluster is recorded, 0 while it does not answer or refuses to be read
+  'gap-revisions', // revisions lost in the gaps that were detected within the window
+  'source-reachable', // 1 while the cluster is recorded, 0 while it is unreachable or denies reads
   'workload-unconverged-seconds', // labels: kind, namespace, name
   'rollout-failed', // 1 while a rollout has failed; labels: kind, namespace, name
-  'deletion-hangs-seconds', // since the deletion of an object was asked for that is still there; labels: resource, namespace, name
-  'writers-fight', // times that one manager took a field back from another within the window; labels: resource, namespace, name
+  'deletion-hangs-seconds', // age of a pending deletion; labels: resource, namespace, name
+  'writers-fight', // field manager conflicts within the window; labels: resource, namespace, name
   'node-not-ready', // 1 while a Node is not ready; labels: name
-  'secret-age-days', // since a Secret's content changed; labels: namespace, name
-  'outside-writes', // writes to Kubernetes objects that did not come from the apiserver, within the window
-  'rbac-widened', // changes within the window after which a subject may do more; labels: kind, namespace, name
-  'requests-refused', // requests of one user that the apiserver refused, within the window; from the audit log; labels: user
-  'sessions-opened', // shells and tunnels that one user opened into containers, within the window; from the audit log; labels: user
-  'secrets-read', // reads of Secrets by one user, but by Kubernetes itself, within the window; from the audit log; labels: user
+  'secret-age-days', // days since a Secret's content changed; labels: namespace, name
+  'outside-writes', // writes to Kubernetes objects that bypassed the API server, within the window
+  'rbac-widened', // changes within the window that granted more permissions; labels: kind, namespace, name
+  'requests-refused', // denied requests in the audit log, within the window; labels: user
+  'sessions-opened', // shells and tunnels into containers in the audit log, within the window; labels: user
+  'secrets-read', // Secret reads in the audit log, except by Kubernetes components, within the window; labels: user
 ] as const
 
-/** The member of an alarm that etcd raised for the whole cluster: it found a difference and cannot tell whose fault it is. */
+/** The member ID of a cluster-wide alarm. etcd uses it if it cannot determine which member has diverged. */
 export const wholeCluster = '0'
 
-/** For how long etcdscope itself stood still: the members were not observed meanwhile. */
+/** How long etcdscope itself was stalled. Members were not observed during that time. */
 export const standstillMetric = 'etcdscope_standstill_seconds'
 
 /** Derived from each scrape: the revision as a counter, and gRPC streams that have started and not ended. */

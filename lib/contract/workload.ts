@@ -5,12 +5,12 @@ import { atParam, clusterName, instantParam, int64, pageParams, time } from './c
 import { point } from './series'
 
 /**
- * Desired versus actual of workloads, at any moment of the record and over time. Listed are Deployments, StatefulSets,
- * DaemonSets, CronJobs, Jobs, ReplicaSets and Pods that no workload owns, ReplicationControllers, and custom resources
- * that report conditions, a phase, an observed generation or replicas, or that have a health rule.
+ * Schemas for the desired and actual state of workloads over time. Workloads are Deployments, StatefulSets, DaemonSets,
+ * CronJobs, Jobs, ReplicationControllers, and ReplicaSets and Pods that no workload owns. Custom resources count if
+ * they have a health rule or report conditions, a phase, an observed generation or replicas.
  */
 
-/** As kstatus names it; Unknown where the object contradicts itself, with the reason. */
+/** The status as kstatus defines it. It is Unknown, with a reason, if the object is inconsistent. */
 export const workloadStatus = z.enum(['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'])
 export type WorkloadStatus = z.infer<typeof workloadStatus>
 
@@ -53,7 +53,7 @@ export const insightKind = z.enum([
 ])
 export type InsightKind = z.infer<typeof insightKind>
 
-/** Our own insight beside the status, never mixed into it. */
+/** A finding by etcdscope. It is reported separately and never affects the kstatus status. */
 export const insight = z.object({
   kind: insightKind,
   severity: z.enum(['warning', 'info']),
@@ -65,10 +65,10 @@ export const insight = z.object({
 export type Insight = z.infer<typeof insight>
 
 const replicas = z.number().int().nullable().describe('Null if the kind has no such count or it cannot be read.')
-/** Pod counts as the object states them, a Job's: desired completions, current active, ready, available succeeded. */
+/** Pod counts from the object. For a Job, desired is completions, current is active and available is succeeded. */
 const figures = { desired: replicas, current: replicas, updated: replicas, ready: replicas, available: replicas }
 
-/** Which object: `key` leads to its history and values. */
+/** Identifies an object. Use `key` to look up its history and values. */
 const identity = {
   kind: z.string(),
   group: z.string().describe('API group. Empty for the core group.'),
@@ -85,7 +85,7 @@ export type RolloutOutcome = z.infer<typeof rolloutOutcome>
 export const rolloutCause = z.enum(['create', 'template', 'scale', 'rollback', 'other'])
 export type RolloutCause = z.infer<typeof rolloutCause>
 
-/** One change of generation and what became of it. */
+/** One generation change and its outcome. */
 const rolloutSpan = {
   generation: int64,
   fromRevision: int64.describe('The revision that changed the generation.'),
@@ -108,7 +108,7 @@ const rolloutSpan = {
   ),
 }
 
-/** A step of a workload: from `t` until the next one these are its figures. */
+/** The state of a workload from `t` until the next step. */
 export const workloadStep = z.object({
   t: z.number().int().describe('Unix time in milliseconds.'),
   revision: int64,
@@ -171,7 +171,7 @@ export const workloadsQuery = z.object({
   ...pageParams,
 })
 
-/** How many have which status. */
+/** The number of workloads per status. */
 export const statusCounts = z.object({
   total: z.number().int(),
   Current: z.number().int(),
@@ -187,7 +187,7 @@ const derivedThrough = int64.describe(
     'database is being reprocessed.',
 )
 
-/** Ordered by health, the worst first, then with an insight, then by namespace and name. */
+/** Items are sorted by health (worst first), then by whether they have an insight, then by namespace and name. */
 export const workloadsAnswer = z.object({
   revision: int64,
   at: time,
@@ -217,7 +217,7 @@ export const workloadQuery = z.object({
   epoch: z.coerce.number().int().min(1).optional(),
 })
 
-/** What held from this revision until the next; a step only where something differs. */
+/** The state from this revision until the next step. A step exists only if something changed. */
 export const timelineStep = z.object({
   revision: int64,
   at: time,
@@ -252,7 +252,7 @@ export const rollout = z.object({
 })
 export type Rollout = z.infer<typeof rollout>
 
-/** Of times to converge; null where there are none. */
+/** Percentiles of rollout durations. They are null if no rollout converged. */
 export const percentiles = z.object({
   count: z.number().int(),
   p50Ms: z.number().int().nullable(),
@@ -261,8 +261,8 @@ export const percentiles = z.object({
 })
 
 /**
- * pending: not started; notReady: runs without being ready; ready; waiting: a container waits after a crash, for an
- * image or its configuration; terminating: deletion was asked for; succeeded and failed: ended.
+ * `pending`: not started. `notReady`: running but not ready. `waiting`: a container is waiting after a crash, or for
+ * its image or configuration. `terminating`: deletion was requested.
  */
 export const podPhase = z.enum([
   'pending',
@@ -276,7 +276,7 @@ export const podPhase = z.enum([
 ])
 export type PodPhase = z.infer<typeof podPhase>
 
-/** A pod of the workload that lived in the range: one lane. */
+/** A Pod of the workload that existed in the range. The UI draws it as one lane. */
 export const workloadPod = z.object({
   namespace: z.string().nullable(),
   name: z.string(),
@@ -320,7 +320,9 @@ export const workloadEvent = z.object({
   revision: int64,
 })
 
-/** Config at start, summed over the pods of one container; see pod-config for each pod. */
+/**
+ * The configuration that a container started with, aggregated over all Pods. The pod-config endpoint lists each Pod.
+ */
 export const workloadConfig = z.object({
   container: z.string(),
   kind: z.enum(['ConfigMap', 'Secret']),
@@ -334,7 +336,7 @@ export const workloadConfig = z.object({
   reason: z.string(),
 })
 
-/** An object that belongs to the workload, or that it belongs to. `of` is the key of the object it hangs on. */
+/** An object that is related to the workload. `of` is the key of the object that it is directly related to. */
 export const ownedObject = z.object({
   ...identity,
   relation: z.enum(['owner', 'owned', 'autoscaler', 'service', 'endpoints', 'volume', 'node']),
@@ -348,7 +350,7 @@ export const ownedObject = z.object({
 })
 export type OwnedObject = z.infer<typeof ownedObject>
 
-/** A Service whose selector takes the workload's pods, and its endpoints over all its slices. */
+/** A Service that selects the workload's Pods, with endpoint counts summed over its EndpointSlices. */
 export const workloadService = z.object({
   namespace: z.string().nullable(),
   name: z.string(),
@@ -444,7 +446,7 @@ export const workloadAnswer = z.object({
 })
 export type WorkloadAnswer = z.infer<typeof workloadAnswer>
 
-/** Roll-ups: how many workloads are not Current, over time, and how long rollouts take. */
+/** Aggregates over time: the number of workloads that are not Current, and rollout durations. */
 export const workloadSummaryQuery = z.object({
   from: instantParam.default('-24h'),
   to: instantParam.default('now'),
