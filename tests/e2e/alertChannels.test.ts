@@ -13,7 +13,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** Channels and silences through Chromium, on the built product, with a real etcd and a receiver on loopback. */
+/** Tests channels and silences in Chromium, with the built product, a real etcd and a local webhook receiver. */
 
 interface Told {
   readonly reason: string
@@ -74,8 +74,8 @@ async function openPage(place: string, width = 1440): Promise<{ page: Page; erro
 const firingKeys = () =>
   received.flatMap(({ alerts }) => alerts.flatMap(({ status, labels }) => (status === 'firing' ? [labels.key] : [])))
 
-describe('channels', () => {
-  it('are made in a form that shows what is wrong at its field, are tested, and keep their secret', async () => {
+describe('a channel', () => {
+  it('is created in a form with field errors, can be tested, and never reveals its secret', async () => {
     const { page } = await openPage('channels')
     await page.getByRole('button', { name: 'New channel' }).first().click()
     const form = page.getByRole('complementary', { name: 'Channel' })
@@ -104,10 +104,10 @@ describe('channels', () => {
     await page.close()
   })
 
-  it('are told of a change as it happens, and the alert says who was told', async () => {
+  it('is notified of a change, and is listed on the alert', async () => {
     await etcd.etcdctl('put', '/live/first', 'x')
     await until('the message', () => firingKeys().includes('/live/first'))
-    const told = await until('the alert to say so', async () => {
+    const told = await until('the alert to list the notification', async () => {
       const answer = await fetch(`${product.address}/api/v1/alerts?rule=LiveKey`)
       const { items } = (await answer.json()) as { items: { notified: { channel: string; state: string }[] }[] }
       return items[0]?.notified.find(({ state }) => state === 'sent') ?? null
@@ -115,7 +115,7 @@ describe('channels', () => {
     expect(told.channel).toBe('on call')
   })
 
-  it('fit a telephone without scrolling sideways', async () => {
+  it('has a form that fits a phone without horizontal scrolling', async () => {
     const { page, errors } = await openPage('channels?channel=new', 360)
     await page.getByRole('button', { name: 'Create' }).waitFor()
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360)
@@ -124,8 +124,8 @@ describe('channels', () => {
   })
 })
 
-describe('silences', () => {
-  it('begin with the labels of an alert, hold it back, and once they are ended it is told', async () => {
+describe('a silence', () => {
+  it("is prefilled with the alert's labels, and suppresses the notification until it ends", async () => {
     const labels = encodeURIComponent(JSON.stringify({ alertname: 'LiveKey', key: '/live/second' }))
     const { page } = await openPage(`silences?new=${labels}`)
     const form = page.getByRole('complementary', { name: 'Silence' })
@@ -146,7 +146,7 @@ describe('silences', () => {
     await page.getByText('rack move').click()
     await form.getByRole('button', { name: 'End now' }).click()
     await page.getByRole('heading', { name: 'Nothing is silenced' }).waitFor()
-    await until('what was held back', () => firingKeys().includes('/live/second'))
+    await until('the suppressed notification', () => firingKeys().includes('/live/second'))
     await page.close()
   })
 })

@@ -11,7 +11,7 @@ import { sidewaysOverflow } from '../support/narrowPage'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** Rules, alerts and channels as a person meets them: the built product on a real etcd, seen through Chromium. */
+/** Tests the alerting pages in Chromium, with the built product and a real etcd. */
 
 let etcd: EtcdCluster
 let product: Product
@@ -36,7 +36,7 @@ beforeAll(async () => {
     ETCDCTL_ENDPOINTS: etcd.endpoints.join(','),
     ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1',
   })
-  await until('a live record', async () => {
+  await until('live recording', async () => {
     const answer = await fetch(`${product.address}/api/v1/health`).then(
       (r) => r.json() as Promise<{ collectors: { state: string }[] }>,
     )
@@ -68,8 +68,8 @@ const screens = [
   { path: '/c/default/alerts/history', words: /History/ },
 ] as const
 
-describe.each(screens)('the screen $path', ({ path, words }) => {
-  it('stands without errors, has nothing serious for axe, and fits a telephone', async () => {
+describe.each(screens)('the page $path', ({ path, words }) => {
+  it('renders without errors or serious axe findings, and fits a phone', async () => {
     const { page, errors } = await openPage(path)
     await page.locator('main').getByText(words).first().waitFor()
     expect(errors).toEqual([])
@@ -79,8 +79,8 @@ describe.each(screens)('the screen $path', ({ path, words }) => {
   })
 })
 
-describe('a rule of one’s own', () => {
-  it('is written as a sentence, tried on what was measured, and its threshold moves by keyboard', async () => {
+describe('the rule editor', () => {
+  it('backtests a rule on recorded samples, and moves its threshold by keyboard', async () => {
     const { page, errors } = await openPage('/c/default/alerts/rules/new?for=slow-disk&back=1h')
     await page.getByRole('combobox', { name: 'Metric' }).fill('etcd_debugging_mvcc_keys_total')
     await page.getByRole('combobox', { name: 'Aggregation over the window' }).click()
@@ -88,7 +88,7 @@ describe('a rule of one’s own', () => {
     const threshold = page.getByRole('textbox', { name: 'Threshold', exact: true })
     await threshold.fill('100000')
     await page.getByText('Would not have fired in the last hour').waitFor()
-    // Below every number of keys there is: it fires as soon as it was measured for long enough.
+    // Every key count exceeds this threshold, so the rule fires as soon as there are samples.
     await page.getByRole('textbox', { name: 'Pending period' }).fill('0')
     await threshold.fill('-1')
     await page.getByText(/Would have fired .* in the last hour/).waitFor()
@@ -98,12 +98,12 @@ describe('a rule of one’s own', () => {
     await handle.focus()
     await handle.press('Shift+ArrowUp')
     expect(await threshold.inputValue()).not.toBe(before)
-    // On the way the rule asked for a quantile of a gauge, which is refused and said so on the page.
+    // While it was edited, the rule briefly requested a quantile of a gauge, which the API rejects.
     expect(errors.filter((error) => !error.includes('400 (Bad Request)'))).toEqual([])
     await page.close()
   })
 
-  it('is refused at the field that is wrong, and nothing is saved', async () => {
+  it('shows an error for an invalid field and saves nothing', async () => {
     const { page } = await openPage('/c/default/alerts/rules/new')
     await page.getByRole('button', { name: 'Slow disk' }).click()
     await page.getByRole('combobox', { name: 'Metric' }).fill('etcd_no_such_metric')
@@ -116,7 +116,7 @@ describe('a rule of one’s own', () => {
     await page.close()
   })
 
-  it('fires at once when the configuration that it names changes, and can be acknowledged', async () => {
+  it('saves a rule that fires when a matching key changes, and whose alert can be acknowledged', async () => {
     const { page, errors } = await openPage('/c/default/alerts/rules/new')
     await page.getByRole('radio', { name: 'Expression' }).click()
     await page.getByRole('combobox', { name: 'Comparison' }).click()
@@ -146,7 +146,7 @@ describe('a rule of one’s own', () => {
     await page.close()
   })
 
-  it('of the built-in ones can be edited and brought back', async () => {
+  it('edits a built-in rule and resets it to its default', async () => {
     const { page } = await openPage('/c/default/alerts/rules')
     await page.getByRole('searchbox', { name: 'Find a rule' }).fill('etcdNoLeader')
     await page.getByRole('link', { name: 'etcdNoLeader' }).click()
@@ -163,7 +163,7 @@ describe('a rule of one’s own', () => {
     await page.close()
   })
 
-  it('comes from a file, which says first what it would change, and is exported as it was taken', async () => {
+  it('previews an imported rules file, applies it, and exports the new rule', async () => {
     const { page, errors } = await openPage('/c/default/alerts/rules')
     const yaml = [
       'alerts:',

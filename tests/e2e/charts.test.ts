@@ -14,11 +14,14 @@ import { type Product, startProduct } from '../support/product'
 import { type PrometheusServer, startPrometheus } from '../support/prometheusServer'
 import { until } from '../support/until'
 
-/** One loaded etcd, scraped by both etcdscope and Prometheus, and its charts in Chromium. */
+/**
+ * Both etcdscope and Prometheus scrape one etcd under load. The tests compare their values and use the charts in
+ * Chromium.
+ */
 
 let [etcd, product, prometheus, browser] = [] as unknown as [EtcdCluster, Product, PrometheusServer, Browser]
 let clients: Etcd3[] = []
-/** One step of a chart. It contains the whole load. */
+/** The time range of one chart step, which contains the entire load. */
 const window = { fromMs: 0, toMs: 0 }
 
 const api = async (path: string) => (await fetch(`${product.address}/api/v1/clusters/default/${path}`)).json()
@@ -44,7 +47,7 @@ beforeAll(async () => {
   })
   browser = await launchBrowser()
 
-  // Steps start at multiples of their length. This chooses the one that ends first.
+  // Steps start at multiples of their length. This selects the candidate step that ends first.
   const steps = Array.from({ length: 20 }, (_, index) => (38 + index) * 1000)
   const windows = steps.map((ms) => ({
     fromMs: Math.ceil(Date.now() / ms) * ms,
@@ -76,7 +79,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-describe('compared with the PromQL of the standard etcd dashboard', () => {
+describe('metrics compared with the PromQL of the standard etcd dashboard', () => {
   const rate = (selector: string) => `sum by (instance) (rate(${selector}[$w]))`
   const p99 = (name: string, labels = '') =>
     `histogram_quantile(0.99, sum by (instance, le) (rate(${name}_bucket${labels}[$w])))`
@@ -118,7 +121,7 @@ describe('compared with the PromQL of the standard etcd dashboard', () => {
    * etcdscope scrapes every 5 s, so its step can start and end that much earlier. A value must be within 15 % of what
    * Prometheus computes for such a window.
    */
-  it.each(Object.entries(promql))('%s agrees for each member', async (id, expression) => {
+  it.each(Object.entries(promql))('reports the same %s for each member', async (id, expression) => {
     const { query = { metric: 'etcdscope_revisions_total', agg: 'rate' } } =
       metricPanels.find((one) => one.id === id) ?? {}
     // Gauges are compared after the load, because two scrapes of a moving gauge see different values.
@@ -145,7 +148,7 @@ describe('compared with the PromQL of the standard etcd dashboard', () => {
     }
   })
 
-  it('leader elections per day agree', async () => {
+  it('reports the same number of leader elections per day', async () => {
     const { items } = await api('leader-changes?from=-24h')
     const ours = electionsPerDay(
       items.map(({ at }) => Date.parse(at)),
@@ -158,7 +161,7 @@ describe('compared with the PromQL of the standard etcd dashboard', () => {
   })
 })
 
-describe('in a browser outside the time zone of the server', () => {
+describe("charts in a browser outside the server's time zone", () => {
   const iso = (ms: number) => new Date(ms).toISOString()
   const clock = (ms: number, timeZone: string) => new Date(ms).toLocaleTimeString('en-GB', { timeZone })
 
@@ -182,7 +185,7 @@ describe('in a browser outside the time zone of the server', () => {
   }
   const lines = (area: Locator) => area.locator('.recharts-line-curve:not([stroke=none])')
 
-  it('the landing page has the figures and three aligned charts above the fold, and a click opens that time', async () => {
+  it('shows the key numbers and three aligned charts above the fold, and opens the history on a click', async () => {
     const { page, plot, moveTo } = await open('/')
     await page.getByRole('link', { name: /etcd health 3 of 3 members healthy/ }).waitFor()
     await page.getByRole('link', { name: /Leader changes in range.*1 (planned|unknown)/ }).waitFor()
@@ -198,7 +201,7 @@ describe('in a browser outside the time zone of the server', () => {
     await page.getByText('/load/').first().waitFor()
   })
 
-  it('a chart has a tooltip, a shared crosshair, zoom, legend toggles and an enlarged view', async () => {
+  it('provides a tooltip, a shared crosshair, zoom, legend toggles and an enlarged view', async () => {
     const { page, plot, moveTo, param } = await open('/c/default/metrics')
     const size = plot('DB size')
     await expect.poll(() => lines(size).count()).toBe(3)
@@ -235,7 +238,7 @@ describe('in a browser outside the time zone of the server', () => {
     expect(await lines(dialog).count()).toBe(1)
   })
 
-  it('the keyboard moves the cursor and zooms', async () => {
+  it('moves the cursor and zooms by keyboard', async () => {
     const { page, plot } = await open('/c/default/metrics')
     await expect.poll(() => lines(plot('Up')).count()).toBe(3)
     await plot('Up').press('Shift+ArrowLeft')
@@ -244,7 +247,7 @@ describe('in a browser outside the time zone of the server', () => {
     await page.waitForURL(/zoom=/)
   })
 
-  it('the legend of a track responds to the mouse, and a member row opens that member’s charts', async () => {
+  it("filters a track by its legend, and opens a member's charts from its row", async () => {
     const { page, plot, param } = await open('/c/default/members')
     await page.getByRole('region', { name: 'Leader', exact: true }).locator('.legend-item').nth(1).click()
     await expect.poll(() => lines(plot('Commit p99 by member')).count()).toBe(1)
@@ -255,7 +258,7 @@ describe('in a browser outside the time zone of the server', () => {
     await expect.poll(() => lines(plot('DB size')).count()).toBe(1)
   })
 
-  it('the range and the axes use one named time zone, and switch to UTC together', async () => {
+  it('uses one named time zone for the range and the axes, and switches both to UTC', async () => {
     const { page, plot } = await open('/c/default/metrics')
     const picker = page.locator('.range-btn')
     const expectZone = async (timeZone: string, name: RegExp) => {
@@ -274,7 +277,7 @@ describe('in a browser outside the time zone of the server', () => {
     await expectZone('UTC', /UTC/)
   })
 
-  it('search keeps the keys that are typed while it opens, and finds a chart', async () => {
+  it('keeps the keys that are typed while search opens, and finds a chart', async () => {
     const { page, plot } = await open('/')
     await plot('Leader timeline').waitFor()
     await page.keyboard.press('Control+k')
@@ -284,7 +287,7 @@ describe('in a browser outside the time zone of the server', () => {
     await expect.poll(() => lines(plot('Memory')).count()).toBe(3)
   })
 
-  it('any metric can be charted and turned into an alert with a threshold that can be dragged', async () => {
+  it('charts any metric and creates an alert from it with a draggable threshold', async () => {
     const { page, plot } = await open('/c/default/metrics')
     await page.getByLabel('Metric', { exact: true }).fill('go_goroutines')
     await expect.poll(() => lines(plot('go_goroutines')).count()).toBe(3)
@@ -302,7 +305,7 @@ describe('in a browser outside the time zone of the server', () => {
     await page.waitForURL(/alerts\/rules(?!\/new)/)
   })
 
-  it('the connection test offers the members that were not listed', async () => {
+  it('offers unlisted members in the connection test', async () => {
     const { page } = await open('/c/default/settings/connect')
     await page.getByRole('textbox', { name: 'Endpoints' }).fill(etcd.endpoints[0])
     await page.getByRole('button', { name: 'Test connection' }).click()

@@ -23,8 +23,8 @@ import { startTinyproxy, type Tinyproxy } from '../support/tinyproxy'
 import { until } from '../support/until'
 
 /**
- * etcdscope behind nginx, with SSO and notifications through a proxy. The long version builds the web UI for a sub-path
- * and runs the demo. The short version runs the same steps at the root, with one etcd member.
+ * Runs etcdscope behind nginx, with SSO and notifications through a proxy. The long version builds the web UI for a
+ * sub-path and runs the demo. The short version runs the same steps at the root, with one etcd member.
  */
 
 const basePath = byRun('', '/etcdscope')

@@ -10,7 +10,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** The built product on a real three-member etcd, seen through Chromium. */
+/** Tests the built product in Chromium, with a real three-member etcd. */
 
 let etcd: EtcdCluster
 let product: Product
@@ -24,7 +24,7 @@ beforeAll(async () => {
   await etcd.etcdctl('put', '/registry/secrets/shop/login', 'canary-secret-value')
   await etcd.etcdctl('put', hostileKey, '"></script><script>document.title = `run`</script>')
   product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(',') })
-  await until('a live record', async () => {
+  await until('live recording', async () => {
     const answer = await fetch(`${product.address}/api/v1/health`).then(
       (r) => r.json() as Promise<{ collectors: { state: string }[] }>,
     )
@@ -39,7 +39,7 @@ afterAll(async () => {
   await etcd?.stop()
 })
 
-/** Anybody's text, seen by every screen that lists keys. */
+/** A key with markup and a bidirectional override, which appears on every page that lists keys. */
 const hostileKey = '/anybody/<img src=/none onerror="document.title=`run`">\u202egpj.exe'
 
 async function openPage(path: string, scheme: 'dark' | 'light' = 'dark', width = 1440) {
@@ -67,7 +67,7 @@ const screens = [
   { path: '/c/default/settings/connect', title: 'Settings', words: /Connect your own cluster/ },
 ] as const
 
-describe.each(screens)('the screen $title', ({ path, title, words }) => {
+describe.each(screens)('the $title page', ({ path, title, words }) => {
   async function load(scheme: 'dark' | 'light', width: number) {
     const { page, errors } = await openPage(path, scheme, width)
     onTestFinished(() => page.close())
@@ -89,8 +89,8 @@ describe.each(screens)('the screen $title', ({ path, title, words }) => {
   })
 })
 
-describe('a page that is open', () => {
-  it('runs no script that markup brings along', async () => {
+describe('an open page', () => {
+  it('blocks inline event handlers in injected markup', async () => {
     const { page, errors } = await openPage('/')
     await page.getByRole('heading', { level: 1 }).waitFor()
     await page.evaluate(() =>
@@ -101,7 +101,7 @@ describe('a page that is open', () => {
     await page.close()
   })
 
-  it('shows a new change by itself', async () => {
+  it('shows a new change without a reload', async () => {
     const { page, errors } = await openPage('/c/default/history?prefix=%2Flive%2F')
     await page.getByRole('heading', { level: 1 }).waitFor()
     await etcd.etcdctl('put', '/live/first', 'x')
@@ -110,7 +110,7 @@ describe('a page that is open', () => {
     await page.close()
   })
 
-  it('goes on by itself after the server was restarted', async () => {
+  it('resumes live updates after a server restart', async () => {
     const { page } = await openPage('/c/default/history?prefix=%2Flive%2F')
     await page.getByText('/live/first').first().waitFor()
     expect(await product.stop()).toBe(0)
@@ -122,7 +122,7 @@ describe('a page that is open', () => {
     await page.close()
   })
 
-  it('keeps its range in the address, and the back button undoes', async () => {
+  it('keeps its range in the URL, and supports the back button', async () => {
     const { page } = await openPage('/c/default/revisions?range=5m')
     await page
       .locator('main')
@@ -138,8 +138,8 @@ describe('a page that is open', () => {
   })
 })
 
-describe('what a value was', () => {
-  it('shows the difference of two versions', async () => {
+describe('the history of a value', () => {
+  it('shows the diff of two versions', async () => {
     const { page, errors } = await openPage('/c/default/history/object?key=%2Fapp%2Fconfig%2Fpayments.json')
     const main = page.locator('main')
     await main
@@ -154,7 +154,7 @@ describe('what a value was', () => {
     await page.close()
   })
 
-  it('shows markup and turned text as the text that it is', async () => {
+  it('shows markup and bidirectional overrides as plain text', async () => {
     const { page, errors } = await openPage(`/c/default/history/object?key=${encodeURIComponent(hostileKey)}`)
     const main = page.locator('main')
     await main.getByText('onerror="document.title=`run`">\\u{202e}gpj.exe').first().waitFor()
@@ -164,7 +164,7 @@ describe('what a value was', () => {
     await page.close()
   })
 
-  it('shows which version last changed each line, and leads to it', async () => {
+  it('shows which version last changed each line, and links to it', async () => {
     const { page, errors } = await openPage('/c/default/history/object?key=%2Fapp%2Fconfig%2Fpayments.json&view=blame')
     const changed = page.locator('.blame .diff-row').filter({ hasText: '"max": 18' })
     await changed.waitFor()
@@ -179,8 +179,8 @@ describe('what a value was', () => {
     await page.close()
   })
 
-  it('compares the keyspace at two moments, and leads to the object', async () => {
-    // Revision 2 wrote the first version; the second, the items and the secret came after it.
+  it('compares the keyspace at two revisions, and links to the object', async () => {
+    // Revision 2 wrote the first version. The second version, the items and the Secret were written later.
     const { page, errors } = await openPage('/c/default/compare?from=2&prefix=%2Fapp%2F')
     const main = page.locator('main')
     await main.getByText(/20 created, 1 changed/).waitFor()
@@ -195,7 +195,7 @@ describe('what a value was', () => {
     await page.close()
   })
 
-  it('hands out a moment as a file, without a secret in it', async () => {
+  it('exports the keyspace as a file without secrets', async () => {
     const { page } = await openPage('/c/default/keys')
     await page.getByRole('treeitem').first().waitFor()
     const [download] = await Promise.all([
@@ -207,11 +207,11 @@ describe('what a value was', () => {
     const keys = lines.map((line) => (JSON.parse(line) as { key?: string }).key)
     expect(keys).toContain('/app/config/payments.json')
 
-    // A row that one goes to, by keyboard too, is what its actions speak of.
+    // The actions apply to the selected row, including one that is selected by keyboard.
     await page.getByRole('tree', { name: 'Keys' }).press('End')
     const ofRow = page.getByRole('group', { name: 'Export' }).first().getByRole('link', { name: 'NDJSON' })
     await expect.poll(() => ofRow.getAttribute('href')).toContain('registry')
-    // A key that the tree does not hold makes no other row the chosen one.
+    // A key that is not in the tree does not select another row.
     await page.goto(`${product.address}/c/default/keys?key=%2Fapp%2Fnone`)
     await page.getByRole('treeitem').first().waitFor()
     await expect.poll(() => ofRow.getAttribute('href')).not.toContain('anybody')
@@ -225,7 +225,7 @@ describe('what a value was', () => {
     }
   })
 
-  it('proves the record on request, and finds a head of earlier again', async () => {
+  it('verifies the hash chain on request, and checks a previous head hash', async () => {
     const { page, errors } = await openPage('/c/default/record')
     await page.getByRole('button', { name: 'Verify' }).click()
     await page.getByText(/The history is intact/).waitFor()
@@ -240,7 +240,7 @@ describe('what a value was', () => {
     await page.close()
   })
 
-  it('never shows a secret, on no page and in no answer', async () => {
+  it('keeps a Secret out of pages, responses, the database and the log', async () => {
     const { page } = await openPage('/c/default/keys?key=%2Fregistry%2Fsecrets%2Fshop%2Flogin')
     await page
       .locator('main')

@@ -4,11 +4,11 @@
 import { describe } from 'vitest'
 import { useDemo } from './demo/fixture'
 
-// The demo uses CPU for as long as it runs and needs a minute to lose its leader, so these suites share one.
+// These suites share one demo, because it uses CPU continuously and takes up to a minute to lose its leader.
 useDemo()
 
 describe('workloads', async () => void (await import('./demo/workloads')))
 // This suite has a long version. See support/longRun.ts.
 describe('journeys', async () => void (await import('./demo/journeys')))
 // This suite ends with a restart of the product.
-describe('trust', async () => void (await import('./demo/trust')))
+describe('UI consistency', async () => void (await import('./demo/trust')))

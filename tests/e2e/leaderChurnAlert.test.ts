@@ -59,7 +59,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
 
   const members = () => list<Member>('clusters/prod/members')
   const changes = () => list<LeaderChange>('clusters/prod/leader-changes')
-  // On a busy machine, etcd may also hold elections of its own.
+  // On a busy machine, etcd may also run elections of its own.
   for (let count = (await changes()).length; count < 4; count = (await changes()).length) {
     const target = await until('a follower', async () => (await members()).find(({ isLeader }) => !isLeader))
     await etcd.etcdctl('move-leader', target.id, `--endpoints=${etcd.endpoints.join(',')}`)

@@ -12,8 +12,8 @@ import { startSmtpSink } from '../support/smtpSink'
 import { until } from '../support/until'
 
 /**
- * An evening on call, on a real cluster of three: a killed leader pages every kind of channel once and says why; it is
- * acknowledged, grows worse while a receiver and etcdscope itself are away, and ends. Nothing is lost or told twice.
+ * Simulates an incident on a real three-member cluster. A killed leader notifies every kind of channel once, with the
+ * cause. The alert is acknowledged, escalates while the receiver fails and etcdscope restarts, and then resolves.
  */
 
 let etcd: EtcdCluster
@@ -44,7 +44,7 @@ interface Known {
   readonly quorum: { readonly healthy: number }
 }
 
-it('a leader that dies is told once, acknowledged, worse, and over', async () => {
+it('notifies every channel once as an alert fires and escalates, and forwards its acknowledgement and resolution', async () => {
   const receiver = await startHttpReceiver()
   const mail = await startSmtpSink()
   const at = (name: string) => `${receiver.url}/${name}`
@@ -69,7 +69,7 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   ]
   for (const target of targets) await ask('channels', { name: target.kind, target, groupIntervalMs: 1_000 })
 
-  /** What each channel has taken of alerts that fire. */
+  /** Returns the firing notifications that each channel has accepted. */
   const pages = () => {
     const bodies = (path: RegExp, isPage: (body: string) => boolean = () => true) =>
       receiver.requests
@@ -78,7 +78,7 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
     const fires = (body: string) => /FIRING/.test(body)
     return {
       webhook: bodies(/^\/webhook/, (body) => JSON.parse(body).status === 'firing'),
-      // It hears of the same alert again each minute.
+      // Alertmanager receives the same alert again every minute.
       alertmanager: [
         ...new Map(bodies(/^\/alertmanager/).map((body) => [JSON.parse(body)[0].startsAt, body])).values(),
       ],
@@ -96,7 +96,7 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   const each = (times: number) => Object.fromEntries(targets.map(({ kind }) => [kind, times]))
   const told = (times: number) =>
     until(
-      `each channel to be told ${times} times`,
+      `each channel to be notified ${times} times`,
       () => Object.values(counts()).every((count) => count >= times),
       60_000,
     ).catch(() => expect(counts()).toEqual(each(times)))
@@ -115,7 +115,7 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
     const changes = await ask<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
     return changes.items.find(({ fromName }) => fromName === leader)?.term
   })
-  // The rule comes after the election, because a notification names only changes from before its alert.
+  // The rule is created after the election, because a notification mentions only changes that precede its alert.
   const down = {
     op: 'compare',
     left: { op: 'latest', metric: 'up', where: [] },
@@ -147,7 +147,7 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   const { items } = await ask<{ items: { id: string; rule: string }[] }>('alerts')
   const alert = items.find(({ rule }) => rule === 'MembersGone')
   await ask(`alerts/${alert?.id}/acknowledge`, { by: 'ana', note: 'on it' })
-  await until('both services of incidents to know', () => acknowledged().length === 2)
+  await until('both incident services to be acknowledged', () => acknowledged().length === 2)
 
   receiver.answers.push(...Array.from({ length: 6 }, () => ({ status: 503 })))
   await second?.kill('SIGKILL')
@@ -164,6 +164,6 @@ it('a leader that dies is told once, acknowledged, worse, and over', async () =>
   expect(JSON.parse(pages().pagerduty[2] ?? '').payload.severity).toBe('warning')
   await second?.start()
   const ended = () => receiver.requests.filter(({ path, body }) => path === '/slack' && /RESOLVED/.test(body))
-  await until('the end to be told', () => ended().length > 0, 60_000)
+  await until('the resolved notification', () => ended().length > 0, 60_000)
   expect(counts()).toEqual({ ...each(2), pagerduty: 3, opsgenie: 3 })
 })

@@ -9,7 +9,7 @@ import { type EtcdCluster, startEtcd } from '../support/etcdServer'
 import { type Product, startProduct } from '../support/product'
 import { until } from '../support/until'
 
-/** Two people of different rights on one instance, each in a browser of their own. */
+/** Two users with different permissions use one instance, each in a separate browser context. */
 
 const password = 'a horse, a battery'
 const configMap = (namespace: string, name: string) =>
@@ -51,9 +51,9 @@ async function setPassword(page: Page, link: string, name: string | null): Promi
   await page.getByRole('navigation', { name: 'Main' }).waitFor()
 }
 
-it('each sees and may do exactly what is theirs, until an admin signs them out', async () => {
+it('limits each user to their permissions, and lets an admin sign them out', async () => {
   const ada = await openBrowser()
-  // Whoever has not signed in sees no cluster, and comes back to the page that was asked for.
+  // A visitor who has not signed in sees no cluster data.
   await ada.goto(`${product.address}/c/default/history`)
   await ada.getByText('Nobody can sign in yet').waitFor()
   expect(await ada.content()).not.toContain('/registry')

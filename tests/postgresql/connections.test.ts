@@ -49,14 +49,14 @@ it.each([
   ['?sslmode=disable', 0],
   [`?sslmode=verify-full&sslrootcert=${cert}`, 1],
   ['?keepalives=1&keepalives_idle=30&connection_limit=5&target_session_attrs=any', 1],
-])('a URL ending in "%s" connects with ssl=%i', (search, ssl) => {
+])('connects for a URL ending in "%s" with ssl=%i', (search, ssl) => {
   expect(firstCell(server.url + search, 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')).toBe(ssl)
 })
 
 it.each([
   ['?sslrootcert=/no/such.crt', /the sslrootcert file cannot be read/],
   ['?target_session_attrs=leader', /target_session_attrs must be one of/],
-])('%s is rejected with the cause', (search, message) => {
+])('rejects %s with the cause', (search, message) => {
   expect(() => openForWriting(server.url + search)).toThrow(message)
 })
 
@@ -67,13 +67,13 @@ async function clustersAfterWriting(databaseUrl: string, name: string) {
   return (await reader.clusters().finally(() => reader.close())).map((cluster) => cluster.name)
 }
 
-it('?schema= keeps two installations apart', async () => {
+it('separates two installations with ?schema=', async () => {
   expect(await clustersAfterWriting(`${server.url}?schema=one`, 'a')).toEqual(['a'])
   expect(await clustersAfterWriting(`${server.url}?schema=two`, 'b')).toEqual(['b'])
   expect(firstCell(server.url, 'SELECT count(*) FROM one.cluster')).toBe(1)
 })
 
-it('?schema= accepts a name that needs quoting', async () => {
+it('accepts a schema name that needs quoting', async () => {
   expect(await clustersAfterWriting(`${server.url}?schema=My-Scope`, 'a')).toEqual(['a'])
   expect(firstCell(server.url, 'SELECT count(*) FROM "My-Scope".cluster')).toBe(1)
 })

@@ -11,9 +11,11 @@ import { usePostgresql } from './usePostgresql'
 
 usePostgresql()
 
-/** What the store asks of a server is counted, not timed: its ways there and back, and the rows that the server goes through. */
+/**
+ * Counts the database round trips of `work`. These tests count round trips and scanned rows instead of measuring time.
+ */
 
-async function waysOf<T>(work: () => Promise<T>): Promise<[ways: number, result: T]> {
+async function waysOf<T>(work: () => Promise<T>): Promise<[roundTrips: number, result: T]> {
   const posted = vi.spyOn(MessagePort.prototype, 'postMessage')
   try {
     const result = await work()
@@ -28,7 +30,7 @@ async function waysOf<T>(work: () => Promise<T>): Promise<[ways: number, result:
 const keys = 200
 const keyOf = (at: number) => bytes(`/registry/pods/shop/web-${at % keys}`)
 
-/** Each key in turn, from revision 1 on. */
+/** Returns `count` rounds of changes to every key, starting at revision 1. */
 const rounds = (count: number) =>
   Array.from({ length: count * keys }, (_, at) =>
     change({
@@ -49,8 +51,8 @@ const everyKey = { from: noEnd, to: noEnd }
 const pods = { resources: new Set(['pods']), withHeartbeats: new Set<string>(), custom: false }
 const between = (from: bigint, to: bigint) => ({ from: { epoch: 1, revision: from }, to: { epoch: 1, revision: to } })
 
-describe('ways to the server', () => {
-  it('are a handful for a question about hundreds of keys', async () => {
+describe('round trips', () => {
+  it('reads hundreds of keys in a few round trips', async () => {
     const { reader, writer, cluster, append } = await testRecord()
     await append(rounds(3))
     const questions = {
@@ -70,7 +72,7 @@ describe('ways to the server', () => {
     expect(await waysOf(() => reader.revisionAt(cluster, 1, change({ revision: 333n }).atMs))).toEqual([5, 333n])
   })
 
-  it('are two for a change, and far fewer than changes to prove and to remove them', async () => {
+  it('appends a batch in two round trips, and verifies and prunes in far fewer than one per change', async () => {
     const { reader, writer, cluster, ownership, append } = await testRecord()
     const all = rounds(4)
     await append(all.slice(0, keys))
@@ -93,7 +95,7 @@ describe('ways to the server', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('are far fewer than series to store, read and roll up their samples', async () => {
+  it('stores, reads and rolls up samples in far fewer round trips than series', async () => {
     const { reader, writer, cluster } = await testRecord()
     const atMs = always.toMs
     const samples = Array.from({ length: 300 }, (_, at) => ({
@@ -111,13 +113,13 @@ describe('ways to the server', () => {
   })
 })
 
-it('workloads are derived from a revision with more objects than are read at once', async () => {
+it('reads all objects of a revision that is larger than the page limit', async () => {
   const { writer, cluster, append } = await testRecord()
   await append(rounds(1).map((one, ordinal) => ({ ...one, revision: 1n, createRevision: 1n, ordinal })))
   expect((await writer.objectChanges(cluster, 1, { after: 0n, through: 1n }, pods, 50)).rows).toHaveLength(keys)
 })
 
-it('a cluster that came after the statistics were made is read by its indexes', async () => {
+it('uses indexes for a cluster that was added after the last ANALYZE', async () => {
   const { writer, reader: first, databaseUrl, append } = await testRecord()
   const tables = openTables(databaseUrl)
   onTestFinished(tables.close)
@@ -126,7 +128,7 @@ it('a cluster that came after the statistics were made is read by its indexes', 
   const cluster = await writer.ensureCluster('later', 'etcd', false)
   const ownership = (await writer.acquire(cluster, 'test', 60_000, Date.now())) ?? expect.unreachable()
   await writer.append({ cluster, epoch: 1, ownership, changes: rounds(10), through: 2_000n })
-  /** A connection tells what it has read when it ends. */
+  /** A connection reports its counters when it ends. */
   const readUntil = async (...closed: Pick<RecordReader, 'close'>[]) => {
     for (const one of closed) await one.close()
     const open = 'SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND client_port IS NOT NULL'
@@ -146,7 +148,7 @@ it('a cluster that came after the statistics were made is read by its indexes', 
 })
 
 it.each(['before', 'after'])(
-  'a few of many keys are read by their index, with statistics from %s they came',
+  'reads a few of many keys by index, with statistics from %s they were added',
   async (when) => {
     const { writer, reader: first, cluster, ownership, databaseUrl, append } = await testRecord()
     const tables = openTables(databaseUrl)
@@ -177,11 +179,11 @@ it.each(['before', 'after'])(
     const range = { from: numbered(5_000), to: numbered(5_010) }
     const prefix = { from: bytes('/app/'), to: bytes('/app0') }
     const page = { order: 'asc', limit: 10, after: null } as const
-    const questions: Record<string, [most: number, ask: (reader: RecordReader) => Promise<unknown>]> = {
+    const questions: Record<string, [maxReads: number, query: (reader: RecordReader) => Promise<unknown>]> = {
       value: [300, (reader) => reader.valueAt(cluster, 1, numbered(7), 20_000n)],
       history: [300, (reader) => reader.changes(cluster, { key: numbered(7) }, page)],
       range: [300, (reader) => reader.keysAt(cluster, 1, 20_000n, range, { limit: 10, afterKey: null })],
-      // One step over the keys reads 4,000 of them.
+      // One scan step reads 4,000 keys.
       prefix: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, prefix, { limit: 10, afterKey: null })],
       firstPage: [4_300, (reader) => reader.keysAt(cluster, 1, 20_000n, everyKey, { limit: 10, afterKey: null })],
     }

@@ -9,7 +9,10 @@ import { byRun } from '../support/longRun'
 import { startPostgres } from '../support/postgresServer'
 import { seededRandom } from '../support/seededRandom'
 
-/** The played world over a real PostgreSQL that fails. Its mishaps are synchronous, so played time stands meanwhile. */
+/**
+ * Runs the simulation on a real PostgreSQL with injected faults. The faults are synchronous, so simulated time does not
+ * advance during them.
+ */
 
 function ask(url: string, sql: string): void {
   const db = openPostgres(url, { busyTimeoutMs: 10_000 })
@@ -22,7 +25,7 @@ function ask(url: string, sql: string): void {
 
 const troubles = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
 
-/** The mishaps come one after the other, each before a write that the seed chooses. */
+/** Injects the database faults in order, each before a write that the seed selects. */
 async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promise<void> {
   const random = seededRandom(seed)
   let writesLeft = 2
@@ -38,7 +41,7 @@ async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promis
     { breakWriter: (writer) => beforeWrites(writer, before) },
     (world) => playSchedule(world, chosen),
   )
-  // A reader fails once when another server answers, and forgets what it knew.
+  // A reader fails once after a failover, and discards its caches.
   await shelf.reader
     .clusters()
     .catch((error) => expect(error.message).toBe('the connection switched to a different server'))
@@ -46,7 +49,7 @@ async function play(shelf: Shelf, seed: number, mishaps: (() => void)[]): Promis
   expect(await compareRecord(shelf.reader, cluster, result), `seed ${seed}\n${log.join('\n')}`).toEqual([])
 }
 
-it('the record is what happened, while its database is cut off, restarted and failed over to a standby that lags', async () => {
+it('records the exact history through lost connections, a database crash and a failover to a lagging standby', async () => {
   const server = await startPostgres('fsync=off')
   onTestFinished(() => server.dispose())
   const standby = await server.standby()

@@ -28,14 +28,14 @@ async function setUp() {
   return { databaseUrl, writer, sql, slow, other, waiting }
 }
 
-it("a cluster's long transaction delays neither its own lease and samples nor another cluster", async () => {
+it("does not let a cluster's long transaction delay its own lease and samples, or another cluster", async () => {
   const { writer, sql, slow, other, waiting } = await setUp()
   const blocked: Promise<unknown>[] = []
   await sql.begin(async (holding) => {
     await holding`SELECT FROM epoch WHERE cluster_id = ${slow.cluster.id} FOR NO KEY UPDATE`
     blocked.push(slow.append())
     await until('the append to wait', async () => (await waiting()) > 0)
-    // This needs every lock, and must not make the others queue behind it.
+    // This write needs every lock, and must not make other writes queue behind it.
     blocked.push(writer.ensureCluster('third', 'etcd', false))
     await until('the exclusive write to wait', async () => (await waiting()) > 1)
     expect(await writer.renew(slow.cluster, slow.ownership, 600_000, Date.now())).toBe(true)
@@ -49,9 +49,9 @@ it("a cluster's long transaction delays neither its own lease and samples nor an
 })
 
 it.for([
-  ['the client leaves', null, /closed the request/],
+  ['the client disconnects', null, /closed the request/],
   ['the deadline passes', 2_000, /took more than 2 seconds/],
-])('a read is cancelled on the server when %s', async ([, deadlineMs, message]) => {
+])('cancels a read on the server when %s', async ([, deadlineMs, message]) => {
   const { databaseUrl, sql, slow, waiting } = await setUp()
   // Without the cancellation, the query would wait for the lock for ten minutes.
   const web = await openServerStores({ databaseUrl: `${databaseUrl}?lock_timeout=600000` })

@@ -26,7 +26,10 @@ export function useDemo(): void {
   })
 }
 
-/** The demo kills its leader 25 s after every start. If a busy machine left that unclassified, this starts it again. */
+/**
+ * Waits for the unplanned leader change that the demo causes 25 s after every start. Restarts the demo if a busy
+ * machine left the change unclassified.
+ */
 async function leaderLoss(): Promise<void> {
   for (let from = Date.now(); ; from = Date.now()) {
     const { classification } = await until('the demo to lose its leader', async () => {

@@ -6,9 +6,9 @@ import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 
-/** What people come for, from the overview to the answer, in three clicks or fewer. */
+/** Each common task must take at most three clicks from the overview. */
 
-/** A ConfigMap of each cluster that was changed while the record ran. */
+/** The name of a ConfigMap in each cluster that was changed during recording. */
 const changed = { recorded: 'feature-flags', demo: '' }
 
 const askDemo = (path: string) =>
@@ -30,14 +30,14 @@ beforeAll(async () => {
   )
 })
 
-/** A person who starts at the overview: every press of the mouse counts, typing does not. */
+/** Opens the overview and counts the clicks from there. Typing does not count. */
 async function visit() {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
   // A page that a failed test left open would count as a subscriber in later tests.
   onTestFinished(() => page.close())
   const errors = watchErrors(page)
   await page.goto(product.address)
-  // The frame answers from then on.
+  // The page shell handles input once this link is rendered.
   await page
     .getByRole('link', { name: /not converged/ })
     .first()
@@ -67,11 +67,11 @@ const notCurrent = (page: Page, cluster: string) =>
 const main = (page: Page) => page.locator('main')
 const shows = (page: Page, words: RegExp | string) => main(page).getByText(words).first().waitFor()
 
-/** The recorded cluster is one moment's snapshot of one member: nothing in it leads, is measured, or can alert. */
+/** The `recorded` cluster is an imported snapshot, so it has no leader, metrics or alerts. */
 const clusters = byRun(['recorded'], ['recorded', 'demo'])
 
-describe('somebody who asks', () => {
-  it.each(clusters)('who changed this ConfigMap of %s, and what it was before', async (cluster) => {
+describe('a user, within three clicks,', () => {
+  it.each(clusters)('finds who changed a ConfigMap of %s, and its previous value', async (cluster) => {
     const { page, click, search, done } = await visit()
     await search(changed[cluster])
     await click(page.getByRole('option', { name: new RegExp(`^${changed[cluster]} ConfigMap`) }))
@@ -81,7 +81,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it('why leadership changed', async () => {
+  it('finds why the leader changed', async () => {
     const { page, click, done } = await visit()
     await click(page.getByRole('region', { name: 'Leader changes' }).getByRole('link', { name: 'demo' }))
     await page.waitForURL(/c\/demo\/members/)
@@ -96,21 +96,21 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it.each(clusters)('what of %s is not as it should be, and since when', async (cluster) => {
+  it.each(clusters)('finds the unconverged workloads of %s, and since when', async (cluster) => {
     const { page, click, done } = await visit()
     await click(notCurrent(page, cluster))
     await shows(page, /(Degraded|Progressing) for/)
     await done()
   })
 
-  it('whether the database fills, and who fills it', async () => {
+  it('sees the database growth and the prefix that causes it', async () => {
     const { page, done } = await visit()
     await page.getByRole('region', { name: 'Database growth of demo' }).getByText('/reports').waitFor()
     await shows(page, /of 64 MiB/)
     await done()
   })
 
-  it('to be told when the leader changes too often', async () => {
+  it('creates an alert for frequent leader changes', async () => {
     const { page, click, done } = await visit()
     await click(page.getByRole('region', { name: 'Leader changes' }).getByRole('link', { name: 'demo' }))
     await click(page.getByRole('link', { name: 'Alert on this' }))
@@ -121,7 +121,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it.each(clusters)('for a proof that nothing of %s is missing, to keep', async (cluster) => {
+  it.each(clusters)('downloads a report that the history of %s is complete', async (cluster) => {
     const { page, click, done } = await visit()
     await click(
       page
@@ -144,7 +144,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it.each(clusters)('rolling back a ConfigMap of %s', async (cluster) => {
+  it.each(clusters)('downloads a rollback manifest for a ConfigMap of %s', async (cluster) => {
     const { page, click, search, done } = await visit()
     await search(changed[cluster])
     await click(page.getByRole('option', { name: new RegExp(`^${changed[cluster]} ConfigMap`) }))
@@ -153,13 +153,13 @@ describe('somebody who asks', () => {
     await dialog.locator('.diff-row').first().waitFor()
     await dialog.getByText(`kubectl replace -f ${changed[cluster]}`).waitFor()
     const saved = page.waitForEvent('download')
-    // Confirming is not a step of the search.
+    // The confirmation does not count as a click.
     await dialog.getByRole('button', { name: 'Download' }).click()
     expect((await saved).suggestedFilename()).toMatch(new RegExp(`${changed[cluster]}.*\\.yaml$`))
     await done()
   })
 
-  it('a week of RBAC changes as a complete file', async () => {
+  it('exports a week of RBAC changes as a complete file', async () => {
     const { page, click, done } = await visit()
     await page.goto(`${product.address}/c/demo`)
     await click(page.getByRole('link', { name: 'History', exact: true }))
@@ -174,7 +174,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it('what a change was called, whichever cluster it was in', async () => {
+  it('finds a change by name across all clusters', async () => {
     const { page, click, search, done } = await visit()
     await search(changed.recorded)
     await click(page.getByRole('option', { name: /^Changes with/ }))
@@ -184,7 +184,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it('how two clusters differ', async () => {
+  it('compares two clusters', async () => {
     const { page, click, done } = await visit()
     await page.goto(`${product.address}/c/recorded/compare?with=audited&from=now&to=now`)
     await page.getByRole('heading', { name: /only in|different|No difference/ }).waitFor()
@@ -193,7 +193,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it('who deleted this namespace, from where and with what', async () => {
+  it('finds who deleted a namespace, and with which client', async () => {
     const { page, click, search, done } = await visit()
     await search('feature-142')
     await click(page.getByRole('option', { name: /^feature-142 Namespace/ }))
@@ -202,7 +202,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it('who reads all Pods', async () => {
+  it('finds the client that lists all Pods', async () => {
     const { page, click, search, done } = await visit()
     await page.goto(`${product.address}/c/audited`)
     await search('who reads')
@@ -211,7 +211,7 @@ describe('somebody who asks', () => {
     await done()
   })
 
-  it.each(clusters)('which Pods of %s run on old configuration', async (cluster) => {
+  it.each(clusters)('finds the Pods of %s that run with old configuration', async (cluster) => {
     const { page, click, done } = await visit()
     await click(notCurrent(page, cluster))
     await click(page.getByRole('link', { name: 'Old configuration' }))

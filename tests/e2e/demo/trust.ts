@@ -6,10 +6,10 @@ import { startProduct } from '../../support/product'
 import { until } from '../../support/until'
 import { browser, product } from './fixture'
 
-/** A page never says more than it knows: while the server is away, while it loads, and after many clicks. */
+/** Pages must not show stale or unfounded data while the server is down, while they load, or after many clicks. */
 
 const opened: BrowserContext[] = []
-// A page that a failed test left open would be one more listener for the next.
+// A page that a failed test left open would count as a subscriber in later tests.
 afterEach(async () => {
   for (const context of opened.splice(0)) await context.close()
 })
@@ -27,10 +27,10 @@ async function openPage(path: string, size = { width: 1440, height: 900 }): Prom
   return { page, errors }
 }
 
-describe('the verdict', () => {
-  it('is as bad as the worst that the page knows', async () => {
+describe('the health summary', () => {
+  it('reflects the most severe known problem', async () => {
     const { page } = await openPage('/')
-    // The demo loses its leader within its first minute, with all members healthy again soon after.
+    // The demo loses its leader within the first minute. All members are healthy again soon afterwards.
     const tone = page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])')
     await tone.waitFor({ timeout: 90_000 })
     await page.getByText(/demo .*had an unplanned leader change/).waitFor()
@@ -38,7 +38,7 @@ describe('the verdict', () => {
 })
 
 describe('a chart', () => {
-  it('answers its present question, whatever was asked before', async () => {
+  it('shows the data of the current grouping, regardless of earlier ones', async () => {
     const { page, errors } = await openPage('/c/recorded/revisions')
     const names = () => page.getByRole('region', { name: 'Writes over time' }).locator('tbody tr').allInnerTexts()
     const asked: string[][] = []
@@ -50,12 +50,12 @@ describe('a chart', () => {
       asked.push(await names())
     }
     for (const rows of asked) expect(new Set(rows).size).toBe(rows.length)
-    // The same question has the same answer, also after another.
+    // The same grouping gives the same rows after other groupings were selected.
     expect(asked.at(-1)).toEqual(asked[1])
     expect(errors).toEqual([])
   })
 
-  it('can be taken along as rows, and read as a table', async () => {
+  it('can be shown as a table', async () => {
     const { page, errors } = await openPage('/c/recorded/revisions')
     const plot = page.getByRole('group', { name: /^Changes per second by/ })
     await plot.hover()
@@ -69,7 +69,7 @@ describe('a chart', () => {
 })
 
 describe('a list', () => {
-  it('goes on to its end, and is one stop for the Tab key', async () => {
+  it('pages to its end, and is a single tab stop', async () => {
     const { page, errors } = await openPage('/c/recorded/history?noise=1')
     const grid = page.getByRole('grid', { name: /./ }).first()
     await grid.getByRole('row').nth(3).waitFor()
@@ -89,14 +89,14 @@ describe('a list', () => {
     expect(errors).toEqual([])
   })
 
-  it('shows six changes on a telephone, and scrolls with the page', async () => {
+  it('shows six changes on a phone, and scrolls with the page', async () => {
     const { page } = await openPage('/c/recorded/history', { width: 390, height: 844 })
     await page.getByRole('row').nth(8).waitFor()
     const heights = await page
       .getByRole('row')
       .evaluateAll((rows) => rows.map((row) => row.getBoundingClientRect().height).filter((height) => height > 0))
     const usual = heights.toSorted((a, b) => a - b)[Math.floor(heights.length / 2)] ?? 0
-    // Between header and foot there is room for 780 px.
+    // There are 780 px between the header and the footer.
     expect(780 / usual).toBeGreaterThanOrEqual(6)
     const inner = await page
       .getByRole('grid')
@@ -105,7 +105,7 @@ describe('a list', () => {
     expect(inner).toBeLessThanOrEqual(1)
   })
 
-  it('keeps its rows in place under the pointer, and says how many wait', async () => {
+  it('does not move its rows under the pointer, and shows the number of new rows', async () => {
     const { page } = await openPage('/c/demo/history?noise=1')
     const rows = page.getByRole('grid').first().getByRole('row')
     await rows.nth(6).waitFor()
@@ -113,14 +113,14 @@ describe('a list', () => {
     const before = await rows.nth(2).innerText()
     await page.getByRole('button', { name: /^\d+ new, show$/ }).waitFor()
     expect(await rows.nth(2).innerText()).toBe(before)
-    // They come when the reader has gone.
+    // The new rows appear when the pointer leaves the list.
     await page.mouse.move(5, 5)
     await until('the new rows', async () => (await rows.nth(2).innerText()) !== before)
   })
 })
 
-describe('a page that still loads', () => {
-  it('claims nothing', async () => {
+describe('a loading page', () => {
+  it('shows no counts or states before its data arrives', async () => {
     const page = await (await openContext()).newPage()
     const release: (() => void)[] = []
     await page.route(/\/api\/v1\/clusters(\/demo\/leader-changes|$)/, async (route) => {
@@ -128,11 +128,11 @@ describe('a page that still loads', () => {
       await route.continue()
     })
     await page.goto(product.address)
-    await until('the page to ask', async () => release.length > 0)
+    await until('the first request', async () => release.length > 0)
     expect(await page.locator('body').innerText()).not.toMatch(/0 clusters|none|healthy/)
-    // The clusters come, the leader changes do not yet.
+    // The clusters arrive, while the leader changes are still pending.
     release.splice(0)[0]?.()
-    await until('the next question', async () => release.length > 0)
+    await until('the next request', async () => release.length > 0)
     const strip = page.getByRole('region', { name: 'Leader changes' })
     await strip.waitFor()
     expect(await strip.locator('.strip-row', { hasText: 'demo' }).innerText()).not.toContain('none')
@@ -141,8 +141,8 @@ describe('a page that still loads', () => {
   })
 })
 
-describe('the rail', () => {
-  it('asks which cluster is meant, where there are several', async () => {
+describe('the sidebar', () => {
+  it('offers a choice of cluster if there are several', async () => {
     const { page } = await openPage('/')
     await page.getByRole('button', { name: 'Members' }).click()
     await page.getByRole('menuitem', { name: 'recorded' }).click()
@@ -150,13 +150,13 @@ describe('the rail', () => {
   })
 })
 
-describe('a difference', () => {
-  it('shows what was changed, and folds what repeats it', async () => {
+describe('a diff', () => {
+  it('shows the change, and folds the annotations that repeat it', async () => {
     const key = encodeURIComponent('/registry/configmaps/shop-prod/feature-flags')
     const { page } = await openPage(`/c/recorded/history/object?key=${key}`)
     const changed = page.locator('.diff').getByText('percent: 54')
     await changed.first().waitFor()
-    // Without scrolling.
+    // The change is visible without scrolling.
     expect((await changed.first().boundingBox())?.y).toBeLessThan(900)
     await page
       .getByText(/last-applied.*folded|server-managed/)
@@ -165,8 +165,8 @@ describe('a difference', () => {
   })
 })
 
-describe('alerts', () => {
-  it('stand under their rule, with times as people say them', async () => {
+describe('the alert list', () => {
+  it('shows durations and counts in a readable format', async () => {
     const { page } = await openPage('/c/demo/alerts')
     await page.getByRole('region', { name: /Firing/ }).waitFor()
     expect(await page.locator('main').innerText()).not.toMatch(/\d{4,} s\b|\d+\.\d+ leader changes/)
@@ -174,7 +174,7 @@ describe('alerts', () => {
 })
 
 describe('a cluster that was never reached', () => {
-  it('has no record to be proud of, and says what to do', async () => {
+  it('does not claim a complete history, and suggests a fix', async () => {
     const [port] = await freePorts(1)
     const lonely = await startProduct({ ETCDCTL_ENDPOINTS: `http://127.0.0.1:${port}` })
     try {
@@ -208,7 +208,7 @@ describe('the search', () => {
 })
 
 describe('the live connection', () => {
-  it('is one for all tabs, tells that the server is away, and comes back by itself', async () => {
+  it('is shared by all tabs, reports a server outage, and reconnects automatically', async () => {
     const context = await openContext()
     const tabs: Page[] = []
     for (const path of [
@@ -236,9 +236,9 @@ describe('the live connection', () => {
     await product.stop()
     await first.getByText('etcdscope is not responding.').waitFor()
     await first.getByText(/Showing data as of \d\d:\d\d:\d\d/).waitFor()
-    // The verdict of then is not the verdict of now.
+    // A stale health summary is shown as unknown.
     await first.locator('.verdict .status-mark[data-tone="unknown"]').waitFor()
-    // Another screen opens in the same frame, and says so too.
+    // Navigation still works, and the next page also reports the outage.
     const [members] = others
     await members?.getByRole('link', { name: /^History/ }).click()
     await members?.waitForURL(/history/)

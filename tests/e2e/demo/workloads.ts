@@ -7,8 +7,7 @@ import { until } from '../../support/until'
 import { browser, product } from './fixture'
 
 /**
- * The screens of workloads in Chromium: on the recorded cluster, imported as an archive, they tell what happened;
- * on the demo, in the same product, a rollout converges while one looks on.
+ * Tests the workload pages in Chromium, with the history of the imported cluster and with live rollouts in the demo.
  */
 
 interface Opened {
@@ -24,16 +23,16 @@ async function openPage(where: string, width = 1440): Promise<Opened> {
 }
 
 const list = '/c/recorded/workloads'
-/** The broken image and the way back, as timeline.json of the recording has them. */
+/** The rollout of the broken image and its rollback. The times are from timeline.json in the fixture. */
 const failedRollout = '/c/recorded/workloads/Deployment/shop-prod/api?range=2026-11-22T11:53:00Z..2026-11-22T11:55:30Z'
-/** While the kubelet of one node is away: from 11:56:04 to 11:57:50. */
+/** A range that ends while one node's kubelet is down, which is from 11:56:04 to 11:57:50. */
 const whileNodeAway = 'range=2026-11-22T11:55:30Z..2026-11-22T11:57:20Z'
 
 const rowOf = (page: Page, table: string, text: RegExp) =>
   page.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: text })
 
-describe('the list of the recorded cluster', () => {
-  it('says what is not as it should be, since when and why, worst first', async () => {
+describe('the workload list of the recorded cluster', () => {
+  it('lists the unconverged workloads with their reasons', async () => {
     const { page, errors } = await openPage(list)
     await page.getByRole('heading', { name: /8 of 30 workloads were not converged at/ }).waitFor()
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
@@ -43,7 +42,7 @@ describe('the list of the recorded cluster', () => {
     await page.close()
   })
 
-  it('tells of the node that failed, and what ran on it', async () => {
+  it('reports a failed node and the workloads that ran on it', async () => {
     const { page, errors } = await openPage(`${list}?${whileNodeAway}`)
     await page.getByText(/Node ip-10-20-2-21\S* is not ready, which affects .* and 9 more/).waitFor()
     const row = rowOf(page, 'Workloads', /postgres/)
@@ -58,7 +57,7 @@ describe('the list of the recorded cluster', () => {
     await page.close()
   })
 
-  it('is narrowed from the keyboard, and a copied link shows the same', async () => {
+  it('can be filtered by keyboard, and keeps the filters in a copied link', async () => {
     const { page, errors } = await openPage(list)
     await page.getByRole('heading', { name: /8 of 30/ }).waitFor()
     await page.getByRole('radio', { name: 'All 30' }).focus()
@@ -88,7 +87,7 @@ describe('the list of the recorded cluster', () => {
     await again.page.close()
   })
 
-  it('of a moment before the record says so, and leads to the nearest one recorded', async () => {
+  it('reports a time before the history, and links to the nearest recorded time', async () => {
     const { page } = await openPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
@@ -96,7 +95,7 @@ describe('the list of the recorded cluster', () => {
     await page.close()
   })
 
-  it('sums up by namespace and by kind', async () => {
+  it('summarizes by namespace and by kind', async () => {
     const { page, errors } = await openPage(list)
     await rowOf(page, 'Summary by namespace', /shop-prod/).waitFor()
     await page.getByRole('radio', { name: 'By kind' }).click()
@@ -108,7 +107,7 @@ describe('the list of the recorded cluster', () => {
 })
 
 describe('a workload of the recorded cluster', () => {
-  it('tells the whole story of a rollout that failed and was undone', async () => {
+  it('shows a failed rollout, its causes and its rollback', async () => {
     const { page, errors } = await openPage(failedRollout)
     const broken = rowOf(page, 'Rollouts, newest first', /2\.3\.0 → 2\.4\.0-broken/)
     await broken.getByText('failed').waitFor()
@@ -137,7 +136,7 @@ describe('a workload of the recorded cluster', () => {
     await page.close()
   })
 
-  it('keeps in its address what is selected', async () => {
+  it('keeps the selection in the URL', async () => {
     const { page, errors } = await openPage(`${failedRollout}&rollout=4&events=warnings`)
     await page.getByRole('region', { name: 'Rollout of generation 4' }).waitFor()
     expect(await page.getByRole('button', { name: /warnings$/, pressed: true }).count()).toBe(1)
@@ -147,7 +146,7 @@ describe('a workload of the recorded cluster', () => {
     await page.close()
   })
 
-  it('that is not recorded is a fact, not a failure', async () => {
+  it('shows an empty state instead of an error if it is not recorded', async () => {
     const { page } = await openPage('/c/recorded/workloads/Deployment/shop-prod/never-was')
     await page.getByText('No such workload is recorded').waitFor()
     await page.close()
@@ -158,7 +157,7 @@ describe.each([
   { name: 'the list', where: list, words: /8 of 30 workloads/ },
   { name: 'a workload', where: `${failedRollout}&rollout=4`, words: /^Healthy for .*: 5 of 5 available/ },
 ])('$name', ({ where, words }) => {
-  it('has nothing serious for axe to find, and fits a telephone', async () => {
+  it('has no serious axe findings, and fits a phone', async () => {
     const { page } = await openPage(where)
     await page.getByRole('heading', { name: words }).waitFor()
     expect(await seriousFindings(page)).toEqual([])
@@ -168,7 +167,7 @@ describe.each([
 })
 
 describe('the demo', () => {
-  it('shows a rollout converge while one looks on', async () => {
+  it('shows a rollout converging live', async () => {
     const { page, errors } = await openPage('/c/demo/workloads?range=5m&kind=Deployment')
     await page.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor()
     const states = () =>
@@ -202,7 +201,7 @@ describe('the demo', () => {
     await page.close()
   })
 
-  it('is found through Ctrl K, and counted in the overview', async () => {
+  it('has workloads that are counted in the overview and found with Ctrl+K', async () => {
     const { page, errors } = await openPage('/')
     await page
       .getByRole('link', { name: /converged/ })
@@ -215,7 +214,7 @@ describe('the demo', () => {
       .first()
       .click()
     await page.waitForURL(/workloads\/DaemonSet\//)
-    // While the demo rolls it out, the count is below the heading.
+    // During a rollout, the count is shown below the heading.
     await page
       .locator('.verdict')
       .getByText(/\d+ of \d+ available/)
