@@ -1,4 +1,4 @@
-/** Kubernetes' storage format to objects, redaction, and the description of a change. Pure: no network, no clock. */
+/** Decodes, redacts and describes Kubernetes objects. The module uses neither the network nor the clock. */
 
 export { presentValue, printValue } from './decode/presentValue'
 export { scopeFilter } from './decode/scopeFilter'

@@ -1,7 +1,7 @@
 /**
- * Where the apiserver keeps built-in kinds: the path behind the prefix, which carries no group, to the resource as
- * the API calls it. Only what cannot be told from the key itself stands here: renamed paths, groups, and which
- * resources have no namespace. From the storage registrations of Kubernetes 1.37.
+ * Maps the storage paths of built-in kinds to API resources. A storage path follows the key prefix and usually has no
+ * group. The tables list only what a key does not show: renamed paths, groups and whether a resource is namespaced.
+ * They are taken from the storage registrations of Kubernetes 1.37.
  */
 export interface BuiltInResource {
   readonly resource: string
@@ -9,7 +9,7 @@ export interface BuiltInResource {
   readonly namespaced: boolean
 }
 
-/** The paths whose resource is called otherwise, and those of two segments. */
+/** Storage paths that differ from the resource name, including paths with two segments. */
 const renamed: Readonly<Record<string, string>> = {
   minions: 'nodes',
   'services/specs': 'services',
@@ -75,7 +75,7 @@ const clusterWideByGroup: Readonly<Record<string, readonly string[]>> = {
   'storagemigration.k8s.io': ['storageversionmigrations'],
 }
 
-/** By the path behind the prefix. */
+/** Keyed by the storage path that follows the key prefix. */
 export const builtInResources: ReadonlyMap<string, BuiltInResource> = new Map(
   [
     { byGroup: namespacedByGroup, namespaced: true },

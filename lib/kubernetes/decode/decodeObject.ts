@@ -1,7 +1,6 @@
 /**
- * A stored value of a built-in kind to the JSON that the apiserver returns for it, resourceVersion excepted. Never
- * throws: bytes that are not what they claim come back as a sentence. Fields that are not in the tables are named by
- * number (undecoded.ts).
+ * Decodes a stored value of a built-in kind to the JSON that the API server returns, without resourceVersion. Malformed
+ * bytes produce a failure message instead of an exception. Unknown fields are named by number (see undecoded.ts).
  */
 import { readerOf } from './messages'
 import { messageOfKind } from './tables'
@@ -14,7 +13,7 @@ export type Decoded =
   | { readonly object: JsonObject; readonly undecoded: string; readonly failure?: never }
   | { readonly object?: never; readonly undecoded?: never; readonly failure: string }
 
-/** "k8s\0", then a runtime.Unknown. */
+/** Checks for the magic bytes "k8s\0", which precede a runtime.Unknown message. */
 export function isKubernetesProtobuf(value: Uint8Array): boolean {
   return value.length >= 4 && value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73 && value[3] === 0x00
 }
@@ -23,7 +22,7 @@ export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** A view of the same bytes with Buffer's readers. */
+/** Returns a Buffer view of the bytes without copying them. */
 export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
@@ -68,7 +67,7 @@ function readEnvelope(cursor: Cursor): Envelope {
   return envelope
 }
 
-/** Only apiVersion and kind, without reading the object; null when the value is no Kubernetes protobuf. */
+/** Reads only apiVersion and kind. Returns null if the value is not Kubernetes protobuf. */
 export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: string } | null {
   if (!isKubernetesProtobuf(value)) return null
   try {
@@ -80,7 +79,9 @@ export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: stri
   }
 }
 
-/** `fieldSetsAsText`: managedFields' fieldsV1 stay JSON text, which is cheaper and enough to compare them. */
+/**
+ * With `fieldSetsAsText`, fieldsV1 in managedFields stays JSON text, which is cheaper and sufficient for comparisons.
+ */
 export function decodeObject(value: Uint8Array, options: { fieldSetsAsText?: boolean } = {}): Decoded {
   const bytes = bufferOf(value)
   const cursor = new Cursor(bytes, 4, options.fieldSetsAsText === true)
@@ -110,7 +111,7 @@ function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelo
   return { object: { apiVersion, kind, ...body }, undecoded: cursor.undecoded }
 }
 
-/** Every kind has its ObjectMeta as field 1, so a kind that the tables do not know still shows who it is. */
+/** Every kind has its ObjectMeta in field 1, so the metadata of an unknown kind can still be decoded. */
 function unknownKind(cursor: Cursor, end: number): JsonObject {
   const readMeta = readerOf('k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta')
   const object: JsonObject = {}
@@ -122,7 +123,7 @@ function unknownKind(cursor: Cursor, end: number): JsonObject {
   return object
 }
 
-/** The apiserver fills kind and apiVersion into the claims, which storage does not hold. */
+/** The API server adds kind and apiVersion to volume claim templates, but does not store them. */
 function addClaimTypes(statefulSet: JsonObject): void {
   const spec = statefulSet.spec
   if (!isJsonObject(spec) || !Array.isArray(spec.volumeClaimTemplates)) return

@@ -1,19 +1,19 @@
 /**
- * The objects of the last described versions: the next change of the same key needs its predecessor decoded, and most
- * changes come from few keys (leases, busy pods). Bounded by the size of what is kept.
+ * A size-bounded cache of the last decoded version of each key. Describing a change requires the decoded previous
+ * version, and most changes come from a few keys, such as leases and busy pods.
  */
 import { createBoundedCache } from '../../core/boundedCache'
 import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
-/** Of the values; decoded they take some three times as much. */
+/** Counts encoded bytes. The decoded objects take about three times as much memory. */
 const keptBytes = 2 * 1024 * 1024
 const maxValueBytes = 16 * 1024
 
 export interface DecodedValue {
-  /** Null: not a Kubernetes object. */
+  /** Null if the value is not a Kubernetes object. */
   readonly object: JsonObject | null
-  /** Why it could not be decoded although it claims to be one. */
+  /** The reason why a value with a Kubernetes header could not be decoded. */
   readonly failure: string | null
   /** The protobuf bytes that are not in the tables. */
   readonly undecoded?: string | undefined
@@ -24,14 +24,14 @@ export class DecodedObjects {
     keptBytes,
   )
 
-  /** Decodes `value`, or hands back what the same bytes of this key were decoded to. */
+  /** Decodes `value`, or returns the cached result if the key has the same bytes. */
   decode(key: string, value: Uint8Array): DecodedValue {
     const held = this.#byKey.get(key)
     if (held !== undefined && (held.value === value || bufferOf(held.value).equals(value))) return held.decoded
     return decodeValue(value)
   }
 
-  /** Keeps the newest version of a key. The bytes are copied: the caller's may be part of a large message. */
+  /** Caches the newest version of a key. The bytes are copied because they may be a view of a large message. */
   keep(key: string, value: Uint8Array, decoded: DecodedValue): void {
     if (decoded.object === null || value.length > maxValueBytes) this.#byKey.delete(key)
     else this.#byKey.set(key, { value: new Uint8Array(value), decoded }, value.length)
@@ -42,7 +42,7 @@ export class DecodedObjects {
   }
 }
 
-/** With managedFields' field sets as text when the value is protobuf. */
+/** Decodes protobuf or JSON. For protobuf, the field sets in managedFields stay text. */
 export function decodeValue(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })

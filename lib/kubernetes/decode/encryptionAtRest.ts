@@ -1,23 +1,23 @@
 /**
- * Values that the apiserver encrypted before it stored them (`--encryption-provider-config`). Provider and key stand
- * readable in front, so a value that was written again only to change its key can be told from one that was edited:
- * the encrypted bytes are as long as before.
+ * Parses values that the API server encrypted at rest (`--encryption-provider-config`). The header contains the
+ * provider and key name in plain text. If the content length is unchanged, a rewrite under a new key is probably a key
+ * rotation and not an edit.
  */
 import { bufferOf } from './decodeObject'
 import { Cursor, WireError } from './wire'
 
 export interface Encryption {
-  /** Such as `aescbc`, or `kms v2` with its plug-in. */
+  /** For example `aescbc`, or `kms v2` followed by the plugin name. */
   readonly provider: string
   readonly key: string
-  /** Of what was encrypted: between these; null where the form of the provider does not tell. */
-  readonly contentBytes: readonly [least: number, most: number] | null
+  /** The bounds of the plaintext length. Null if the provider's format does not reveal it. */
+  readonly contentBytes: readonly [min: number, max: number] | null
 }
 
 const start = 'k8s:enc:'
 const header = /^k8s:enc:([a-z0-9]+):(v[0-9]+):([^:]{0,200}):/
 
-/** Null: not encrypted by an apiserver. */
+/** Returns null if the value was not encrypted by an API server. */
 export function encryptionOf(value: Uint8Array): Encryption | null {
   const bytes = bufferOf(value)
   if (bytes.toString('latin1', 0, start.length) !== start) return null
@@ -28,24 +28,24 @@ export function encryptionOf(value: Uint8Array): Encryption | null {
   return { provider: scheme, key: printable(name), contentBytes: contentOf(scheme, bytes.length - all.length) }
 }
 
-/** What stands before and after the content: a nonce or initial vector, and a tag. */
+/** The bytes that each provider adds to the content: a nonce and an authentication tag. */
 const overhead: Readonly<Record<string, number>> = { aesgcm: 12 + 16, secretbox: 24 + 16 }
 const cipherBlock = 16
 
 function contentOf(scheme: string, bytes: number): Encryption['contentBytes'] {
-  // The last block is filled up by 1 to 16 bytes.
+  // The last block has 1 to 16 bytes of padding.
   if (scheme === 'aescbc') return [bytes - 2 * cipherBlock, bytes - cipherBlock - 1]
   const around = Object.hasOwn(overhead, scheme) ? overhead[scheme] : undefined
   return around === undefined ? null : [bytes - around, bytes - around]
 }
 
-/** With v2 the plug-in names its key in the value, and gets a new one under the same plug-in. */
+/** KMS v2 stores the key ID in the value, and the key can rotate while the plugin name stays the same. */
 function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryption {
   const provider = `kms ${version} ${printable(plugin)}`
   if (version !== 'v2') return { provider, key: '', contentBytes: null }
   try {
     const { data, keyId, seed } = readKms(payload)
-    // With a seed, what derives the key of this value stands in front of it.
+    // With a seed, the data starts with 32 bytes from which the key of this value is derived.
     const around = 12 + 16 + (seed ? 32 : 0)
     return { provider, key: printable(keyId), contentBytes: [data - around, data - around] }
   } catch (error) {
@@ -54,7 +54,10 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
   }
 }
 
-/** EncryptedObject of Kubernetes' kms v2: 1 the data, 2 the id of the key, 5 whether a seed or a key stands beside it. */
+/**
+ * Reads a KMS v2 EncryptedObject. Field 1 is the data, field 2 is the key ID, and field 5 specifies whether the key
+ * source is a seed.
+ */
 function readKms(payload: Buffer): { data: number; keyId: string; seed: boolean } {
   const cursor = new Cursor(payload, 0, false)
   const found = { data: 0, keyId: '', seed: false }
@@ -74,9 +77,9 @@ function readKms(payload: Buffer): { data: number; keyId: string; seed: boolean 
 const printable = (name: string) => (/^[\x20-\x7e]{0,200}$/.test(name) ? name : '')
 
 export interface StoredForm {
-  /** Null: stored as it is. */
+  /** Null if the value is not encrypted. */
   readonly encryption: Encryption | null
-  /** Of the stored value; null where it is not known. */
+  /** The length of the stored value, or null if it is unknown. */
   readonly bytes: number | null
 }
 
@@ -84,11 +87,11 @@ export const formOf = (value: Uint8Array): StoredForm => ({ encryption: encrypti
 
 export interface Reencryption {
   readonly words: string
-  /** Null where the lengths of the two forms do not tell. */
+  /** Null if the content length of either version is unknown. */
   readonly isSameLength: boolean | null
 }
 
-/** Null: both are encrypted in the same way, or neither is. */
+/** Returns null if both versions use the same provider and key, or if neither is encrypted. */
 export function reencryption(before: StoredForm, after: StoredForm): Reencryption | null {
   const [old, now] = [before.encryption, after.encryption]
   if (old === null && now === null) return null
@@ -100,7 +103,7 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   }
 }
 
-/** A change of the key is none of the content; where that changed too, its length nearly always tells. */
+/** A key rotation is not a content change. If the content also changed, its length almost always differs. */
 export function describeReencryption({ words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string
@@ -120,8 +123,8 @@ function lengthOf({ encryption, bytes }: StoredForm): Encryption['contentBytes']
 }
 
 /**
- * Behind the fingerprint of a redacted value, which itself does not stay: a version byte, then length of the content
- * (two u32, little-endian, 0 and 0 where unknown) and `provider\0key`.
+ * The encryption details are stored after the fingerprint, because the redacted value itself is discarded. The format
+ * is a version byte, the content length bounds (two little-endian u32, both 0 if unknown) and `provider\0key`.
  */
 const formVersion = 2
 
@@ -133,7 +136,7 @@ export function writeEncryption({ provider, key, contentBytes }: Encryption): Ui
   return Buffer.concat([Uint8Array.of(formVersion), lengths, Buffer.from(`${provider}\0${key}`)])
 }
 
-/** Null for nothing and for other forms. */
+/** Returns null if the input is empty or has another format version. */
 export function readEncryption(stored: Uint8Array): Encryption | null {
   const bytes = bufferOf(stored)
   if (bytes[0] !== formVersion || bytes.length < 9) return null

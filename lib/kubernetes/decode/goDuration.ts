@@ -1,4 +1,4 @@
-/** Nanoseconds as Go prints a time.Duration: `1h0m0s`, `1.5s`, `250ms`, `0s`. */
+/** Formats nanoseconds like Go's time.Duration: `1h0m0s`, `1.5s`, `250ms`, `0s`. */
 export function goDuration(nanoseconds: bigint): string {
   if (nanoseconds === 0n) return '0s'
   const sign = nanoseconds < 0n ? '-' : ''

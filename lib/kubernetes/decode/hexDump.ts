@@ -1,9 +1,9 @@
 import { hexRow, hexRowCount } from '../../core/hexRows'
 
-/** More than a person reads; a dump is about five times the size of its bytes. */
+/** A dump is about five times the size of its input, and a longer one is impractical to read. */
 const maxBytes = 64 * 1024
 
-/** All rows as one text, cut at 64 KiB, which the last line says. */
+/** Formats up to 64 KiB of the value. If the value is longer, the last line gives the number of omitted bytes. */
 export function hexDump(value: Uint8Array): string {
   const shown = value.subarray(0, maxBytes)
   const lines = Array.from({ length: hexRowCount(shown) }, (_, at) => {

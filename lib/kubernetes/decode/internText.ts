@@ -1,13 +1,13 @@
 /**
- * Short strings of stored objects repeat endlessly (labels, reasons, image names, times). A direct-mapped table of
- * the last ones seen hands back the same string instead of building it again, which halves the cost of decoding.
- * Bounded: 8,192 strings of at most 48 bytes.
+ * Stored objects repeat many short strings, such as labels, reasons and image names. A direct-mapped cache of recent
+ * strings avoids building them again, which halves the cost of decoding. It contains up to 8,192 strings of at most 48
+ * bytes.
  */
 const slots = 8192
 const maxBytes = 48
 const table: (string | undefined)[] = new Array(slots)
 
-/** The text of `bytes[at, end)`, invalid UTF-8 replaced as Go does. */
+/** Decodes `bytes[at, end)` as UTF-8. Invalid sequences are replaced, as in Go. */
 export function internText(bytes: Buffer, at: number, end: number): string {
   const length = end - at
   if (length === 0) return ''
@@ -22,7 +22,7 @@ export function internText(bytes: Buffer, at: number, end: number): string {
   return text
 }
 
-/** Only ASCII can be equal here: a longer character has another length or code than its bytes. */
+/** Only ASCII text can match, because other characters differ from their UTF-8 bytes in length or code. */
 function sameText(text: string, bytes: Buffer, at: number, length: number): boolean {
   if (text.length !== length) return false
   for (let i = 0; i < length; i++) {

@@ -1,7 +1,7 @@
 /**
- * One message type of the tables compiled to an array of field plans indexed by field number. Compiled on first use
- * and kept. Fields are collected into slots in the Go struct's order, so that objects come out in the order in which
- * Kubernetes prints them, with the zeros that the apiserver shows although the wire has nothing.
+ * Compiles each protobuf message type, on first use, to an array of field plans indexed by field number. Fields are
+ * collected in the order of the Go struct, which is the order in which Kubernetes prints them. Absent fields get the
+ * zero values that the API server shows.
  */
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'
 import { readUndecoded } from './undecoded'
@@ -15,12 +15,12 @@ interface FieldPlan {
   readonly json: string
   readonly inline: boolean
   readonly shape: 'one' | 'list' | 'map'
-  /** 0 varint, 1 fixed 64, 2 length-delimited. */
+  /** 0 is varint, 1 is fixed64 and 2 is length-delimited. */
   readonly wireType: number
   readonly read: Read
-  /** A value that is left out, because Go's omitempty would leave it out; undefined: shown whatever it is. */
+  /** The value that Go's omitempty would omit. Undefined if every value is shown. */
   readonly hidden: unknown
-  /** What stands there when the wire has nothing; undefined: nothing. */
+  /** Returns the value to show if the field is absent from the message. Undefined if an absent field is omitted. */
   readonly absent: (() => unknown) | undefined
 }
 
@@ -31,7 +31,7 @@ interface MessagePlan {
 
 const plans = new Map<string, Read>()
 
-/** The reader of a message type; undefined when the tables do not have it. */
+/** Returns the reader of a message type, or undefined if the type is not in the tables. */
 export function readerOf(message: string): Read | undefined {
   const known = plans.get(message) ?? wellKnown[message]
   if (known !== undefined) return known
@@ -93,14 +93,16 @@ function messageReader(message: string, type: string): Read {
     if (read === undefined) {
       const resolved = resolveType(message, type)
       read = resolved === undefined ? undefined : readerOf(resolved)
-      // A hole in our own tables, not in the data.
+      // This is a defect in the tables, not in the data.
       if (read === undefined) throw new WireError(`${message} refers to ${type}, which the tables do not have`)
     }
     return read(cursor, end)
   }
 }
 
-/** Entries are messages of key (1) and value (2); either may be missing, then it is the type's zero. */
+/**
+ * A map entry is a message with a key (field 1) and a value (field 2). A missing field has the zero value of its type.
+ */
 function mapEntryReader(readValue: Read, zero: unknown): Read {
   return (cursor, end) => {
     let key = ''
@@ -171,7 +173,7 @@ function addElement(values: unknown[], field: FieldPlan, value: unknown): void {
   values[field.slot] = map
 }
 
-/** Assignment that a key named `__proto__` cannot turn into something else. */
+/** Sets an own property, even if the key is `__proto__`. */
 function setOwn(object: JsonObject, key: string, value: unknown): void {
   if (key !== '__proto__') object[key] = value
   else Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true })

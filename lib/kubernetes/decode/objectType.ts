@@ -6,19 +6,19 @@ export interface ObjectType {
   readonly kind: string
 }
 
-/** As the apiserver and kubectl begin an object; a compact form has no blanks. */
+/** Matches the start of an object as the API server and kubectl write it, with or without whitespace. */
 const beginning =
   /^\s*\{\s*(?:"apiVersion"\s*:\s*"([^"\\]*)"\s*,\s*"kind"\s*:\s*"([^"\\]*)"|"kind"\s*:\s*"([^"\\]*)"\s*,\s*"apiVersion"\s*:\s*"([^"\\]*)")/
 const beginningBytes = 512
 
 /**
- * What a value says that it is, whatever its key; null when it is no object of Kubernetes. Nearly always told by its
- * first bytes: this runs for every change.
+ * Returns the apiVersion and kind that a value declares, regardless of its key. Returns null if it is not a Kubernetes
+ * object. This runs for every change, so it reads only the first bytes where possible.
  */
 export function objectTypeOf(value: Uint8Array): ObjectType | null {
   if (isKubernetesProtobuf(value)) return kindOfValue(value)
   const first = value[0]
-  // An opening brace, or a blank that may stand before one.
+  // A JSON object starts with an opening brace or whitespace.
   if (first !== 0x7b && first !== 0x20 && first !== 0x0a && first !== 0x0d && first !== 0x09) return null
   const bytes = bufferOf(value)
   const [, apiVersion, kind, kindFirst, apiVersionSecond] =

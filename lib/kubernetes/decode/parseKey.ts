@@ -1,7 +1,7 @@
 /**
- * Keys of a Kubernetes layout to resource, namespace and name:
- * `<prefix>/<resource>/[<namespace>/]<name>` for built-in kinds, `<prefix>/<group>/<plural>/[<namespace>/]<name>` for
- * custom resources, told apart by the dot in a first segment that is a group.
+ * Parses Kubernetes keys into resource, namespace and name. Built-in kinds use
+ * `<prefix>/<resource>/[<namespace>/]<name>`. Custom resources use `<prefix>/<group>/<plural>/[<namespace>/]<name>`,
+ * and are recognised by the dot in the group.
  */
 
 import { type BuiltInResource, builtInResources } from './builtInResources'
@@ -9,44 +9,47 @@ import { bufferOf } from './decodeObject'
 import { openShiftPrefix, openShiftResources } from './openShiftResources'
 
 export interface ParsedKey {
-  /** As the API calls it; `plural.group` for custom resources. */
+  /** The API resource name, or `plural.group` for custom resources. */
   readonly resource: string
-  /** Empty for the core group, and for resources that are not known here. */
+  /** Empty for the core group and for unknown resources. */
   readonly group: string
   readonly namespace: string | null
   readonly name: string
 }
 
-/** Always recognised, whatever is configured: Kubernetes' own default and OpenShift's. */
+/** The default prefixes of Kubernetes and OpenShift are recognised regardless of the configuration. */
 const defaultPrefixes = ['/registry', 'kubernetes.io', openShiftPrefix] as const
 
-/** Longer keys are none of Kubernetes' (name and namespace have at most 253 characters each). */
+/** Kubernetes keys are shorter than this, because a name or namespace has at most 253 characters. */
 const maxKeyBytes = 1024
 
-/** The prefixes as they are matched: ending in one slash, without doubles, the defaults included. */
+/** Normalises the prefixes for matching: adds the defaults, removes duplicates and ends each with one slash. */
 export function keyPrefixes(configured: readonly string[]): readonly string[] {
   const bare = [...configured, ...defaultPrefixes].map((prefix) => prefix.replace(/\/+$/, '')).filter((p) => p !== '')
-  // The apiserver puts a slash before a prefix that has none.
+  // The API server adds a leading slash to a prefix that has none.
   return [...new Set(bare.flatMap((prefix) => [`${prefix}/`, ...(prefix.startsWith('/') ? [] : [`/${prefix}/`])]))]
 }
 
-/** Null for keys without Kubernetes' layout. `prefixes` as {@link keyPrefixes} returns them, or as configured. */
+/**
+ * Returns null if the key does not have the Kubernetes layout. `prefixes` can be as configured or from {@link
+ * keyPrefixes}.
+ */
 export function parseKey(key: Uint8Array, prefixes: readonly string[]): ParsedKey | null {
   return parseKeyText(textOfKey(key), normalised(prefixes))
 }
 
-/** True for keys under `<prefix>/secrets/`: their values never leave the process. */
+/** Returns true for keys under `<prefix>/secrets/`, whose values must never leave the process. */
 export function isSecretKey(key: Uint8Array, prefixes: readonly string[]): boolean {
   const text = bufferOf(key).toString('latin1', 0, Math.min(key.length, maxKeyBytes))
   return isSecretText(text, normalised(prefixes))
 }
 
-/** For the hot path: the key as text (see {@link textOfKey}), the prefixes as {@link keyPrefixes} returns them. */
+/** A variant for the hot path. It takes the results of {@link textOfKey} and {@link keyPrefixes}. */
 export function isSecretText(text: string, prefixes: readonly string[]): boolean {
   return prefixes.some((prefix) => text.startsWith(prefix) && text.startsWith('secrets/', prefix.length))
 }
 
-/** The key when it is printable UTF-8 of a plausible length, otherwise ''. */
+/** Returns the key as text, or an empty string if it is too long or is not printable UTF-8. */
 export function textOfKey(key: Uint8Array): string {
   if (key.length > maxKeyBytes) return ''
   let ascii = true
@@ -79,7 +82,7 @@ function parsePath(segments: readonly string[], known: ReadonlyMap<string, Built
   return placed(first, '', null, segments.slice(1))
 }
 
-/** `namespaced` null: unknown, told by how many segments follow. */
+/** If `namespaced` is null, the number of remaining segments determines the scope. */
 function placed(
   resource: string,
   group: string,
@@ -92,7 +95,10 @@ function placed(
   return namespaced === false ? null : { resource, group, namespace: a, name: b }
 }
 
-/** The label under which charts count a plain key: its first path segment, slash included, when it has two or more. */
+/**
+ * Returns the chart label of a non-Kubernetes key: its first path segment with any leading slash. Returns null for a
+ * key with only one segment.
+ */
 export function plainResource(key: Uint8Array): string | null {
   return plainResourceOfText(textOfKey(key))
 }
@@ -101,7 +107,7 @@ const maxLabelLength = 100
 
 export function plainResourceOfText(text: string): string | null {
   const end = text.indexOf('/', 1)
-  // A key of one segment would be a label of its own, and there may be millions of those.
+  // Each single-segment key would get its own label, and there can be millions of them.
   return end < 1 || end > maxLabelLength ? null : text.slice(0, end)
 }
 

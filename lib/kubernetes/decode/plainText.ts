@@ -1,6 +1,9 @@
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The text of valid UTF-8 without control characters other than tab, line feed, form feed, return; else null. */
+/**
+ * Decodes UTF-8. Returns null if it is invalid or contains control characters other than tab, line feed, form feed and
+ * carriage return.
+ */
 export function plainText(bytes: Uint8Array): string | null {
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number
@@ -9,6 +12,6 @@ export function plainText(bytes: Uint8Array): string | null {
   try {
     return strict.decode(bytes)
   } catch {
-    return null // not UTF-8
+    return null // The bytes are not UTF-8.
   }
 }

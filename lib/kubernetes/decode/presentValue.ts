@@ -1,4 +1,4 @@
-/** A stored value as a person reads it: recognised, decoded, printed. Neither function throws, whatever the bytes. */
+/** Decodes and prints a stored value for display. Neither function throws on any input. */
 import { codeText } from '../../core/codeLine'
 import { stringifyExactJson } from '../../core/exactJson'
 import { printJson } from '../../core/printJson'
@@ -11,17 +11,17 @@ import { exceededLimit } from './structureLimits'
 
 export interface PresentedValue {
   readonly encoding: 'text' | 'json' | 'kubernetes' | 'encrypted' | 'binary'
-  /** With `kubernetes` and `json`. */
+  /** Present if the encoding is `kubernetes` or `json`. */
   readonly object?: unknown
-  /** With `text` and `json`: exactly what is stored. */
+  /** The exact stored text. Present if the encoding is `text` or `json`. */
   readonly text?: string
   /** The stored bytes. */
   readonly bytes: Uint8Array
-  /** One sentence: why the value is not shown as more than it is. */
+  /** Explains why the value is not fully decoded. */
   readonly note: string | null
 }
 
-/** `modRevision` becomes a Kubernetes object's resourceVersion, which storage does not hold. */
+/** `modRevision` becomes the resourceVersion of a Kubernetes object, because etcd does not store that field. */
 export function presentValue(_key: Uint8Array, value: Uint8Array, modRevision: bigint): PresentedValue {
   const recognised = recogniseValue(value)
   const exceeded = exceededLimit(jsonOf(recognised, value))
@@ -30,7 +30,7 @@ export function presentValue(_key: Uint8Array, value: Uint8Array, modRevision: b
   return { ...recognised, object: inKubernetesOrder(recognised.object, modRevision), bytes: value }
 }
 
-/** Empty if the value has no structure. */
+/** Returns an empty string if the value is not structured. */
 function jsonOf(recognised: Recognised, value: Uint8Array): string {
   if (recognised.encoding === 'json') return recognised.text
   if (recognised.encoding !== 'kubernetes') return ''
@@ -60,7 +60,7 @@ const metadataOrder = [
   'finalizers',
 ]
 
-/** Custom resources are stored in alphabetical order; all are shown as apiVersion, kind, metadata, …, status. */
+/** Orders the fields as apiVersion, kind, metadata, …, status. Custom resources are stored in alphabetical order. */
 function inKubernetesOrder(object: JsonObject, modRevision: bigint): JsonObject {
   const { apiVersion, kind, metadata, status, ...rest } = object
   const meta: JsonObject = { ...(isJsonObject(metadata) ? metadata : {}), resourceVersion: String(modRevision) }
@@ -77,7 +77,7 @@ export interface PrintedValue {
   readonly language: 'yaml' | 'json' | 'text' | 'hex'
 }
 
-/** As the screens and the diff show it. */
+/** Prints the value as the UI and the diff show it. */
 export function printValue(presented: PresentedValue): PrintedValue {
   if (presented.encoding === 'kubernetes') return { text: printYaml(presented.object), language: 'yaml' }
   if (presented.encoding === 'json') return { text: `${codeText(printJson(presented.text ?? ''))}\n`, language: 'json' }

@@ -1,6 +1,5 @@
 /**
- * What a value is, told from its own bytes. Never throws, whatever the bytes. The note says in one sentence why a
- * value is shown as less than it may be.
+ * Detects the encoding of a value from its bytes, and never throws. `note` explains why a value is not fully decoded.
  */
 import { parseExactJson } from '../../core/exactJson'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
@@ -50,14 +49,16 @@ function recogniseJson(text: string): Recognised | null {
   return { encoding: 'json', object: parsed, text, note: null }
 }
 
-/** A JSON object or array; undefined for everything else. A bare number or string is a text, not a document. */
+/**
+ * Parses a JSON object or array, and returns undefined for anything else. A bare number or string counts as plain text.
+ */
 export function parseContainer(text: string): unknown {
   const first = /^\s*([[{])/.exec(text.slice(0, 64))
   if (first === null) return undefined
   try {
     return parseExactJson(text)
   } catch {
-    return undefined // looks like JSON, is not: a text like any other
+    return undefined // Invalid JSON is treated as plain text.
   }
 }
 

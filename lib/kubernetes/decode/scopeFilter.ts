@@ -2,7 +2,7 @@ import type { RecordingScope } from '../../core/recordingScope'
 import { bufferOf } from './decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from './parseKey'
 
-/** Returns the test of whether a key is recorded. Namespaces are read from keys under the Kubernetes prefixes. */
+/** Returns a predicate for the keys to record. Namespaces are parsed from keys under the Kubernetes prefixes. */
 export function scopeFilter(
   scope: RecordingScope | null,
   kubernetesPrefixes: readonly string[],

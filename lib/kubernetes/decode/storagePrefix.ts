@@ -1,24 +1,24 @@
 import { builtInResources } from './builtInResources'
 
-/** The paths of built-in kinds by group and resource. */
+/** The storage paths of built-in kinds, keyed by `group/resource`. */
 const paths = new Map([...builtInResources].map(([path, { group, resource }]) => [`${group}/${resource}`, path]))
 const builtInGroups = new Set([...builtInResources.values()].map(({ group }) => group))
 
 /**
- * Where the apiserver keeps the objects of a resource in etcd: the inverse of `parseKey`. `group` is empty for the core
- * group; a group without a dot, or one that built-in kinds stand in, is not part of the path.
+ * Returns the etcd key prefix of a resource's objects. This is the inverse of `parseKey`. `group` is empty for the core
+ * group. Built-in groups and groups without a dot are not part of the path.
  */
 export function storagePrefix(prefix: string, { group, plural }: { readonly group: string; readonly plural: string }) {
   const path = paths.get(`${group}/${plural}`)
   return `${prefix.replace(/\/+$/, '')}/${path ?? (isBuiltIn(group) ? plural : `${group}/${plural}`)}/`
 }
 
-/** What changes call the resource: `parseKey`'s word for its keys. */
+/** Returns the resource name that `parseKey` produces and that changes are stored with. */
 export function recordedResource({ group, plural }: { readonly group: string; readonly plural: string }): string {
   return isBuiltIn(group) ? plural : `${plural}.${group}`
 }
 
-/** Groups of built-in kinds are no part of their keys. */
+/** The keys of built-in kinds do not include their group. */
 export function isBuiltIn(group: string): boolean {
   return !group.includes('.') || builtInGroups.has(group)
 }

@@ -7,7 +7,10 @@ const maxValues = 150_000
 const maxLines = 300_000
 const maxIndentation = 4_000_000
 
-/** Why JSON is not treated as a structure, as the end of a sentence that begins with "The value". Null if it is. */
+/**
+ * Returns the reason why the JSON is too complex to parse, phrased to follow "The value". Returns null if it is within
+ * the limits.
+ */
 export function exceededLimit(json: string): string | null {
   const { depth, values, lines, indentation } = measureJson(json)
   if (depth > maxDepth) return `is nested more than ${maxDepth} levels deep`

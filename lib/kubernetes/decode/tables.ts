@@ -10,7 +10,7 @@ export interface FieldDescriptor {
   readonly type: string
   readonly id: number
   readonly rule?: string
-  /** Present on maps; their keys are strings throughout Kubernetes. */
+  /** Present on map fields. Map keys are always strings in Kubernetes. */
   readonly keyType?: string
 }
 
@@ -30,7 +30,7 @@ interface DescriptorNode {
   readonly fields?: FieldDescriptors
 }
 
-// The shape is fixed by the file in this folder; typing its messages literally would only slow the compiler.
+// The descriptor file has a fixed shape. Inferring literal types for its messages would only slow down the compiler.
 const root = descriptors as unknown as DescriptorNode
 const rules = jsonRules as unknown as Readonly<Record<string, Readonly<Record<string, JsonRule>>>>
 
@@ -44,7 +44,10 @@ function nodeOf(fullName: string): DescriptorNode | undefined {
   return node
 }
 
-/** Fields of a message in the order of the Go struct, which is the order Kubernetes prints; undefined if unknown. */
+/**
+ * Returns a message's fields in Go struct order, which is the order that Kubernetes prints. Returns undefined for an
+ * unknown message.
+ */
 export function fieldsOf(message: string): FieldDescriptors | undefined {
   return nodeOf(message)?.fields
 }
@@ -53,7 +56,10 @@ export function ruleOf(message: string, field: string): JsonRule {
   return rules[message]?.[field] ?? {}
 }
 
-/** Resolves a field's type as protobuf does: a leading dot is absolute, otherwise the message's package outward. */
+/**
+ * Resolves a field's type as protobuf does. A name with a leading dot is absolute. Other names are looked up from the
+ * innermost scope outward.
+ */
 export function resolveType(message: string, type: string): string | undefined {
   if (type.startsWith('.')) return type.slice(1)
   const scope = message.split('.')
@@ -73,10 +79,10 @@ const ownPackages: Readonly<Record<string, string>> = {
 }
 const metaPackage = 'k8s.io.apimachinery.pkg.apis.meta'
 
-/** Only kinds that the table knows are kept, so foreign values cannot make it grow. */
+/** Only known kinds are cached, so arbitrary values cannot grow the map. */
 const messages = new Map<string, string>()
 
-/** The message that holds objects of this kind; undefined for kinds that the table does not know. */
+/** Returns the name of the protobuf message for a kind, or undefined if the kind is unknown. */
 export function messageOfKind(apiVersion: string, kind: string): string | undefined {
   const id = `${apiVersion} ${kind}`
   const known = messages.get(id) ?? findMessage(apiVersion, kind)

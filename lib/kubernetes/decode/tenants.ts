@@ -5,12 +5,13 @@ interface Named {
   readonly name: string | null
 }
 
-/** One control plane can use these in addition to its own prefix. */
+/** A control plane can use these prefixes in addition to its own, so they do not identify a tenant. */
 const companion = /(kubernetes|openshift)\.io\/?$|\/calico\//
 
 /**
- * Keeps tenants apart that share a cluster entry. Namespaces belong to the first. An object of another tenant gets no
- * namespace and a name such as `green/default/web`, so it never joins the workloads, filters or permissions of the first.
+ * Separates tenants that share one configured cluster. Namespaces belong to the first tenant. Objects of other tenants
+ * get no namespace and a name such as `green/default/web`, so they never match the first tenant's workloads, filters or
+ * permissions.
  */
 export function tenantNames(configured: readonly string[]): <T extends Named>(key: string, object: T) => T {
   const bare = (prefix: string) => prefix.replace(/^\/+|\/+$/g, '')

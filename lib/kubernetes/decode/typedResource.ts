@@ -1,13 +1,13 @@
 /**
- * What a resource means that a person typed: by the word that changes and answers carry for it (`deployments`,
- * `tokens.example.io`), or by what an object says of itself. A name without a group means it in every group. Plurals
- * are compared by the rules that kinds are named by; where a kind has an irregular one, the object itself tells.
+ * Matches a resource name that a user typed against a recorded resource (`deployments`, `tokens.example.io`) or an
+ * object's apiVersion and kind. A name without a group matches in every group. Plurals follow the regular naming rules,
+ * so a kind with an irregular plural matches only through the object's kind.
  */
 import { parseResource, type TypedResource } from '../../core/typedNames'
 import type { ObjectType } from './objectType'
 import { isBuiltIn } from './storagePrefix'
 
-/** Of built-in kinds, as kubectl knows them. */
+/** The kubectl short names of built-in kinds. */
 const shortNames: Readonly<Record<string, string>> = {
   cj: 'cronjobs',
   cm: 'configmaps',
@@ -41,23 +41,25 @@ const shortNames: Readonly<Record<string, string>> = {
   vac: 'volumeattributesclasses',
 }
 
-/** Longer ones are written short where there is little room. */
+/** Longer names are abbreviated where space is limited. */
 const longName = 9
 
-/** `deploy` for `deployments`; names that are not long stay as they are. */
+/** Abbreviates a long name, such as `deployments` to `deploy`. Other names are returned unchanged. */
 export function shortNameOf(resource: string): string {
   if (resource.length <= longName) return resource
   return Object.entries(shortNames).find(([, name]) => name === resource)?.[0] ?? resource
 }
 
-/** `resource`: as changes carry it. */
+/** `resource` is the name that changes are stored with. */
 export function meansResource(typed: TypedResource, resource: string): boolean {
   const word = resource.replace(/^\//, '').toLowerCase()
   const dot = word.indexOf('.')
   return dot < 0 ? means(typed, word, '') : means(typed, word.slice(0, dot), word.slice(dot + 1))
 }
 
-/** Those of the known resources that a text means; a text that names one exactly, or none at all, stays what it is. */
+/**
+ * Returns the known resources that match the text. Returns the text itself if it is an exact match or matches nothing.
+ */
 export function resourcesTyped(text: string, known: readonly string[]): readonly string[] {
   const typed = known.includes(text) ? null : parseResource(text)
   const meant = typed === null ? [] : known.filter((resource) => meansResource(typed, resource))

@@ -1,6 +1,6 @@
 /**
- * Messages whose JSON is not an object of their fields: times, quantities, raw JSON and the like. Each reader takes
- * the message's bytes up to `end` and returns what the apiserver prints for it.
+ * Readers for messages with a custom JSON form, such as times, quantities and raw JSON. Each reader consumes the bytes
+ * up to `end` and returns the value that the API server prints.
  */
 import { parseExactJson } from '../../core/exactJson'
 import { goDuration } from './goDuration'
@@ -11,7 +11,7 @@ export type Read = (cursor: Cursor, end: number) => unknown
 
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
-/** At most three fields: the integers by number, and where the last bytes field (if any) stands. */
+/** A message with up to three fields: two integers and the position of the last bytes field. */
 interface Small {
   readonly integers: [number | bigint, number | bigint]
   textAt: number
@@ -20,7 +20,7 @@ interface Small {
 
 const small: Small = { integers: [0, 0], textAt: 0, textEnd: 0 }
 
-/** Reads fields 1 and 2 as integers and any bytes field as a span, into one record that the next call reuses. */
+/** Reads fields 1 and 2 as integers and any bytes field as a range. The next call overwrites the returned object. */
 function readSmall(cursor: Cursor, end: number): Small {
   small.integers[0] = 0
   small.integers[1] = 0
@@ -48,7 +48,10 @@ const timeSlots = 1024
 const cachedSeconds = new Float64Array(timeSlots).fill(Number.NaN)
 const cachedTimes: string[] = new Array(timeSlots).fill('')
 
-/** Years outside 1 to 9999, which JSON cannot hold, become null. One object repeats few times, hence the cache. */
+/**
+ * Returns null for years outside 1 to 9999, which the JSON format cannot represent. Results are cached because an
+ * object repeats a few timestamps.
+ */
 function timeText(cursor: Cursor, seconds: number): string | null {
   if (seconds < -62_135_596_800 || seconds > 253_402_300_799) {
     cursor.undecoded += ` ${seconds}`
@@ -62,7 +65,7 @@ function timeText(cursor: Cursor, seconds: number): string | null {
   return cachedTimes[slot] as string
 }
 
-/** An empty message is Go's zero time. The apiserver prints whole seconds, whatever the wire has. */
+/** An empty message is Go's zero time. The API server prints whole seconds and ignores any stored fraction. */
 const readTime: Read = (cursor, end) =>
   cursor.at === end ? null : timeText(cursor, integer(readSmall(cursor, end).integers[0]))
 
@@ -86,14 +89,14 @@ const readIntOrString: Read = (cursor, end) => {
   return integers[0] === 0 ? integers[1] : internText(cursor.bytes, textAt, textEnd)
 }
 
-/** Raw JSON in a bytes field: parsed, or as base64 when it is something else (CBOR, protobuf). */
+/** Parses raw JSON from a bytes field. Other content, such as CBOR or protobuf, is returned as base64. */
 const readRawJson: Read = (cursor, end) => {
   const { textAt, textEnd } = readSmall(cursor, end)
   if (textAt === textEnd) return null
   try {
     return parseExactJson(cursor.bytes.toString('utf8', textAt, textEnd))
   } catch {
-    // Not JSON: what it is stays visible, and the object is marked as not shown whole.
+    // The bytes are not JSON. Show them as base64 and mark the object as partly undecoded.
     cursor.undecoded += cursor.bytes.toString('latin1', textAt, textEnd)
     return cursor.bytes.toString('base64', textAt, textEnd)
   }
@@ -120,7 +123,7 @@ export const wellKnown: Readonly<Record<string, Read>> = {
 
 const wrappedList = /\.(ExtraValue|AttestationValue|Verbs|OptionalNames|OptionalScopes|DeploymentTriggerPolicies)$/
 
-/** Messages that are read field by field and then shown as one of their fields. */
+/** Returns an unwrapping function for messages whose JSON form is the value of one of their fields. */
 export function unwrapOf(message: string): ((object: Record<string, unknown>) => unknown) | undefined {
   if (wrappedList.test(message)) return (o) => o.items ?? []
   if (message.endsWith('.OptionalNodeSelector')) return (o) => o.items ?? {}

@@ -1,6 +1,6 @@
 /**
- * Protobuf's wire format over one buffer. A cursor never moves past its end: every malformed length, tag or varint
- * throws {@link WireError}, which is caught where a value enters this folder.
+ * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link WireError} instead of
+ * reading past the end. The entry points of this directory catch it.
  */
 import { internText } from './internText'
 
@@ -8,16 +8,16 @@ export class WireError extends Error {
   override readonly name = 'WireError'
 }
 
-/** Far above the nesting of any real object (about 20), far below the call stack. */
+/** Well above the nesting of real objects (about 20), and well below the call stack limit. */
 export const maxDepth = 128
 
 export class Cursor {
   readonly bytes: Buffer
   at: number
   depth = 0
-  /** The bytes that could not be decoded, in Latin-1. Two values can differ in these alone. */
+  /** The bytes that could not be decoded, as Latin-1. Two values can differ in only these bytes. */
   undecoded = ''
-  /** managedFields' field sets are left as text: comparing them does not need them parsed. */
+  /** Leaves the field sets in managedFields as text, because comparing them does not require parsing. */
   readonly fieldSetsAsText: boolean
 
   constructor(bytes: Buffer, at: number, fieldSetsAsText: boolean) {
@@ -26,7 +26,7 @@ export class Cursor {
     this.fieldSetsAsText = fieldSetsAsText
   }
 
-  /** An unsigned varint that fits a double exactly: tags and lengths. */
+  /** Reads an unsigned varint of up to five bytes, as used for tags and lengths. */
   varint32(): number {
     const { bytes } = this
     const first = bytes[this.at]
@@ -46,13 +46,13 @@ export class Cursor {
     throw new WireError('a length or tag is out of range')
   }
 
-  /** A signed 64-bit varint: a number when that is exact, otherwise its decimal string. */
+  /** Reads a signed 64-bit varint. Returns a number if it is a safe integer, and a bigint otherwise. */
   int64(): number | bigint {
     const { bytes } = this
     let low = 0
     let scale = 1
     const start = this.at
-    // 49 bits are exact in a double; more only in negative and very large numbers.
+    // Seven bytes carry 49 bits, which fit a double exactly. Only negative and very large numbers need more.
     for (let i = 0; i < 7; i++) {
       const byte = bytes[this.at++]
       if (byte === undefined) throw new WireError('ends inside a number')
@@ -75,7 +75,7 @@ export class Cursor {
     throw new WireError('a number is longer than 64 bits')
   }
 
-  /** Reads a length and returns the position where that many bytes end, at most `limit`. */
+  /** Reads a length prefix and returns the end position of the field. Throws if that exceeds `limit`. */
   lengthEnd(limit: number): number {
     const end = this.varint32() + this.at
     if (end > limit) throw new WireError('a field is longer than what holds it')
@@ -101,7 +101,7 @@ export class Cursor {
     return this.bytes.readDoubleLE(at)
   }
 
-  /** Passes over the field whose tag was just read. */
+  /** Skips the field whose tag was just read, and adds its bytes to `undecoded`. */
   skip(tag: number, end: number): void {
     const [wireType, start] = [tag & 7, this.at]
     if (wireType === 0) this.int64()

@@ -44,7 +44,7 @@ function describeObject(
   if (now === null) objects.drop(text)
   else objects.keep(text, change.value, now)
   const resource = parsed?.resource ?? plainResourceOfText(text)
-  // Under an unknown prefix, the kind still shows what is a heartbeat.
+  // Under an unknown prefix, derive the resource from the kind so that heartbeats are still recognised.
   const place = {
     resource: parsed?.resource ?? `${kindOf(now?.object ?? before ?? {}).toLowerCase()}s`,
     name: parsed?.name ?? '',
@@ -80,7 +80,7 @@ function lifeParts(
   const object = now?.object ?? null
   const manager = object === null ? null : (writerOf(null, object, [])?.manager ?? null)
   const made = object === null ? opaque('created', change.value, now) : createSummary(kindOf(object), object)
-  // So it was before the record began, or was written that way.
+  // The object was already terminating when recording began, or was created with a deletion timestamp.
   const summary = isGoing(object) ? `${made}, ${askedToGo}` : made
   return { manager, significance: significanceOfLife(resource, name, object, manager), summary }
 }
@@ -121,7 +121,7 @@ function updateParts(
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewritten
   const proof = proofOfOutsideWrite(before, after, difference, seen)
   if (proof === null) return { manager, significance, summary }
-  // The newest entry of managedFields tells of an earlier write: naming its manager would accuse the wrong one.
+  // The newest managedFields entry belongs to an earlier write, so its manager is not the author of this one.
   return { manager: null, significance, summary: `${outsideWords}: ${shortened(summary)} (${proof})` }
 }
 
@@ -131,10 +131,10 @@ function shortened(summary: string): string {
   return summary.length > maxSummaryLength ? `${summary.slice(0, maxSummaryLength - 1)}…` : summary
 }
 
-/** Some 16,000 keys at least. */
+/** Enough for at least 16,000 keys. */
 const seenKeysBytes = 8 * 1024 * 1024
 
-/** When keys were written last, by our own clock. Bounded: what is forgotten counts as long ago. */
+/** Tracks when each key was last written, by the collector's clock. An evicted key counts as not written recently. */
 class LatelySeen {
   readonly #atMs = createBoundedCache<string, number>(seenKeysBytes)
 
@@ -150,7 +150,7 @@ function kindOf(object: JsonObject): string {
   return typeof object.kind === 'string' ? object.kind : ''
 }
 
-/** A value that is not readable as an object: encrypted, CBOR, or broken. */
+/** Summarises a value that cannot be decoded because it is encrypted, CBOR or corrupt. */
 function opaque(verb: string, value: Uint8Array, decoded: DecodedValue | null): string {
   const size = sizeText(value.length)
   if (encryptionOf(value) !== null) return `encrypted value ${verb}, ${size}`

@@ -1,7 +1,7 @@
 /**
- * A change of a Secret, or of what the settings redact: its value ends here. Manager and times are read from it, then
- * only fingerprints, names of a Secret's entries and sizes go on; the copy in the last-applied annotation and Helm's
- * payloads are part of the value and go too.
+ * Describes a change of a Secret or another redacted value, and discards the value. The manager and write time are read
+ * first. Only fingerprints, Secret entry names and sizes are returned. The last-applied annotation and Helm payloads
+ * are part of the value, so they are discarded too.
  */
 import type { ChangeOp, Significance } from '../../contract/change'
 import { decodeValue } from '../decode/decodedObjects'
@@ -60,11 +60,14 @@ export function describeRedacted(
   }
 }
 
-/** The version before is known by its fingerprint alone, and by its length only where it was encrypted. */
+/**
+ * Only the fingerprint of the previous version is available. It includes the content length only if the value was
+ * encrypted.
+ */
 function newlyEncrypted({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
   if (previousFingerprint === null) return null
   const before = readFingerprint(previousFingerprint)
-  // Records of older versions do not tell how it was encrypted.
+  // Fingerprints from older etcdscope versions do not include encryption details.
   if (before.encryption === null && before.entries === null) return null
   return reencryption({ encryption: before.encryption, bytes: null }, formOf(value))
 }

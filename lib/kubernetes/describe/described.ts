@@ -1,4 +1,4 @@
-/** What goes into a description of a change, and what comes out. */
+/** The input and output types for describing a change. */
 import type { ChangeOp, Significance } from '../../contract/change'
 import type { WriteTime } from './writeTime'
 
@@ -7,18 +7,18 @@ export interface ChangeToDescribe {
   readonly key: Uint8Array
   /** Empty for a delete. */
   readonly value: Uint8Array
-  /** The key's first version. */
+  /** True for the first version of the key. */
   readonly created: boolean
-  /** 0 without a lease. */
+  /** 0 if the key has no lease. */
   readonly leaseId: bigint
-  /** The stored version before; null when unknown or redacted. */
+  /** The previous stored value. Null if it is unknown or redacted. */
   readonly previous: Uint8Array | null
   readonly previousFingerprint: Uint8Array | null
-  /** The lease of the previous version, because a deletion names none. */
+  /** The lease of the previous version. Delete events do not include a lease. */
   readonly previousLeaseId?: bigint
   /** Absent if the change did not come from a watch. */
   readonly position?: { readonly epoch: number; readonly revision: bigint }
-  /** When the change was seen live, epoch ms; null or absent when it was back-filled. */
+  /** When the change was observed live, in epoch milliseconds. Null or absent if it was backfilled. */
   readonly observedMs?: number | null
 }
 
@@ -27,15 +27,15 @@ export interface Described {
   readonly resource: string | null
   readonly namespace: string | null
   readonly name: string | null
-  /** The tool that wrote it, from managedFields; deletes name none. */
+  /** The field manager that wrote this version, from managedFields. Null for deletes. */
   readonly manager: string | null
   readonly significance: Significance
   readonly summary: string | null
-  /** What may be stored: null for deletes and for redacted values; without the parts that a rule redacts by path. */
+  /** The value to store, without any paths that a rule redacts. Null for deletes and fully redacted values. */
   readonly value: Uint8Array | null
-  /** Of a value that is redacted, whole or in part; see fingerprint.ts. */
+  /** Present if the value is fully or partly redacted. See fingerprint.ts. */
   readonly fingerprint: Uint8Array | null
-  /** When this version was written, as far as the object itself tells; deletes tell nothing. */
+  /** The write time according to the object's own timestamps. Null for deletes. */
   readonly written: WriteTime | null
 }
 

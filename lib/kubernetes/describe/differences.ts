@@ -1,24 +1,27 @@
 /**
- * Where two JSON values differ, down to the leaves, in the order of the newer one. Lists whose elements carry a name
- * are compared by that name and not by place, so that inserting one container is one difference. Bounded: after
- * `limit` differences the search stops, which is enough to class and summarise a change.
+ * Finds the leaf-level differences between two JSON values, in the field order of the newer value. Named list elements
+ * are matched by name instead of by index, so inserting a container is one difference. The search stops after `limit`
+ * differences, which is enough to classify and summarise a change.
  */
 import { stringifyExactJson } from '../../core/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isSameQuantity } from './quantity'
 
 export interface Difference {
-  /** Field names; an element of a list is `[name]` or `[index]`. */
+  /** The field names from the root. A list element appears as `[name]` or `[index]`. */
   readonly path: readonly string[]
-  /** Undefined: not there. */
+  /** Undefined if the field is absent. */
   readonly before: unknown
   readonly after: unknown
 }
 
-/** The last step of the path when the elements of a list were reordered. */
+/** The last path segment of a difference that reports a reordered list. */
 export const order = '(order)'
 
-/** What names an element, first match wins: containers, conditions, taints, owners, volume mounts. */
+/**
+ * The fields that identify list elements, such as containers, conditions, taints and volume mounts. The first match is
+ * used.
+ */
 const elementNames = ['name', 'type', 'key', 'uid', 'mountPath', 'containerPort', 'ip'] as const
 
 export function differences(before: unknown, after: unknown, path: readonly string[], limit: number): Difference[] {
@@ -29,7 +32,7 @@ export function differences(before: unknown, after: unknown, path: readonly stri
 
 const maxDepth = 64
 
-/** One search; the path is a stack that is copied only where something differs, which is rare. */
+/** The path is a shared stack. It is copied only when a difference is found, which is rare. */
 class Search {
   readonly found: Difference[] = []
   readonly #path: string[]
@@ -94,7 +97,9 @@ class Search {
     for (const [name, element] of before) if (!after.has(name)) this.#step(`[${name}]`, element, undefined)
   }
 
-  /** Finalizers, verbs, hosts: with an element more or less, which one matters and not its place. */
+  /**
+   * Compares string lists of different lengths, such as finalizers, verbs or hosts, by membership instead of by index.
+   */
   #walkSet(before: readonly string[], after: readonly string[]): void {
     const [old, fresh] = [new Set(before), new Set(after)]
     for (const text of after) if (!old.has(text)) this.#step(`[${text}]`, undefined, text)
@@ -102,13 +107,13 @@ class Search {
   }
 }
 
-/** Different references or types reach this; only below the depth limit can they still be equal containers. */
+/** Compares leaves. Two containers can be equal here only if the search stopped at the depth limit. */
 function isSame(before: unknown, after: unknown): boolean {
   if (typeof before !== 'object' || typeof after !== 'object') return Object.is(before, after)
   return stringifyExactJson(before) === stringifyExactJson(after)
 }
 
-/** Every element is an object with this field, and no two share its value. An empty list has any name. */
+/** Checks that every element is an object with a unique value in this field. An empty list always passes. */
 function namesAll(list: readonly unknown[], field: string): boolean {
   const seen = list.length > 1 ? new Set<unknown>() : null
   for (const element of list) {

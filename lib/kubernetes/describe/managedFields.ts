@@ -1,6 +1,6 @@
 /**
- * Which manager wrote a version, as far as metadata.managedFields tells. Times there have whole seconds, so two
- * writes within one second need a second look at who owns the fields that changed.
+ * Determines from metadata.managedFields which manager wrote a version. Its timestamps have one-second precision, so
+ * writes within the same second are resolved by who owns the changed fields.
  */
 import { stringifyExactJson } from '../../core/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
@@ -15,7 +15,7 @@ export interface ManagerEntry {
   readonly fields: string
 }
 
-/** Fields may be JSON text already (see `fieldSetsAsText`) or parsed, as in values stored as JSON. */
+/** Accepts field sets as JSON text (see `fieldSetsAsText`) or as parsed objects, as in values stored as JSON. */
 export function managersOf(object: JsonObject): ManagerEntry[] {
   const metadata = object.metadata
   if (!isJsonObject(metadata) || !Array.isArray(metadata.managedFields)) return []
@@ -41,7 +41,7 @@ function sameWriter(a: ManagerEntry, b: ManagerEntry): boolean {
   return a.manager === b.manager && a.operation === b.operation && a.subresource === b.subresource
 }
 
-/** The entry that made this version; null when managedFields does not tell. */
+/** Returns the entry of the manager that wrote this version, or null if managedFields does not identify one. */
 export function writerOf(
   before: JsonObject | null,
   after: JsonObject,
@@ -58,10 +58,11 @@ export function writerOf(
       changed,
     )
   const old = managersOf(before)
-  // Who loses a field to another keeps the time, so only a new time (or a new entry) tells a writer.
+  // A manager that loses a field keeps its timestamp, so only a new timestamp or a new entry identifies the writer.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))
   if (rewritten.length > 0) return owner(rewritten, changed)
-  // A second write within one second, or through the scale subresource, which records no time: who owns what changed?
+  // A second write within one second, or a write through the scale subresource, sets no new timestamp. Use the owner of
+  // the changed fields.
   const recent = entries.filter((e) => e.time === last || e.time === '')
   const set = changed.filter((d) => d.after !== undefined)
   const paths = set.map(({ path }) => path)
@@ -79,10 +80,10 @@ export function latestManager(object: JsonObject, setPaths: readonly (readonly s
   return others.length === 0 ? manager : null
 }
 
-/** Where the apiserver merges entries beyond ten; it names nobody. */
+/** The API server merges entries beyond the tenth under this name. It is not a real manager. */
 const mergedManagers = 'ancient-changes'
 
-/** Among several, the one whose field set holds most of what changed. */
+/** Picks the entry whose field set covers the largest share of the changed fields. */
 function owner(entries: readonly ManagerEntry[], changed: readonly Difference[]): ManagerEntry | null {
   if (entries.length <= 1 || changed.length === 0) return entries.at(-1) ?? null
   const inStatus = changed.every((d) => d.path[0] === 'status')
@@ -94,8 +95,8 @@ function owner(entries: readonly ManagerEntry[], changed: readonly Difference[])
 }
 
 /**
- * The entries that own all of the paths. `"f:labels":{}` can stand for a whole value, or for only the map that a manager
- * created. An entry that names more of the path therefore takes precedence.
+ * Returns the entries that own all of the paths. `"f:labels":{}` can mean the entire value or only the map that a
+ * manager created. An entry that matches more of the path therefore takes precedence.
  */
 function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly string[])[]): ManagerEntry[] {
   const depths = entries.map(({ fields }) =>
@@ -105,7 +106,10 @@ function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly st
   return entries.filter((_, index) => depths[index] === deepest)
 }
 
-/** How much of the path the field set names, or null if it does not own it. Searching the text avoids parsing it. */
+/**
+ * Returns the number of path segments that the field set matches, or null if it does not own the path. Searching the
+ * text avoids parsing it.
+ */
 function ownedDepth(fields: string, path: readonly string[]): number | null {
   for (const [index, name] of path.entries()) {
     // List elements have keys instead of names.

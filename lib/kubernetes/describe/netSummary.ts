@@ -1,6 +1,6 @@
 /**
- * The difference between two stored values of a key in one line, whatever number of writes lies between them, and how
- * much it matters. For one write the record has a line of its own (describeObject.ts); this is its net counterpart.
+ * Summarises and classifies the net difference between two values of a key, across any number of writes.
+ * describeObject.ts does the same for a single write.
  */
 import type { Significance } from '../../contract/change'
 import { decodeValue } from '../decode/decodedObjects'
@@ -12,14 +12,14 @@ import { changeOfObject } from './objectChange'
 import { createSummary, deleteSummary, updateSummary } from './objectSummary'
 import { isHeartbeat, significanceOfLife, significanceOfUpdate } from './significance'
 
-/** One side. Neither value nor fingerprint: the key does not exist there. */
+/** One side of the comparison. If both fields are null, the key does not exist on that side. */
 export interface NetSide {
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
 }
 
 export interface NetPlace {
-  /** The key as text: it decides whether a plain value may be quoted. */
+  /** The key as text. It determines whether a plain value may be quoted. */
   readonly key: string
   readonly resource: string | null
   readonly name: string | null
@@ -56,7 +56,7 @@ export function describeNet(
 
 function describeObjects({ resource, name }: NetPlace, old: JsonObject, now: JsonObject): NetDescription {
   const difference = changeOfObject(old, now)
-  // What controllers report follows from the rest: named only where nothing else differs.
+  // Status follows from other changes, so it is listed only if nothing else differs.
   const quiet = difference.desired.length + difference.metadata.length > 0
   const told = quiet ? { ...difference, status: [] } : difference
   const summary = updateSummary(kindOf(now), told, now, old) ?? 'only what the apiserver keeps for itself'
@@ -67,7 +67,7 @@ function describeObjects({ resource, name }: NetPlace, old: JsonObject, now: Jso
   }
 }
 
-/** Equal fingerprints are equal values; more than that is not known of a redacted one. */
+/** Redacted values can be compared only by their fingerprints. */
 function describeRedacted(what: string, before: NetSide, after: NetSide): NetDescription {
   if (isAbsent(before)) return { summary: `${what} created`, significance: 'spec' }
   if (isAbsent(after)) return { summary: `${what} deleted`, significance: 'spec' }

@@ -1,24 +1,24 @@
-/** The differences between two versions of one Kubernetes object, by the part of the object that they are in. */
+/** The differences between two versions of a Kubernetes object, grouped into desired state, metadata and status. */
 import type { DecodedValue } from '../decode/decodedObjects'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Difference, differences } from './differences'
 
 export interface ObjectChange {
-  /** Everything that is desired state or content: spec, data, rules, … */
+  /** Differences in desired state or content, such as spec, data and rules. */
   readonly desired: readonly Difference[]
   readonly metadata: readonly Difference[]
   readonly status: readonly Difference[]
 }
 
-/** More per part than a summary names; classing needs one. */
+/** The limit per group. It exceeds what a summary lists, and classification needs only one difference. */
 const limit = 60
 
-/** Fields that the apiserver keeps for itself: they follow other changes and are none of their own. */
+/** The API server maintains these fields. They change only as a result of other changes. */
 const ownFields = new Set(['managedFields', 'resourceVersion', 'generation', 'selfLink'])
-/** A moved storage version rewrites the object without changing it. */
+/** Top-level fields that are not desired state. A storage version migration changes apiVersion but not the object. */
 const separate = new Set(['metadata', 'status', 'apiVersion', 'kind'])
 
-/** Maps and lists whose entries are told one by one even when the first is added or the last removed. */
+/** Defaults for absent maps and lists, so that adding the first entry or removing the last is reported per entry. */
 const emptyParts: Readonly<Record<string, unknown>> = {
   annotations: {},
   binaryData: {},
@@ -37,7 +37,7 @@ export function changeOfObject(before: JsonObject, after: JsonObject): ObjectCha
   return { desired, metadata, status: differences(statusOf(before), statusOf(after), ['status'], limit) }
 }
 
-/** Some undecoded bytes have no place in the object, such as those in managedFields. Their change must not go unnoticed. */
+/** Reports a change in undecoded bytes that do not appear in the object, such as those in managedFields. */
 export function withUndecoded(
   change: ObjectChange,
   before: DecodedValue | null,

@@ -1,4 +1,4 @@
-/** One line about a change of a Kubernetes object that a person understands without opening it. */
+/** Builds the one-line summary of a change to a Kubernetes object. */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { withoutAssignedCredentials } from '../redact/credentials'
@@ -10,7 +10,7 @@ import { isGrant, rbacPhrases } from './rbacSummary'
 const maxLength = 300
 const maxPhrases = 4
 
-/** Joins what fits and counts the rest. */
+/** Joins the phrases that fit the length limit, and appends the number of omitted ones. */
 export function joinPhrases(phrases: readonly string[]): string | null {
   const distinct = [...new Set(phrases)]
   const shown = distinct.slice(0, maxPhrases)
@@ -25,7 +25,7 @@ export function cut(text: string): string {
   return line.length <= maxLength ? line : `${line.slice(0, maxLength - 1)}…`
 }
 
-/** Annotations that repeat or number other changes; named only when nothing else changed. */
+/** Annotations that only mirror or count other changes. They are listed only if nothing else changed. */
 const echoes =
   /last-applied-configuration|deployment\.kubernetes\.io\/revision|last-change-trigger-time|\/bind-completed/
 
@@ -52,7 +52,7 @@ export function updateSummary(
   return change.status.length > 0 ? quietStatus(change.status) : null
 }
 
-/** What people look for first. */
+/** The fields to list first, in order of priority. */
 const weights: readonly RegExp[] = [
   /^image$/,
   /^replicas$/,
@@ -74,7 +74,7 @@ function quietStatus(status: readonly Difference[]): string {
   return cut(names.slice(0, 4).join(', ').concat(' updated'))
 }
 
-/** `created, owner checkout-5d4, 3 replicas, image web:1.4` */
+/** Example: `created, owner checkout-5d4, 3 replicas, image web:1.4`. */
 export function createSummary(kind: string, object: JsonObject): string {
   if (kind === 'Event') return cut(eventText(object))
   const phrases = [ownerPhrase(object), joinPhrases(rbacPhrases(null, object)), ...contentPhrases(kind, object)].filter(
@@ -124,7 +124,7 @@ function imagesPhrase(podSpec: JsonObject): string | null {
   return containers.length === 1 ? image : `${image} and ${containers.length - 1} more containers`
 }
 
-/** `Warning BackOff of Pod web-1: Back-off restarting failed container (×4)` */
+/** Example: `Warning BackOff of Pod web-1: Back-off restarting failed container (×4)`. */
 function eventText(event: JsonObject): string {
   const about = isJsonObject(event.involvedObject) ? event.involvedObject : event.regarding
   const subject = isJsonObject(about) ? ` of ${String(about.kind)} ${String(about.name)}` : ''
@@ -137,7 +137,7 @@ function eventText(event: JsonObject): string {
 
 const named = (holder: unknown) => String(holder || 'nobody')
 
-/** Reads what {@link leaseText} says of a Lease that changed hands; null for any other summary. */
+/** Parses the holder change from a summary that {@link leaseText} produced. Returns null for any other summary. */
 export function holderChangeOf(summary: string): { readonly from: string | null; readonly to: string | null } | null {
   const found = /^holder (.*) → (.*)$/s.exec(summary)
   if (found === null) return null

@@ -3,21 +3,21 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
 
-/** How the summary of such a write begins: the change log and the rules find it by its words. */
+/** The summary prefix of a write that bypassed the API server. The change log and alert rules match this text. */
 export const outsideWords = 'written outside the apiserver'
 
-/** When a version was seen live, epoch ms; null: it was back-filled, and nothing is known of its time. */
+/** When a write was observed live, in epoch milliseconds. `observedMs` is null for a backfilled write. */
 export interface Seen {
   readonly observedMs: number | null
-  /** Of the same key's version before, when that was seen within the last minute. */
+  /** When the previous version of the key was observed, if that was within the last minute. */
   readonly recentlyMs: number | null
 }
 
 /**
- * What proves that an update did not come through the apiserver, in words; null: nothing does. The apiserver moves the
- * generation with every change of the spec, and the time of a manager with every field that is set; who writes to etcd
- * directly does neither. It needs two versions of one object (same uid), both managed, and a change that the apiserver
- * does not make by itself.
+ * Returns the evidence that an update bypassed the API server, or null if there is none. The API server increments the
+ * generation on every spec change, and updates a manager's timestamp whenever it sets a field. A direct write to etcd
+ * does neither. Both versions must have the same UID and managedFields, and the change must not be one that the API
+ * server makes itself.
  */
 export function proofOfOutsideWrite(
   before: JsonObject,
@@ -28,7 +28,7 @@ export function proofOfOutsideWrite(
   const [old, now] = [metadataOf(before), metadataOf(after)]
   if (old.uid === undefined || old.uid !== now.uid) return null
   if (!isManaged(old) || !isManaged(now)) return null
-  // A moved storage version writes the same object in another form.
+  // A storage version migration rewrites the same object in another format.
   if (before.apiVersion !== after.apiVersion) return null
   if (generationStoodStill(old, now, change)) return `its generation stayed ${now.generation}`
   return nobodyWrote(old, now, change, seen) ? `no manager is entered for it, the newest at ${newestEntry(now)}` : null
@@ -42,13 +42,13 @@ function isManaged(metadata: JsonObject): boolean {
   return Array.isArray(metadata.managedFields) && metadata.managedFields.length > 0
 }
 
-/** Kubernetes reads an absent field and an empty one as the same. */
+/** Kubernetes treats an absent field and an empty field as equal. */
 function isEmpty(value: unknown): boolean {
   if (value === undefined || value === null || value === '' || value === false || value === 0) return true
   return typeof value === 'object' && Object.keys(value).length === 0
 }
 
-/** A field of the spec that was not there may be a default that a newer apiserver filled in, or a Pod's binding. */
+/** A newly added spec field can be a default from a newer API server, or a Pod's binding. */
 function isFilledIn({ path, before, after }: Difference): boolean {
   return (path[0] === 'spec' && before === undefined) || (isEmpty(before) && isEmpty(after))
 }
@@ -59,8 +59,9 @@ function generationStoodStill(old: JsonObject, now: JsonObject, change: ObjectCh
 }
 
 /**
- * Managers' times have whole seconds, so two writes within one leave equal entries: only a write long after the newest
- * entry tells. The apiserver's clock may differ from ours, so none is accused that follows another within a minute.
+ * Manager timestamps have one-second precision, so two writes within a second leave identical entries. The API server's
+ * clock can also differ from the collector's. A write is therefore flagged only if it comes this long after both the
+ * newest entry and the previous write.
  */
 export const longAfterMs = 60_000
 
@@ -75,25 +76,28 @@ function nobodyWrote(old: JsonObject, now: JsonObject, change: ObjectChange, see
   return !all.some(isBinding) && all.some((one) => one.after !== undefined && !isOwnWrite(one) && !isFilledIn(one))
 }
 
-/** The time of the last manager; empty where one has none. */
+/** Returns the newest manager timestamp, or an empty string if any entry has none. */
 function newestEntry(metadata: JsonObject): string {
   const entries = Array.isArray(metadata.managedFields) ? metadata.managedFields.filter(isJsonObject) : []
   const times = entries.map(({ time }) => (typeof time === 'string' ? time : ''))
   return times.includes('') ? '' : (times.sort().at(-1) ?? '')
 }
 
-/** The scheduler binds a Pod through a subresource that leaves no entry. */
+/** The scheduler binds a Pod through a subresource that adds no managedFields entry. */
 function isBinding({ path, before }: Difference): boolean {
   return path[0] === 'spec' && path[1] === 'nodeName' && before === undefined
 }
 
 const metadataOfServer = new Set(['deletionTimestamp', 'deletionGracePeriodSeconds', 'finalizers', 'ownerReferences'])
-/** Since 1.21 each namespace has its own name as a label. */
+/** Since Kubernetes 1.21, the API server labels each namespace with its name. */
 const labelsOfServer = new Set(['kubernetes.io/metadata.name'])
-/** An eviction marks the Pod before it deletes it. */
+/** An eviction sets this condition on the Pod before deleting it. */
 const conditionsOfServer = new Set(['[DisruptionTarget]'])
 
-/** What the apiserver writes in its own name, without an entry; also all of status and metadata while it deletes. */
+/**
+ * Matches the fields that the API server sets without a managedFields entry. During deletion, the caller also ignores
+ * all status and metadata changes.
+ */
 function isOwnWrite({ path: [part, name = '', step = ''] }: Difference): boolean {
   if (part === 'metadata') return metadataOfServer.has(name) || (name === 'labels' && labelsOfServer.has(step))
   return part === 'status' && name === 'conditions' && conditionsOfServer.has(step)

@@ -1,4 +1,4 @@
-/** One difference in words: `image web: 1.4 → 1.5`, `replicas 3 → 5`, `label tier removed`. */
+/** Formats one difference as a phrase, such as `image web: 1.4 → 1.5`, `replicas 3 → 5` or `label tier removed`. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isUndecodedName } from '../decode/undecoded'
 import { mayQuote, mayQuoteArgument } from '../redact/credentials'
@@ -6,7 +6,10 @@ import { type Difference, order } from './differences'
 
 const maxQuoted = 60
 
-/** A scalar as it is quoted in a summary; null when it is no scalar or too long. */
+/**
+ * Formats a scalar for a summary. Returns null if the value is not a scalar, is too long or contains line breaks or
+ * tabs.
+ */
 function quote(value: unknown): string | null {
   if (value === undefined || value === null) return 'unset'
   if (typeof value === 'object') return null
@@ -14,7 +17,7 @@ function quote(value: unknown): string | null {
   return text.length > maxQuoted || /[\n\r\t]/.test(text) ? null : text
 }
 
-/** `3 → 5`, or null when either side must not or cannot be quoted; `name` decides with its look. */
+/** Formats `3 → 5`. Returns null if a value cannot be quoted, or if it or `name` suggests a credential. */
 export function arrow(name: string, before: unknown, after: unknown): string | null {
   if (!mayQuote(name, String(before ?? '')) || !mayQuote(name, String(after ?? ''))) return null
   const [from, to] = [quote(before), quote(after)]
@@ -29,7 +32,10 @@ function bare(segment: string): string {
   return segment.startsWith('[') && segment.endsWith(']') ? segment.slice(1, -1) : segment
 }
 
-/** `a.b[c].d`. An element of a list of strings is named by its value, which is left out if it may be a credential. */
+/**
+ * Formats a path as `a.b[c].d`. An element of a string list is identified by its value, which is omitted if it may be a
+ * credential.
+ */
 export function dotted(path: readonly string[]): string {
   return path.reduce((text, part) => {
     if (!part.startsWith('[')) return text === '' ? part : `${text}.${part}`
@@ -53,7 +59,7 @@ function unquotedPhrase(difference: Difference): string | null {
   return last < 0 ? null : `undecoded field ${dotted(path.slice(0, last + 1))} ${verb(difference)}`
 }
 
-/** `a → b` for the field with this label. Null if either value must not or cannot be quoted. */
+/** Formats `a → b` for the field with this label. Returns null if either value must not or cannot be quoted. */
 export function arrowAt(label: string, { path, before, after }: Difference): string | null {
   if (typeof before === 'object' || typeof after === 'object') return null
   const isHidden = (value: unknown) => value !== undefined && !mayQuoteArgument(String(value))
@@ -61,7 +67,7 @@ export function arrowAt(label: string, { path, before, after }: Difference): str
   return arrow(`${label} ${bare(path.at(-1) ?? '')}`, before, after)
 }
 
-/** `label x added`, `replicas 3 → 5`, `env A of web changed`. */
+/** Examples: `label x added`, `replicas 3 → 5`, `env A of web changed`. */
 function named(label: string, difference: Difference, separator = ' '): string {
   const one = difference.before === undefined || difference.after === undefined
   const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(label, difference)
@@ -70,7 +76,7 @@ function named(label: string, difference: Difference, separator = ' '): string {
 
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])
 
-/** Desired state: spec, data and everything that is neither metadata nor status. */
+/** Formats a difference in desired state, which is everything except metadata and status. */
 export function desiredPhrase(difference: Difference): string {
   const { path } = difference
   const unquoted = unquotedPhrase(difference)
@@ -92,7 +98,7 @@ function containerPhrase(difference: Difference, container: string, rest: readon
   return named(`${container} ${dotted(rest)}`, difference)
 }
 
-/** `image web: 1.4 → 1.5`; the whole names when more than the tag differs. */
+/** Formats `image web: 1.4 → 1.5`. Uses the full image names if more than the tag differs. */
 function imagePhrase({ before, after }: Difference, container: string): string {
   const split = (image: unknown) => /^(.*?)(?:[:@]([^/]*))?$/.exec(typeof image === 'string' ? image : '') ?? []
   const [, repositoryBefore, tagBefore] = split(before)
@@ -104,7 +110,7 @@ function imagePhrase({ before, after }: Difference, container: string): string {
   return `image ${container}: ${whole(before)} → ${whole(after)}`
 }
 
-/** An entry of a ConfigMap; of a file with one changed line, that line. */
+/** Describes a changed ConfigMap entry. If only one line of a file changed, the phrase quotes that line. */
 function entryPhrase(difference: Difference): string {
   const name = difference.path[1]
   if (name === undefined) return `${difference.path[0]} ${verb(difference)}`
@@ -119,7 +125,10 @@ function entryPhrase(difference: Difference): string {
   return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
 }
 
-/** The one line in which two texts of equally many lines differ; null when it is not one. */
+/**
+ * Returns the changed line if the texts have the same number of lines and differ in exactly one. Otherwise returns
+ * null.
+ */
 function changedLine(before: string, after: string): { before: string; after: string } | null {
   if (before.length > 65_536 || after.length > 65_536) return null
   const [old, fresh] = [before.split('\n'), after.split('\n')]
@@ -130,14 +139,14 @@ function changedLine(before: string, after: string): { before: string; after: st
   return { before: (old[at] ?? '').trim(), after: (fresh[at] ?? '').trim() }
 }
 
-/** How a change says that an object is to be deleted: it is found by these words. */
+/** The summary phrase for a terminating object. Queries match this text. */
 export const askedToGo = 'deletion requested'
 
 export function isGoing(object: JsonObject | null): boolean {
   return isJsonObject(object?.metadata) && object.metadata.deletionTimestamp !== undefined
 }
 
-/** Labels, annotations, finalizers, owners, a deletion that was asked for. */
+/** Describes a change to labels, annotations, finalizers, owners or the deletion timestamp. */
 export function metadataPhrase(difference: Difference): string | null {
   const [, field, name] = difference.path
   const unquoted = unquotedPhrase(difference)
@@ -165,11 +174,11 @@ function finalizerPhrase({ before, after }: Difference): string {
   return before === undefined ? `finalizer ${String(after)} added` : `finalizer ${String(before)} → ${String(after)}`
 }
 
-/** Times, ids and texts that accompany a change of state and are none of their own. */
+/** Timestamps, IDs and messages that only accompany another state change. */
 const companions =
   /(Time|Timestamp|At|ID|IDs|IP|IPs|message|lastTimestamp|observedGeneration|resourceVersion|lastState|resizePolicy)$/
 
-/** Null for what says nothing on its own. */
+/** Returns null for a difference that is not worth reporting on its own. */
 export function statusPhrase(difference: Difference): string | null {
   const [, list, element, ...rest] = difference.path
   const last = difference.path[difference.path.length - 1] ?? ''
@@ -183,7 +192,7 @@ export function statusPhrase(difference: Difference): string | null {
   return named(dotted(difference.path.slice(difference.path.length > 1 ? 1 : 0)), difference)
 }
 
-/** Steps on the way to a pod's Ready, which is told itself. */
+/** Intermediate Pod conditions are omitted because the Ready condition is reported. */
 const stepConditions = new Set(['ContainersReady', 'Initialized', 'PodReadyToStartContainers'])
 
 function conditionPhrase({ before, after }: Difference, type: string, rest: readonly string[]): string | null {

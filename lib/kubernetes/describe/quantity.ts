@@ -1,13 +1,16 @@
 /**
- * Kubernetes' quantities: `123Mi`, `128974848` and `0.5`, `500m` are pairs of one amount written in two ways. Which of
- * them an object holds depends on who wrote it last, the apiserver included.
+ * Parses Kubernetes quantities. One amount has several notations: `123Mi` equals `128974848`, and `0.5` equals `500m`.
+ * The stored notation depends on the last writer, which can be the API server.
  */
 
 const pattern = /^([+-]?)(\d*)(?:\.(\d*))?(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?\d{1,2}))?$/
 const decimal: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 }
 const binary: Readonly<Record<string, bigint>> = { Ki: 10n, Mi: 20n, Gi: 30n, Ti: 40n, Pi: 50n, Ei: 60n }
 
-/** In billionths, the smallest part that Kubernetes keeps; null: not a quantity. */
+/**
+ * Returns the amount in billionths, the smallest unit that Kubernetes keeps. Returns null if the value is not a
+ * quantity.
+ */
 export function billionthsOf(value: unknown): bigint | null {
   if (typeof value !== 'string' && typeof value !== 'number') return null
   const [, sign, whole = '', part = '', suffix = '', exponent = '0'] = pattern.exec(String(value)) ?? []
@@ -18,10 +21,10 @@ export function billionthsOf(value: unknown): bigint | null {
   return sign === '-' ? -amount : amount
 }
 
-/** Kubernetes rounds up what is finer than it keeps. */
+/** Kubernetes rounds amounts up to its smallest unit. */
 const ceiled = (digits: bigint, by: bigint) => (digits + by - 1n) / by
 
-/** Fields that hold quantities, or maps of them. In any other place `1` and `1.0` are two texts. */
+/** Fields that contain a quantity or a map of quantities. In other fields, `1` and `1.0` are different strings. */
 const holders = new Set([
   'allocatable',
   'averageValue',
@@ -41,7 +44,7 @@ const holders = new Set([
   'used',
 ])
 
-/** Whether two values in this place of an object are one amount. */
+/** Checks whether the path is a quantity field and both values are the same amount. */
 export function isSameQuantity(path: readonly string[], before: unknown, after: unknown): boolean {
   if (!holders.has(path.at(-1) ?? '') && !holders.has(path.at(-2) ?? '')) return false
   const amount = billionthsOf(before)

@@ -23,7 +23,10 @@ const rulesOf = (role: JsonObject) =>
     return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
   })
 
-/** What was granted and revoked between two versions. Null stands for a version that does not exist. Empty for other kinds. */
+/**
+ * Lists the permissions granted and revoked between two versions. Pass null for a version that does not exist. The
+ * result is empty for non-RBAC kinds.
+ */
 export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
   const object = after ?? before
   if (object === null || !isRbac(object)) return []

@@ -1,7 +1,7 @@
 /**
- * How much a change matters: `spec` for configuration by people and tools, `status` for what controllers observe and
- * derive, `metadata` for labels and the like, `heartbeat` for noise by nature, `none` for a rewrite without any
- * difference. "What changed lately that matters" is what remains when the last four are hidden.
+ * Classifies a change by significance. `spec` is configuration by users and tools. `status` is state that controllers
+ * observe or derive. `metadata` is labels and similar fields. `heartbeat` is routine noise. `none` is a rewrite without
+ * a difference. Hiding the last four leaves the changes that matter most.
  */
 import type { Significance } from '../../contract/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
@@ -19,21 +19,24 @@ const heartbeatResources = new Set([
   'masterleases',
   'peerserverleases',
 ])
-/** Who writes these by hand means to say where a Service leads. */
+/** A manual write to these resources configures a Service's backends, so it is not a heartbeat. */
 const endpointResources = new Set(['endpoints', 'endpointslices'])
 const heartbeatName = /-(lock|lease|leader-election|heartbeat)$|^cluster-autoscaler-status$/
 
-/** Noise by nature, whatever is in it. Election records live in ConfigMaps and custom resources too. */
+/**
+ * Checks whether a resource is routine noise regardless of its content. ConfigMaps and custom resources can also store
+ * leader election records.
+ */
 export function isHeartbeat(resource: string, name: string): boolean {
   if (heartbeatResources.has(resource)) return true
   return (resource === 'configmaps' || resource.includes('.')) && heartbeatName.test(name)
 }
 
-/** Kinds that controllers make by the dozen from one piece of configuration. */
+/** Resources that controllers generate in bulk from an owner's configuration. */
 const derivedResources = new Set(['controllerrevisions', 'jobs', 'pods', 'replicasets'])
-/** Kept by the control plane itself, never by hand. */
+/** Resources that only the control plane writes. */
 const bookkeepingResources = new Set(['csinodes', 'ipaddresses', 'ranges', 'storageversions'])
-/** What the control plane fills in on objects that people own. */
+/** User-owned resources in which the control plane fills in fields. */
 const filledResources = new Set([
   'configmaps',
   'nodes',
@@ -42,7 +45,7 @@ const filledResources = new Set([
   'pods',
   'serviceaccounts',
 ])
-/** Binding writes these, partly without a trace in managedFields. */
+/** Binding sets these fields, in some cases without updating managedFields. */
 const boundFields: Readonly<Record<string, string>> = {
   persistentvolumeclaims: 'volumeName',
   persistentvolumes: 'claimRef',
@@ -53,24 +56,29 @@ const controlPlane = new Set([
   'kube-controller-manager',
   'kube-scheduler',
   'kubelet',
-  // K3s and MicroK8s run all of it as one process.
+  // K3s and MicroK8s run all components in one process.
   'k3s',
   'kubelite',
 ])
 
-/** The same of one version. `object`: as it is, or was until its deletion; null when it is not known. */
+/**
+ * Like {@link isHeartbeat}, but excludes manually managed endpoints. `object` is the current or last version, or null
+ * if it is unknown.
+ */
 export function isBeatOf(resource: string, name: string, object: JsonObject | null, manager: string | null): boolean {
   if (!isHeartbeat(resource, name)) return false
   return !endpointResources.has(resource) || object === null || isKept(object, manager)
 }
 
-/** Whether a controller looks after endpoints, and not who wrote them by hand. Without a writer the object tells. */
+/**
+ * Checks whether a controller maintains the endpoints. If the writer is unknown, the labels and managedFields decide.
+ */
 function isKept(object: JsonObject, manager: string | null): boolean {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {}
   const [labels, annotations] = [metadata.labels, metadata.annotations].map((part) => (isJsonObject(part) ? part : {}))
-  // Elections were once held on Endpoints.
+  // Older components use Endpoints for leader election.
   if (annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined) return true
-  // Controllers sign with a domain, people with a name: `endpointslice-controller.k8s.io`, `cluster-admins`.
+  // Controllers use a domain name (`endpointslice-controller.k8s.io`), and users use a plain name (`cluster-admins`).
   const keeper = String(labels?.['endpointslice.kubernetes.io/managed-by'] ?? '')
   const isBuiltIn = keeper.endsWith('.k8s.io')
   if (keeper.includes('.') && !isBuiltIn) return true
@@ -79,7 +87,7 @@ function isKept(object: JsonObject, manager: string | null): boolean {
   return isBuiltIn || managers.length === 0 || managers.some((entry) => controlPlane.has(entry.manager))
 }
 
-/** Renewing a Lease is a heartbeat; that another takes it is an event, also when the one before gave it up first. */
+/** A Lease renewal is a heartbeat, but a change of holder is not. That includes acquiring a released Lease. */
 function changesHolder(resource: string, { desired }: ObjectChange): boolean {
   const holder = desired.find(({ path }) => path[0] === 'spec' && path[1] === 'holderIdentity')
   return resource === 'leases' && holder !== undefined && (holder.before || '') !== (holder.after || '')
@@ -89,7 +97,7 @@ function isDerived(resource: string, object: JsonObject): boolean {
   return bookkeepingResources.has(resource) || (derivedResources.has(resource) && controllerOf(object) !== null)
 }
 
-/** A creation or a deletion. `object` null: not known. */
+/** Classifies a create or delete. `object` is null if it is unknown. */
 export function significanceOfLife(
   resource: string,
   name: string,
@@ -98,7 +106,8 @@ export function significanceOfLife(
 ): Significance {
   if (isBeatOf(resource, name, object, manager)) return 'heartbeat'
   if (bookkeepingResources.has(resource)) return 'status'
-  // A job from a CronJob may be made by hand; pods are made by controllers of every name.
+  // A user can create a Job from a CronJob manually. The same test does not work for Pods, whose controllers can have
+  // any name.
   const byHand = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return byHand ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
@@ -119,13 +128,16 @@ export function significanceOfUpdate(
     return isByControlPlane(resource, after, manager, deletion, desired) ? 'status' : 'spec'
   }
   if (metadata.length > 0) {
-    // Such as the number of its rollout that a Deployment is given.
+    // For example, the controller sets the revision annotation of a Deployment.
     return manager !== null && controlPlane.has(manager) ? 'status' : 'metadata'
   }
   return status.every(isBeat) ? 'heartbeat' : 'status'
 }
 
-/** Binding, scaling and deleting of what a controller made; a person's hand on it still shows. */
+/**
+ * Matches binding, and the scaling or deletion of generated objects. A manual edit of a generated object does not
+ * match.
+ */
 function isByControlPlane(
   resource: string,
   after: JsonObject,
@@ -139,7 +151,7 @@ function isByControlPlane(
   return manager !== null && controlPlane.has(manager) && filledResources.has(resource)
 }
 
-/** A node's regular "still here". */
+/** Matches a node's periodic status heartbeat. */
 function isBeat(difference: Difference): boolean {
   return difference.path[difference.path.length - 1] === 'lastHeartbeatTime'
 }

@@ -1,14 +1,17 @@
 /**
- * What an object tells of the time at which this version of it was written. Only times count that their writer set to
- * its own now. The apiserver does so with every write; what else stands in an object is known for the kinds that are
- * built in, while a custom resource may call a plan for next month `startTime`.
+ * Estimates when a version was written from the timestamps in the object. Only fields that their writer sets to the
+ * current time count. The API server's metadata timestamps always qualify. Other fields are trusted only in built-in
+ * kinds, because a custom resource can use a name such as `startTime` for a future date.
  */
 import { builtInResources } from '../decode/builtInResources'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export interface WriteTime {
   readonly ms: number
-  /** The apiserver's own stamp on this very write; else another clock's, or one that an earlier write may have left. */
+  /**
+   * True if the API server set the time on this write. Otherwise it comes from another clock or possibly from an
+   * earlier write.
+   */
   readonly stamped: boolean
 }
 
@@ -32,10 +35,10 @@ const ownNow = new Set([
   'lastScaleTime',
 ])
 
-/** Wide enough for a node's whole status, and a bound for a hostile value. */
+/** Enough for a complete node status, while limiting the work for a malicious value. */
 const maxVisited = 5000
 
-/** Null when this version tells no time that the one before did not. `before` is null when it is not known. */
+/** Returns null if this version has no new timestamp. `before` is null if the previous version is unknown. */
 export function writeTimeOf(object: JsonObject, before: JsonObject | null, created: boolean): WriteTime | null {
   const known = before === null || created ? null : before
   const stampedMs = newest(stampsOf(object), known === null ? [] : stampsOf(known))
@@ -67,7 +70,7 @@ function stampsOf(object: JsonObject): string[] {
   return [metadata.creationTimestamp, askedToGo(metadata), ...entries.map((entry) => entry?.time)].filter(isTime)
 }
 
-/** The deletion was asked for the grace period before the time that stands there. */
+/** The deletion timestamp is the request time plus the grace period. */
 function askedToGo({ deletionTimestamp, deletionGracePeriodSeconds: graceSeconds }: JsonObject): string | null {
   if (!isTime(deletionTimestamp)) return null
   const ms = Date.parse(deletionTimestamp) - (typeof graceSeconds === 'number' ? graceSeconds * 1000 : 0)

@@ -16,7 +16,7 @@ function autoscalerFactsOf(spec: JsonObject, conditions: readonly Condition[]): 
   const able = conditions.find((one) => one.type === 'AbleToScale')
   const limited = conditions.find((one) => one.type === 'ScalingLimited')
   const atLimit = limited?.status === 'True' && limited.reason === 'TooManyReplicas'
-  // Scaling is off on purpose while there are no replicas.
+  // ScalingDisabled is intentional: the target has been scaled to zero.
   const blind = (active?.status === 'False' && active.reason !== 'ScalingDisabled') || able?.status === 'False'
   const message = blind
     ? ((active?.status === 'False' ? active.message : able?.message) ?? '')

@@ -5,7 +5,7 @@ import { metadataOf, timeAt } from './identity'
 import { type CronFacts, type Kind, noFigures } from './kind'
 import { alwaysReady } from './result'
 
-/** When it runs next stands in `cronSchedule.ts`. */
+/** `cronSchedule.ts` computes the next run. */
 export const cronJob: Kind = {
   kind: 'CronJob',
   resource: 'cronjobs',
@@ -30,7 +30,7 @@ function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): 
   }
 }
 
-/** Its controller writes the status alone. */
+/** Returns the time of the last edit. Status entries are skipped because the controller writes them. */
 function editedMs(object: JsonObject): number | null {
   const times = objectsAt(metadataOf(object), 'managedFields')
     .filter((entry) => textAt(entry, 'subresource') !== 'status')
@@ -38,7 +38,7 @@ function editedMs(object: JsonObject): number | null {
   return times.length === 0 ? null : Math.max(...times)
 }
 
-/** Why no run can be told to be late; null where one can, or where none is due. */
+/** Explains why late runs cannot be detected in this time zone. Returns null if they can be, or if no run is due. */
 export function zoneRemark(cron: CronFacts): string | null {
   const { schedule, timeZone, lastScheduledMs } = cron
   if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is not known: no run begins`
@@ -46,7 +46,10 @@ export function zoneRemark(cron: CronFacts): string | null {
   return `The schedule ${schedule} is read in the time zone of the controller manager, which no object tells`
 }
 
-/** Without a time zone a last run that was not due in UTC shows that the controller manager has another. */
+/**
+ * If no time zone is set and the last run does not match the schedule in UTC, the controller manager uses an unknown
+ * time zone.
+ */
 export function isZoneTold({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
   if (timeZone !== null || lastScheduledMs === null || schedule.startsWith('@every')) return true
   return nextRunMs(schedule, null, lastScheduledMs) === null || isDueAt(schedule, null, lastScheduledMs)

@@ -1,7 +1,6 @@
 /**
- * When a CronJob runs next, from its schedule as Kubernetes reads it: five fields, names, lists, ranges, steps, the
- * macros, and a time zone. Pure. A schedule that cannot be read, or comes less than once in a year or so, has no next
- * time: nothing is claimed of it.
+ * Computes the next run of a CronJob. It parses schedules as Kubernetes does: five fields with names, lists, ranges and
+ * steps, or a macro, in an optional time zone. A schedule that is invalid or not due within 400 days has no next run.
  */
 
 interface Fields {
@@ -10,7 +9,7 @@ interface Fields {
   readonly day: ReadonlySet<number>
   readonly month: ReadonlySet<number>
   readonly weekday: ReadonlySet<number>
-  /** Restricted day and weekday are alternatives; an unrestricted one leaves the other to decide. */
+  /** If both day and weekday are restricted, either one may match. Otherwise only the restricted one applies. */
   readonly anyDay: boolean
   readonly anyWeekday: boolean
 }
@@ -32,7 +31,7 @@ const lateHour = 22
 const dayMs = 86_400_000
 const horizonDays = 400
 
-/** The first time after `afterMs` at which the schedule is due, epoch ms; null when there is none to be told. */
+/** Returns the first due time after `afterMs` in epoch milliseconds, or null if it cannot be determined. */
 export function nextRunMs(schedule: string, timeZone: string | null, afterMs: number): number | null {
   const every = /^@every (\d+)(s|m|h)$/.exec(schedule.trim())
   if (every !== null)
@@ -45,7 +44,7 @@ export function nextRunMs(schedule: string, timeZone: string | null, afterMs: nu
   while (at < end) {
     const wall = wallOf(at)
     if (!fields.month.has(wall.month) || !dayFits(fields, wall)) {
-      // Towards midnight, but not over it: where clocks move, a day has 23 or 25 hours.
+      // Advance towards midnight without passing it. With daylight saving time, a day can have 23 or 25 hours.
       at += wall.hour < lateHour ? (lateHour - wall.hour) * hourMs : (60 - wall.minute) * minuteMs
     } else if (!fields.hour.has(wall.hour)) at += (60 - wall.minute) * minuteMs
     else if (!fields.minute.has(wall.minute)) at += minuteMs
@@ -60,7 +59,7 @@ export function isDueAt(schedule: string, timeZone: string | null, ms: number): 
   return nextRunMs(schedule, timeZone, minute - 1) === minute
 }
 
-/** As far as this machine knows them; the apiserver refuses what it does not know itself. */
+/** Checks the local time zone database. The API server rejects time zones that are not in its own. */
 export function isTimeZone(name: string): boolean {
   return wallClock(name) !== null
 }
@@ -91,7 +90,7 @@ function parsed(schedule: string): Fields | null {
     return null
   }
   if (weekday.has(7)) weekday.add(0)
-  // A step makes it restricted: `*/2` is every other day, not any day.
+  // A step counts as a restriction: `*/2` means every other day, not any day.
   const isAny = (part = '') => part.split(',').some((one) => /^[*?](\/1)?$/.test(one))
   return { minute, hour, day, month, weekday, anyDay: isAny(parts[2]), anyWeekday: isAny(parts[4]) }
 }
@@ -125,14 +124,14 @@ function fieldOf(
   return found
 }
 
-/** Months are named from 1, weekdays from 0: as their field begins. */
+/** Names are numbered from the field's minimum: months from 1 and weekdays from 0. */
 function numberOfWord(text: string | undefined, low: number, names: readonly string[]): number {
   const named = names.indexOf(text ?? '')
   if (named >= 0) return named + low
   return /^\d+$/.test(text ?? '') ? Number(text) : Number.NaN
 }
 
-/** Null when there is no such time zone. */
+/** Returns null if the time zone is unknown. */
 function wallClock(timeZone: string | null): ((ms: number) => Wall) | null {
   if (timeZone === null || timeZone === '' || /^(Etc\/)?UTC$/i.test(timeZone)) {
     return (ms) => {

@@ -21,7 +21,7 @@ export const daemonFigures = (status: JsonObject): Figures => ({
   available: integerAt(status, 'numberAvailable') ?? 0,
 })
 
-/** Its numbers are all in the status: without the controller's first report nothing is known. */
+/** All counts are in the status, so nothing is known until the controller first reports it. */
 function daemonSetStatus(object: JsonObject): ObjectStatus {
   const status = objectAt(object, 'status')
   if (integerAt(objectAt(object, 'metadata'), 'generation') === null) {

@@ -17,7 +17,7 @@ export const deployment: Kind = {
   }),
 }
 
-/** The greatest int32: the controller takes it as "no deadline" and then sets no condition Progressing. */
+/** The controller treats the maximum int32 as "no deadline", and then sets no Progressing condition. */
 const noDeadline = 2_147_483_647
 
 function deploymentStatus(object: JsonObject, conditions: readonly Condition[]): ObjectStatus {

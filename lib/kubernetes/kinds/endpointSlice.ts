@@ -3,7 +3,7 @@ import { objectAt, objectsAt, textAt } from './fields'
 import { labelsIn, metadataOf } from './identity'
 import type { Kind, SliceFacts } from './kind'
 
-/** Who serves behind a Service. */
+/** Lists the backends of a Service. */
 export const endpointSlice: Kind = {
   kind: 'EndpointSlice',
   resource: 'endpointslices',
@@ -13,7 +13,7 @@ export const endpointSlice: Kind = {
   facts: ({ object }) => ({ slice: sliceFactsOf(object) }),
 }
 
-/** An endpoint without a word about readiness counts as ready, as its consumers take it. */
+/** An endpoint without a ready condition counts as ready, as it does for other consumers. */
 export function sliceFactsOf(object: JsonObject): SliceFacts {
   return {
     service: labelsIn(metadataOf(object), 'labels')['kubernetes.io/service-name'] ?? '',

@@ -12,8 +12,8 @@ import { type ObjectStatus, statusOf } from './statusOf'
 import { restHashOf, templateHashOf } from './template'
 
 /**
- * What one version of an object says, as far as workloads are concerned: small, so that a whole cluster's objects fit
- * into memory. Pure; never throws, whatever the object.
+ * The fields of one object version that workload derivation needs. They are small enough to keep in memory for an
+ * entire cluster. Extracting them never throws.
  */
 export interface ObjectFacts extends OwnFacts {
   readonly kind: string
@@ -22,33 +22,33 @@ export interface ObjectFacts extends OwnFacts {
   readonly owner: OwnerReference | null
   readonly createdMs: number | null
   readonly status: ObjectStatus
-  /** From the object alone. Its Pods can change the health of the workload. */
+  /** The health of the object itself. The health of the workload also depends on its Pods. */
   readonly health: Verdict
   /** The integers of a custom resource by path, for its scale subresource. Null for built-in kinds. */
   readonly integers: Readonly<Record<string, number>> | null
   readonly generation: number | null
   readonly observedGeneration: number | null
-  /** Null for what is never listed. */
+  /** Null for kinds that are never listed as workloads. */
   readonly figures: Figures | null
   readonly desired: Desired | null
 }
 
-/** The desired state by what may change of it; template and rest are hashes. */
+/** The parts of the desired state that are tracked separately. `template` and `rest` are hashes. */
 export interface Desired {
   readonly generation: number
   readonly template: number | null
   readonly replicas: number | null
   readonly rest: number
-  /** Labels that its Pods get. */
+  /** The labels of its Pods. */
   readonly podLabels: Labels
   readonly paused: boolean
-  /** Why the controller cannot make Pods; null while it can. */
+  /** The reason why the controller cannot create Pods, or null if it can. */
   readonly refused: { readonly reason: string; readonly message: string } | null
 }
 
 /**
- * `before` are the facts of the version before, whose desired state is taken over while the generation is the same.
- * Null for custom resources that report nothing: those are no workloads.
+ * `before` contains the facts of the previous version. Its desired state is reused if the generation is unchanged.
+ * Returns null for a custom resource that reports no state, because it is not a workload.
  */
 export function factsOf(
   resource: string,
@@ -120,7 +120,10 @@ function desiredOf(
   }
 }
 
-/** Many custom resources hold only configuration or bookkeeping. They are not listed, also while they are deleted. */
+/**
+ * Many custom resources contain only configuration or bookkeeping. They are not listed, even while they are
+ * terminating.
+ */
 function isRecognized({ health, reason }: Verdict, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

@@ -1,6 +1,6 @@
 /**
- * Reads fields of objects as kstatus does: a field that is missing or of another type counts as absent, and a number
- * with a fraction is no number. Conditions are the exception: one that cannot be read makes the whole unreadable.
+ * Reads object fields as kstatus does. A field of the wrong type counts as absent, as does a fractional number where an
+ * integer is expected. Conditions are the exception: one malformed condition invalidates the list.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
@@ -31,7 +31,7 @@ export function integerAt(parent: JsonObject, name: string): number | null {
   return Number.isSafeInteger(value) ? Number(value) : null
 }
 
-/** The conditions of `status`; null when they cannot be read. An object without status has none. */
+/** Returns `status.conditions`, or null if they are malformed. An object without a status has no conditions. */
 export function conditionsOf(object: JsonObject): readonly Condition[] | null {
   const { status } = object
   if (status === undefined || status === null) return none
@@ -56,7 +56,7 @@ function readCondition(one: JsonObject): Condition | null {
   return { type, status, reason, message }
 }
 
-/** Absent is the empty word; anything else that is no text is null. */
+/** Returns an empty string for an absent value, and null for any other value that is not a string. */
 function wordOf(value: unknown): string | null {
   return value === undefined || value === null ? '' : typeof value === 'string' ? value : null
 }

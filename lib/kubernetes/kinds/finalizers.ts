@@ -1,4 +1,4 @@
-/** Who takes a finalizer away, and what that waits for. Pure. */
+/** Explains what each well-known finalizer waits for. */
 
 const known: Readonly<Record<string, string>> = {
   'batch.kubernetes.io/job-tracking': 'waiting for the Job controller to count the Pod',

@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt, textAt } from './fields'
 
-/** Who an object is and whose it is. Pure; a field that cannot be read counts as absent. */
+/** Reads an object's identity, owner and labels. A malformed field counts as absent. */
 
 export interface OwnerReference {
   readonly group: string
@@ -20,7 +20,7 @@ export function metadataOf(object: JsonObject): JsonObject {
   return objectAt(object, 'metadata')
 }
 
-/** The owner that manages it; null without one. */
+/** Returns the controlling owner, or null if there is none. */
 export function controllerOf(object: JsonObject): OwnerReference | null {
   const reference = objectsAt(metadataOf(object), 'ownerReferences').find((one) => one.controller === true)
   if (reference === undefined) return null
@@ -42,13 +42,13 @@ export function labelsIn(parent: JsonObject, name: string): Labels {
   return entries.length === 0 ? noLabels : Object.fromEntries(entries)
 }
 
-/** A Service's selector: an empty one selects nothing. */
+/** Matches labels against a Service selector. An empty selector matches nothing. */
 export function selects(selector: Labels, labels: Labels): boolean {
   const wanted = Object.entries(selector)
   return wanted.length > 0 && wanted.every(([name, value]) => labels[name] === value)
 }
 
-/** Epoch ms of a time field; null when it is absent or no time. */
+/** Returns a timestamp field in epoch milliseconds, or null if it is absent or invalid. */
 export function timeAt(parent: JsonObject, name: string): number | null {
   const ms = Date.parse(textAt(parent, name) ?? '')
   return Number.isNaN(ms) ? null : ms

@@ -4,29 +4,32 @@ import type { Labels } from './identity'
 import type { PodState } from './podState'
 import type { ObjectStatus } from './result'
 
-/** All that one built-in kind means here. A new kind is one file with this, and a row in `kinds.ts`. */
+/**
+ * Defines how a built-in kind is interpreted. To add a kind, export one of these from a new file and list it in
+ * `kinds.ts`.
+ */
 export interface Kind {
-  /** As objects say it: `Deployment`. */
+  /** The `kind` field, such as `Deployment`. */
   readonly kind: string
-  /** As changes carry it: `deployments`. */
+  /** The resource name in changes, such as `deployments`. */
   readonly resource: string
-  /** The API groups that have served it, today's first; empty for the core group. */
+  /** The API groups that have served the kind, with the current one first. The core group is an empty string. */
   readonly groups: readonly string[]
-  /** Whether it is a workload on the list: always, only where no other workload owns it, or never. */
+  /** When its objects are listed as workloads. `bare` means only if no other workload owns them. */
   readonly listing: 'always' | 'bare' | 'never'
-  /** A change of its template replaces Pods step by step. */
+  /** A template change triggers a rolling replacement of its Pods. */
   readonly rollsOut?: true
-  /** Rewritten so often that its changes count as heartbeats; what it says is wanted all the same. */
+  /** Its changes are frequent enough to count as heartbeats, but workload derivation still needs them. */
   readonly isNoisy?: true
-  /** Its own rule of kstatus, after those for all kinds; absent: the condition Ready. */
+  /** The kind-specific kstatus rule, applied after the generic rules. The default is the Ready condition. */
   readonly status?: StatusRule
-  /** Absent for what is never listed. */
+  /** Absent for kinds that are never listed. */
   readonly figures?: (parts: Parts) => Figures
-  /** What the derivation of workloads needs to know of it. */
+  /** Extracts the kind-specific facts for workload derivation. */
   readonly facts?: (parts: Parts) => Partial<OwnFacts>
 }
 
-/** `nowMs` is the time at which the object was as it is. */
+/** `nowMs` is the time of the version being evaluated. */
 export type StatusRule = (object: JsonObject, conditions: readonly Condition[], nowMs: number) => ObjectStatus
 
 export interface Parts {
@@ -36,7 +39,7 @@ export interface Parts {
   readonly conditions: readonly Condition[]
 }
 
-/** Pod counts as an object states them; null where its kind has no such number or it is no integer. */
+/** The Pod counts that an object reports. A count is null if the kind lacks it or it is not an integer. */
 export interface Figures {
   readonly desired: number | null
   readonly current: number | null
@@ -47,7 +50,7 @@ export interface Figures {
 
 export const noFigures: Figures = { desired: null, current: null, updated: null, ready: null, available: null }
 
-/** Facts of one kind each, null for all others. */
+/** Each field applies to one kind and is null for all others. */
 export interface OwnFacts {
   readonly pod: PodFacts | null
   readonly job: JobFacts | null
@@ -91,30 +94,30 @@ export interface CronFacts {
   readonly timeZone: string | null
   readonly suspended: boolean
   readonly lastScheduledMs: number | null
-  /** The run before has not ended, and the next one may not begin beside it. */
+  /** True if the previous run is still active and the concurrency policy forbids another. */
   readonly isHeld: boolean
-  /** A run that could not begin this long after its time is left out; null: it begins as soon as it may. */
+  /** A run is skipped if it cannot start within this time of its schedule. Null if there is no deadline. */
   readonly deadlineMs: number | null
-  /** When somebody edited it last, or a run that held the next one ended, as far as it tells itself. */
+  /** The later of the last edit and the last successful run, either of which can unblock the next run. */
   readonly freedMs: number | null
 }
 
 export interface ServiceFacts {
   readonly selector: Labels
   readonly type: string
-  /** A load balancer without an address. */
+  /** True for a load balancer that has no address yet. */
   readonly pending: boolean
 }
 
 export interface SliceFacts {
   readonly service: string
-  /** With two address families each Pod stands in a slice of both. */
+  /** The address type. In a dual-stack Service, each Pod appears in one slice per family. */
   readonly family: string
   readonly endpoints: readonly Endpoint[]
 }
 
 export interface Endpoint {
-  /** The uid of its Pod, or its address; null where it names neither. */
+  /** The Pod's UID, or else the endpoint's address. Null if it has neither. */
   readonly target: string | null
   readonly ready: boolean
 }

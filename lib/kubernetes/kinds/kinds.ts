@@ -13,7 +13,7 @@ import { replicaSet, replicationController } from './replicaSet'
 import { service } from './service'
 import { statefulSet } from './statefulSet'
 
-/** The built-in kinds that are known here, and what follows for all of them. */
+/** The registry of supported built-in kinds. */
 const kinds: readonly Kind[] = [
   pod,
   deployment,
@@ -36,10 +36,10 @@ const byGroupKind = new Map(kinds.flatMap((one) => one.groups.map((group) => [`$
 
 export const kindOfResource = (resource: string): Kind | undefined => byResource.get(resource)
 
-/** By group and kind; the version does not matter. */
+/** Looks up a kind in any API version. */
 export const kindOfObject = (group: string, kind: string): Kind | undefined => byGroupKind.get(`${group}/${kind}`)
 
-/** Everything else (leases, events, configuration) the derivation of workloads never reads. */
+/** The only built-in resources that workload derivation reads. It ignores leases, events and configuration. */
 export const workloadResources: ReadonlySet<string> = new Set(
   kinds.filter(({ listing, facts }) => listing !== 'never' || facts !== undefined).map(({ resource }) => resource),
 )
@@ -47,17 +47,20 @@ export const noisyResources: ReadonlySet<string> = new Set(
   kinds.filter(({ isNoisy }) => isNoisy).map(({ resource }) => resource),
 )
 
-/** Custom resources that report what they do are workloads too. */
+/** Custom resources can also be workloads, if they report a status. */
 export function listingOf(resource: string): Kind['listing'] | 'custom' {
   return byResource.get(resource)?.listing ?? (resource.includes('.') ? 'custom' : 'never')
 }
 
-/** Pods, Jobs and CronJobs run; they do not roll out. */
+/** Pods, Jobs and CronJobs have no rollouts. */
 export function hasRollouts(resource: string): boolean {
   return byResource.get(resource)?.rollsOut === true || resource.includes('.')
 }
 
-/** Owns Pods or what makes them; owners of kinds that are not built in may not be in the record. */
+/**
+ * Checks whether a built-in kind owns Pods, directly or indirectly. Owners of other kinds may be missing from the
+ * history.
+ */
 export function ownsWorkloads(group: string, kind: string): boolean {
   const known = kindOfObject(group, kind)
   return known !== undefined && known.listing !== 'never' && known !== pod

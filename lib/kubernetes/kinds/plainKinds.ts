@@ -3,7 +3,7 @@ import { type Condition, objectAt, objectsAt, textAt } from './fields'
 import type { Kind, OwnFacts } from './kind'
 import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './result'
 
-/** Kinds of which only kstatus' rule is known. */
+/** Defines a kind that has a kstatus rule but is not a workload. */
 const plain = (kind: string, resource: string, group: string, status: NonNullable<Kind['status']>): Kind => ({
   kind,
   resource,
@@ -15,7 +15,7 @@ const plain = (kind: string, resource: string, group: string, status: NonNullabl
 export const plainKinds: readonly Kind[] = [
   plain('Secret', 'secrets', '', alwaysReady),
   plain('ConfigMap', 'configmaps', '', alwaysReady),
-  // Its controller reports an observed generation, which the rule for all kinds has checked before.
+  // The generic rule has already checked the observed generation that its controller reports.
   plain('PodDisruptionBudget', 'poddisruptionbudgets', 'policy', () =>
     current('AllowedDisruptions has been computed.'),
   ),

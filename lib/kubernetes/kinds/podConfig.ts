@@ -1,4 +1,4 @@
-/** Which ConfigMaps and Secrets the containers of a Pod read, by which way, and since when each container runs. Pure. */
+/** Lists the ConfigMaps and Secrets that a Pod's containers use, how they use them, and when each container started. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export type ConfigKind = 'ConfigMap' | 'Secret'
@@ -11,11 +11,11 @@ export interface ConfigUse {
   readonly kind: ConfigKind
   readonly name: string
   readonly way: ConfigWay
-  /** The entries that it reads; null: all of them. */
+  /** The entries that the container reads, or null if it reads all of them. */
   readonly keys: readonly string[] | null
 }
 
-/** Of the containers that run now; a container that waits or has ended uses nothing. */
+/** Only running containers are included. */
 export function configUsesOf(pod: JsonObject): ConfigUse[] {
   const [spec, status] = [objectIn(pod, 'spec'), objectIn(pod, 'status')]
   const statuses = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'].flatMap((list) =>
@@ -47,7 +47,7 @@ type Ref = Pick<ConfigUse, 'kind' | 'name'>
 type Use = Ref & Pick<ConfigUse, 'keys' | 'way'>
 type Source = Ref & { readonly items: readonly JsonObject[] }
 
-/** Each object once for each way, with all entries that are read that way. */
+/** Merges the uses of the same object and method into one that lists all of their keys. */
 function joined(uses: readonly Use[]): Use[] {
   const found = new Map<string, Use>()
   for (const use of uses) {
@@ -81,7 +81,7 @@ function entryOf(kind: ConfigKind, { name, key }: JsonObject): Use[] {
   return refOf(kind, name).map((ref) => ({ ...ref, way: 'env', keys: typeof key === 'string' ? [key] : null }))
 }
 
-/** A file mounted by subPath is never refreshed; a mounted volume is, within a minute or two. */
+/** A file mounted with subPath is never refreshed. A mounted volume is refreshed within a minute or two. */
 function mountsOf(container: JsonObject, volumes: ReadonlyMap<string, readonly Source[]>): Use[] {
   return objectsIn(container, 'volumeMounts').flatMap((mount) => {
     const pinned = [mount.subPath, mount.subPathExpr].some((path) => typeof path === 'string' && path !== '')
@@ -94,7 +94,9 @@ function mountsOf(container: JsonObject, volumes: ReadonlyMap<string, readonly S
   })
 }
 
-/** Of a volume, the entries behind one of its files, or behind all of them; null: every entry is a file of its name. */
+/**
+ * Returns the keys that back one file of a volume, or all of its files if `file` is null. A null result means all keys.
+ */
 function keysOf(items: readonly JsonObject[], file: string | null): readonly string[] | null {
   if (items.length === 0) return file === null ? null : [file]
   const shown = items.filter(({ path }) => file === null || path === file || String(path).startsWith(`${file}/`))

@@ -4,14 +4,14 @@ import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields
 import { metadataOf, timeAt } from './identity'
 
 /**
- * What a Pod is doing, in one word with a reason, and what is wrong with it. Pure: times come from the object, so the
- * same version always says the same.
+ * The phase of a Pod and its problem, if any. All times come from the object, so a version always yields the same
+ * state.
  */
 
 export interface PodState {
   readonly phase: PodPhase
   readonly reason: string | null
-  /** Of all its containers. */
+  /** The total across all containers. */
   readonly restarts: number
   readonly problem: PodProblem | null
 }
@@ -19,17 +19,17 @@ export interface PodState {
 export interface PodProblem {
   readonly kind: InsightKind
   readonly reason: string
-  /** A few words more: the image, the exit code, the scheduler's sentence. */
+  /** For example the image, the exit code or the scheduler's message. */
   readonly detail: string
-  /** It is no problem before this; null: at once. */
+  /** The time from which this counts as a problem. Null means immediately. */
   readonly fromMs: number | null
 }
 
-/** A Pod younger than this may still find a node; kstatus waits as long. */
+/** A Pod younger than this may still be scheduled. kstatus uses the same window. */
 const scheduleWindowMs = 15_000
-/** Running without being ready is how every Pod begins. */
+/** Every Pod runs for a while before it becomes ready. */
 const readyWindowMs = 60_000
-/** Pulling a large image or attaching a volume takes its time. */
+/** Pulling a large image or attaching a volume can take minutes. */
 const startWindowMs = 300_000
 const maxDetailLength = 160
 
@@ -42,7 +42,7 @@ const imageReasons = new Set([
   'RegistryUnavailable',
 ])
 const crashReasons = new Set(['CrashLoopBackOff', 'RunContainerError', 'StartError', 'PostStartHookError'])
-/** Waiting that is no trouble: the kubelet is at work. */
+/** Waiting reasons that are part of a normal startup. */
 const quietReasons = new Set(['', 'ContainerCreating', 'PodInitializing'])
 
 interface ContainerState {
@@ -60,7 +60,8 @@ interface ContainerState {
 
 export function podStateOf(pod: JsonObject, conditions: readonly Condition[]): PodState {
   const status = objectAt(pod, 'status')
-  // A container for debugging is nobody's workload, and a mistyped one stays until the Pod goes.
+  // Ephemeral debug containers are ignored. They are not part of the workload, and a failed one remains until the Pod
+  // is deleted.
   const containers = ['initContainerStatuses', 'containerStatuses']
     .flatMap((list) => objectsAt(status, list))
     .map(containerOf)

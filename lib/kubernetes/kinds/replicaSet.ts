@@ -14,7 +14,7 @@ export const replicaSet: Kind = {
   figures: ({ spec, status }) => replicated(spec, status),
 }
 
-/** What it was called before there were Deployments. */
+/** The predecessor of ReplicaSets and Deployments. */
 export const replicationController: Kind = {
   kind: 'ReplicationController',
   resource: 'replicationcontrollers',

@@ -2,7 +2,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { integerAt } from './fields'
 import type { Figures } from './kind'
 
-/** Of kinds with `spec.replicas`. The apiserver leaves zeros out of a status. */
+/** Reads the counts of a kind with `spec.replicas`. The API server omits zero counts from the status. */
 export function replicated(spec: JsonObject, status: JsonObject): Figures {
   return {
     desired: integerAt(spec, 'replicas') ?? 1,

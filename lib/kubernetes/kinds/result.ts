@@ -1,6 +1,9 @@
 import type { WorkloadStatus } from '../../contract/workload'
 
-/** What kstatus says of an object. `reason` is that of the condition it sets; a Current object has none. */
+/**
+ * The kstatus result for an object. `reason` comes from the condition that kstatus sets, and is null if the object is
+ * Current.
+ */
 export interface ObjectStatus {
   readonly status: WorkloadStatus
   readonly reason: string | null
@@ -11,7 +14,7 @@ export function current(message: string): ObjectStatus {
   return { status: 'Current', reason: null, message }
 }
 
-/** The words of a condition may be empty: then there are none. */
+/** An empty reason or message becomes null. */
 export function inProgress(reason: string, message: string): ObjectStatus {
   return { status: 'InProgress', reason: reason || null, message: message || null }
 }
@@ -20,7 +23,7 @@ export function failed(reason: string, message: string): ObjectStatus {
   return { status: 'Failed', reason: reason || null, message: message || null }
 }
 
-/** Where kstatus returns an error instead of a status. */
+/** Used where kstatus returns an error instead of a status. */
 export function unknown(reason: string, message: string): ObjectStatus {
   return { status: 'Unknown', reason, message }
 }

@@ -17,7 +17,7 @@ export const statefulSet: Kind = {
   }),
 }
 
-/** The controller sets no conditions, so that a rollout which fails for good cannot be told from a slow one. */
+/** The controller sets no conditions, so a failed rollout is indistinguishable from a slow one. */
 function statefulSetStatus(object: JsonObject): ObjectStatus {
   const [spec, status] = [objectAt(object, 'spec'), objectAt(object, 'status')]
   const strategy = objectAt(spec, 'updateStrategy')
@@ -28,7 +28,7 @@ function statefulSetStatus(object: JsonObject): ObjectStatus {
   if (wanted > replicas) return inProgress('LessReplicas', `Replicas: ${replicas}/${wanted}`)
   if (wanted > ready) return inProgress('LessReady', `Ready: ${ready}/${wanted}`)
   if (replicas > wanted) return inProgress('ExtraPods', `Pending termination: ${replicas - wanted}`)
-  // kstatus takes -1 as "no partition", also where somebody wrote it.
+  // kstatus treats -1 as "no partition", even if it is set explicitly.
   const partition = integerAt(objectAt(strategy, 'rollingUpdate'), 'partition') ?? -1
   if (partition !== -1) {
     const updated = integerAt(status, 'updatedReplicas') ?? 0

@@ -1,7 +1,7 @@
 /**
- * The status of any Kubernetes object exactly as the field's library computes it: kstatus, in
- * https://github.com/kubernetes-sigs/cli-utils/tree/master/pkg/kstatus. Rules that hold for all kinds first, then the
- * kind's own, then the condition Ready. Pure; never throws: where kstatus returns an error the status is Unknown.
+ * Computes the status of any Kubernetes object exactly as kstatus does
+ * (https://github.com/kubernetes-sigs/cli-utils/tree/master/pkg/kstatus). It applies the generic rules, then the kind's
+ * rule, then the Ready condition. It never throws, and returns Unknown where kstatus returns an error.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Condition, conditionsOf, integerAt, objectAt } from './fields'
@@ -12,7 +12,7 @@ import { current, failed, inProgress, type ObjectStatus, unknown } from './resul
 
 export type { ObjectStatus } from './result'
 
-/** `nowMs`: epoch ms, the time of the version; only the 15 s of a Pod that waits for a node depend on it. */
+/** `nowMs` is the time of the version in epoch milliseconds. It affects only the 15 s scheduling window of a Pod. */
 export function statusOf(object: JsonObject, nowMs: number): ObjectStatus {
   const { metadata } = object
   if (metadata !== undefined && !isJsonObject(metadata)) return unreadable('metadata is not an object')
@@ -52,7 +52,7 @@ function generationStatus(object: JsonObject, metadata: JsonObject): ObjectStatu
   )
 }
 
-/** The conditions that kstatus itself defines; the first of them in the object's order decides. */
+/** Evaluates the standard kstatus conditions. The first true one in the object determines the result. */
 function standardStatus(conditions: readonly Condition[]): ObjectStatus | null {
   for (const { type, status, reason, message } of conditions) {
     if (status !== 'True') continue

@@ -3,16 +3,19 @@ import { writeJson } from '../../core/writeJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from './fields'
 
-/** What a change of generation changed: the pod template, only the number of replicas, or something else. Pure. */
+/**
+ * Hashes parts of a spec to show whether a new generation changed the pod template, the replica count or something
+ * else.
+ */
 
-/** A number of 48 bits for the pod template; null where a kind has none. Equal for equal content. */
+/** Returns a 48-bit hash of the pod template, or null if the object has none. */
 export function templateHashOf(object: JsonObject): number | null {
   const { template } = objectAt(object, 'spec')
   if (!isJsonObject(template)) return null
   return hashOf(template)
 }
 
-/** The same for everything of the spec beside template and replicas. */
+/** Returns a hash of the spec without the template and replicas. */
 export function restHashOf(object: JsonObject): number {
   const { template: _template, replicas: _replicas, ...rest } = objectAt(object, 'spec')
   return hashOf(rest)
@@ -29,7 +32,7 @@ function canonical(value: unknown): string {
   })
 }
 
-/** Decoded objects may hold a 64-bit number. */
+/** Decoded objects can contain bigints. */
 function bigAsText(_name: string, value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value
 }

@@ -1,6 +1,6 @@
 import type { Words } from './redactPaths'
 
-/** Controllers copy fields. A rule for the original also covers the places where its copies appear. */
+/** Controllers copy fields to other objects and paths. A rule for the original field also covers those copies. */
 
 /** The path of the copy of a pod template, by resource. */
 const podTemplates: Readonly<Record<string, Words>> = {

@@ -19,7 +19,7 @@ const credentialValue =
   /-----BEGIN |:\/\/[^/\s:@]*:[^/\s@]+@|^[^\s:]+:\S+@tcp\(|^eyJ[\w-]+\.[\w-]+|^(AKIA|ASIA)[A-Z0-9]{12,}|\b(gh[pousr]|glpat|xox[abprs]|sk|hvs)[-_][\w-]{10,}|hooks\.slack\.com\/services\/|\bmysql\w* [^\n]{0,200}?(?<= )-p[^\s$"']|\b(Bearer|Basic) [\w+/=.-]{12,}/
 const credentialWords = '(?:password|passwd|pwd|secret|token|(?:api|access|secret)[-_.]?key)'
 const mentioned = new RegExp(String.raw`${credentialWords}["']?\s*[:=]`, 'i')
-/** `password=x` or `password: x` in a file, unless `x` refers to a variable or is a switch. */
+/** Matches `password=x` or `password: x` in a file, unless `x` is a variable reference or a boolean. */
 const assigned = new RegExp(
   String.raw`(?<!existing)${credentialWords}["']?[ \t]*[:=][ \t]*["']?(?![$<{[]|(?:true|false|null)\b|redacted, )[^\s"',]{3}`,
   'i',
@@ -54,7 +54,10 @@ export function isCredentialName(name: string): boolean {
   return credentialName.test(name) && !harmlessName.test(name) && !isReference
 }
 
-/** Long, one word, digits mixed with letters of both cases: a key, not a setting. Image digests keep their colon. */
+/**
+ * Matches a long token of digits and mixed-case letters, which is probably a key. Image digests contain a colon and do
+ * not match.
+ */
 function isRandom(value: string): boolean {
   return /^[A-Za-z0-9+/_=-]{24,}$/.test(value) && /\d/.test(value) && /[a-z]/.test(value) && /[A-Z]/.test(value)
 }

@@ -2,12 +2,18 @@ import type { RedactionDefault } from '../../core/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { Subject } from './subject'
 
-/** What is redacted without configuration, in addition to the rules of the application profiles. docs/reference/security.md lists the same for users. */
+/**
+ * The default redaction rules, which apply in addition to those of the application profiles. They are documented in
+ * docs/reference/security.md.
+ */
 
 export interface DefaultRule {
-  /** The setting that turns it off. Rules of a user's profile have none. */
+  /** The setting that disables the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
-  /** Absent: every value. `value` is null if only the key is known, and then the answer is yes if it can be. */
+  /**
+   * If absent, the rule applies to every value. If only the key is known, `value` is null and the function returns
+   * whether the rule could apply.
+   */
   readonly applies?: (subject: Subject, value: Buffer | null) => boolean
   /** Dotted paths of strings. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]

@@ -6,7 +6,7 @@ import { isCredentialName, isProbableCredential } from './credentials'
 
 const maxDepth = 30
 
-/** The paths for rules that would redact the probable credentials in a value. Null stands for the whole value. */
+/** Returns the rule paths that would redact the probable credentials in a value. Null means the entire value. */
 export function findProbableCredentials(key: string, value: Uint8Array): (string | null)[] {
   const recognised = recogniseValue(value)
   if (recognised.encoding === 'text') {

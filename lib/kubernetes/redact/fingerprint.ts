@@ -1,9 +1,9 @@
 /**
- * What remains of a redacted value: sixteen bytes under a key that only this installation has. The first eight cover
- * the secret's content (type and entries), the last eight the whole stored value: equal content shows as equal across
- * namespaces and under changed labels, and any rewrite still shows as one. Behind them stand the entries, of Secrets
- * that have them in the usual form (secretEntries.ts), or how the value was encrypted (encryptionAtRest.ts); older
- * records hold the sixteen bytes only. A Secret's type and labels come before its entries (secretMetadata.ts).
+ * A fingerprint replaces a redacted value. It starts with 16 bytes of HMAC under a key that is unique to the
+ * installation. The first 8 cover the content (a Secret's type and entries), so equal content matches across namespaces
+ * and label changes. The last 8 cover the entire stored value, so every rewrite is visible.
+ * A Secret's type and labels can follow (secretMetadata.ts), and then either its entries (secretEntries.ts) or the
+ * encryption details (encryptionAtRest.ts). Older fingerprints have only the 16 bytes.
  */
 
 import { createHmac } from 'node:crypto'
@@ -42,9 +42,9 @@ function formOfEntries(key: Uint8Array, object: JsonObject): Uint8Array | null {
 export interface ReadFingerprint {
   readonly whole: Uint8Array
   readonly secret: SecretMetadata | null
-  /** Null where only the whole is known. */
+  /** Null if the fingerprint has no per-entry data. */
   readonly entries: readonly SecretEntry[] | null
-  /** Null: it was not encrypted, or is older than this was kept. */
+  /** Null if the value was not encrypted, or if the fingerprint predates this field. */
   readonly encryption: Encryption | null
 }
 
@@ -53,14 +53,14 @@ export function readFingerprint(stored: Uint8Array): ReadFingerprint {
   return { whole: stored.subarray(0, wholeBytes), secret, entries: readEntries(rest), encryption: readEncryption(rest) }
 }
 
-/** Of one entry of a Secret, or of a part redacted by its path: equal parts have equal ones wherever they stand. */
+/** Fingerprints a Secret entry or a part redacted by path. Equal content gives an equal fingerprint in any object. */
 export function fingerprintOfEntry(key: Uint8Array, entry: Uint8Array): Buffer {
   return half(key, 'entry', entry)
 }
 
 /**
- * What counts as content: of a Secret its type and entries, of another object all but metadata and status. Undecodable
- * values (encrypted at rest) and those of no object have no content of their own: the value stands for it.
+ * The content of a Secret is its type and entries. For other objects it is everything except metadata and status. For
+ * encrypted or non-object values it is the entire value.
  */
 function contentBytes(object: JsonObject, value: Uint8Array): Uint8Array {
   if (object.kind === 'Secret') {

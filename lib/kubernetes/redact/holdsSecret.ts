@@ -1,7 +1,7 @@
 /**
- * Secrets inside other values: lists, the manifests that controllers hand on (ManifestWork, Work, Object), copies in
- * annotations, and files with a manifest in them, in ConfigMaps or under plain keys. A mere reference to a Secret has
- * neither data nor metadata.
+ * Detects Secrets embedded in other values: lists, manifests that controllers distribute (ManifestWork, Work, Object),
+ * copies in annotations, and manifest files in ConfigMaps or under plain keys. A reference to a Secret does not match,
+ * because it has neither data nor metadata.
  */
 import { decodeValue } from '../decode/decodedObjects'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
@@ -28,7 +28,7 @@ const mayHaveData = /(?:^|[^a-z]|\\[nt])(?:data|stringData)\b/
 
 const yamlKind = /^[\s-]*["']?kind["']?\s*:\s*["']?Secret(?:List)?["']?\s*(?:#.*)?$/m
 const yamlData = /^[\s-]*["']?(?:data|stringData)["']?\s*:/m
-/** Texts within texts: an annotation in an object in a list is the third. */
+/** The nesting limit for documents inside strings. An annotation of an object in a list is at level three. */
 const maxDepth = 4
 
 function textHolds(text: string, depth: number): boolean {

@@ -1,6 +1,6 @@
 /**
- * Replaces the parts of a decoded value that paths lead to. Names match as widely as people type them: in any case, with
- * the dots of a name unquoted, through lists, and into a string that can contain the rest of the path.
+ * Replaces the parts of a decoded value that match a path. Matching is lenient: it ignores case, accepts unquoted dots
+ * in names, descends through lists, and matches a string that could contain the rest of the path.
  */
 import { parseExactJson, stringifyExactJson } from '../../core/exactJson'
 import type { PathStep } from '../../core/jsonPath'
@@ -9,7 +9,7 @@ import { recogniseValue } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'
 import { isPlaceholder } from './placeholder'
 
-/** One word for each part between dots and slashes. `*` is any field, `**` any depth, and `=x` the element named x. */
+/** A path split at dots and slashes. `*` matches any field, `**` any depth, and `=x` the element named x. */
 export type Words = readonly string[]
 
 export function wordsOf(path: readonly PathStep[]): Words {
@@ -32,7 +32,10 @@ type Redact = (part: unknown) => string | null
 /** A path can lead through a field that could not be decoded. */
 export class PathNotEvaluated extends Error {}
 
-/** Replaces in place and returns the number of parts. Tools keep copies in annotations, as JSON or compressed. */
+/**
+ * Replaces matching parts in place and returns their number. This includes the JSON or compressed copies that tools
+ * keep in annotations.
+ */
 export function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): number {
   let found = 0
   for (const path of paths) found += replace(object, path, redact)
@@ -49,7 +52,7 @@ export function replaceAll(object: unknown, paths: readonly Words[], redact: Red
   return found
 }
 
-/** How many parts of a stored value a path leads to. */
+/** Counts the parts of a stored value that match a path. */
 export function partsAt(path: readonly PathStep[], value: Uint8Array): number {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes' && recognised.encoding !== 'json') return 0
@@ -61,14 +64,14 @@ export function partsAt(path: readonly PathStep[], value: Uint8Array): number {
   }
 }
 
-/** gzip in base64. */
+/** Matches base64-encoded gzip data. */
 const packed = /^H4sI/
 
 function parsed(text: string): unknown {
   try {
     return parseExactJson(text)
   } catch {
-    return null // not readable, so what it holds is not known
+    return null // The content is unknown, so the caller redacts all of it.
   }
 }
 
@@ -106,20 +109,23 @@ function replaceAtAnyDepth(within: object, path: Words, redact: Redact, depth: n
   return found
 }
 
-/** How many words of the path lead through this field or element. Null if the path does not lead here. */
+/** Returns the number of path segments that this field or element consumes, or null if it does not match. */
 function wordsTaken(name: string, part: unknown, path: Words, isElement: boolean): number | null {
   const [first = ''] = path
   if (first === '*') return 1
   if (isElement && first.startsWith('=')) {
     return isJsonObject(part) && String(part.name).toLowerCase() === first.slice(1) ? 1 : null
   }
-  // `users.password` of a list of users means the password of each.
+  // For a list of users, `users.password` matches the password of each user.
   if (isElement) return /^\d+$/.test(first) ? (first === name ? 1 : null) : 0
   const words = wordsOfName(name)
   return words.length > 0 && words.every((word, i) => path[i] === word) ? words.length : null
 }
 
-/** The path continues inside a string, such as YAML. A wildcard also reaches many strings that are not meant. */
+/**
+ * Checks whether the path can continue inside a string, such as YAML. After a wildcard, the string must mention the
+ * remaining segments, because wildcards also reach unrelated strings.
+ */
 function mayHold(part: unknown, rest: Words, byWildcard: boolean): boolean {
   if (!byWildcard || isPlaceholder(part)) return true
   return (

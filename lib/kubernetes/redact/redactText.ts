@@ -1,8 +1,8 @@
 import { placeholderOf } from './placeholder'
 
 /**
- * Finds credentials in any text by their form. The text can be JSON, also JSON within JSON, so the patterns accept
- * escapes. No pattern may backtrack over more than a bounded length, because anybody can write these values.
+ * Finds credentials in any text by their format. The patterns accept escapes because the text can be JSON, or JSON
+ * nested in JSON. The input is untrusted, so backtracking in every pattern must be bounded.
  */
 
 export interface TextPattern {
@@ -72,7 +72,10 @@ const isBase64Byte = Uint8Array.from({ length: 256 }, (_, byte) =>
 /** The shortest usual line length of wrapped base64. */
 const base64Line = 60
 
-/** Looks only at the end of each possible run, so most bytes are never read. SHA-256 digests have no capitals. */
+/**
+ * Scans backward from the end of each possible run, so most bytes are never read. Requiring a capital letter excludes
+ * SHA-256 digests.
+ */
 function hasBase64Line(bytes: Buffer): boolean {
   for (let start = 0; start + base64Line <= bytes.length; ) {
     let [at, hasCapital] = [start + base64Line - 1, false]
@@ -97,7 +100,7 @@ export const privateKeys: TextPattern = {
     }),
 }
 
-/** Variables, templates and the examples in documentation. */
+/** Matches variable references, templates and example passwords from documentation. */
 const notAPassword =
   /^(\$[A-Z_][A-Z0-9_]*|\$\{.*\}|\$\(.*\)|\{\{.*|\{\w*\}|%.?[sv]|<.*>|\[.*|\*+|pass|passwd|password|pwd)$/
 const escapes = String.raw`\\+u00[0-9a-f]{2}`

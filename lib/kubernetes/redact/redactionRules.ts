@@ -1,6 +1,6 @@
 /**
- * Which changes the rules of the settings are meant for. Compiled once: what a rule says of a resource or a kind is
- * looked up from then on, so that a change costs a few comparisons. Where a rule can be read in two ways it covers both.
+ * Compiles the configured redaction rules. Matches by resource and kind are cached, so each change costs only a few
+ * comparisons. An ambiguous rule covers both interpretations.
  */
 import type { RedactionDefault, RedactionRule } from '../../core/redactionRule'
 import { decodeValue } from '../decode/decodedObjects'
@@ -14,10 +14,10 @@ import { type Words, wordsOf, wordsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { Subject } from './subject'
 
-/** What is redacted beside Secrets, which always are. */
+/** What to redact in addition to Secrets, which are always redacted. */
 export interface RedactionRules {
   readonly rules: readonly RedactionRule[]
-  /** ConfigMaps with an entry whose name or value looks like a credential. */
+  /** Whether to redact ConfigMaps that have an entry whose name or value looks like a credential. */
   readonly credentialConfigMaps: boolean
   readonly disabledDefaults?: readonly RedactionDefault[]
 }
@@ -42,7 +42,7 @@ export interface CompiledRules {
 
 type Covers = (subject: Subject) => boolean
 
-/** `prefixes`: of keys with Kubernetes' layout, as keyPrefixes returns them. */
+/** `prefixes` are the Kubernetes key prefixes, as keyPrefixes returns them. */
 export function compileRules(
   settings: RedactionRules,
   prefixes: readonly string[],
@@ -97,7 +97,7 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: 
   ]
 }
 
-/** Whether a rule is meant for a key, or for the object that stands there. */
+/** Returns a predicate that matches the rule against a key or the object stored under it. */
 function coverOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly string[]): Covers {
   if (keyPrefix !== null) return ({ text }) => isBelow(text, keyPrefix, prefixes)
   if (resource === null) return () => false
@@ -111,8 +111,8 @@ function coverOf({ resource, keyPrefix }: RedactionRule, prefixes: readonly stri
 }
 
 /**
- * etcd allows `app/tokens/x` and `/app/tokens/x`, and `secrets/x` is what people call a key below Kubernetes' prefix:
- * each is covered.
+ * Matches the prefix with or without leading slashes, or relative to a Kubernetes prefix. etcd allows both
+ * `app/tokens/x` and `/app/tokens/x`, and users write `secrets/x` for `/registry/secrets/x`.
  */
 function isBelow(text: string, prefix: string, kubernetes: readonly string[]): boolean {
   let start = 0
@@ -121,7 +121,7 @@ function isBelow(text: string, prefix: string, kubernetes: readonly string[]): b
   return kubernetes.some((each) => text.startsWith(each) && text.startsWith(prefix, each.length))
 }
 
-/** Where the keys stand that {@link isBelow} covers; none of them lies within another. */
+/** Returns the non-overlapping key prefixes that {@link isUnderPrefix} matches. */
 export function prefixesBelow(prefix: string, kubernetes: readonly string[]): readonly string[] {
   const all = ['', '/', ...keyPrefixes(kubernetes)].map((each) => each + prefix)
   return all.filter((one, i) => !all.some((other, j) => one.startsWith(other) && (one !== other || j < i)))
@@ -130,7 +130,7 @@ export function prefixesBelow(prefix: string, kubernetes: readonly string[]): re
 const slash = 0x2f
 const maxRemembered = 4096
 
-/** There are few resources and kinds, but what is called one comes from keys that anybody may write. */
+/** The cache is bounded because resource and kind names come from untrusted keys and values. */
 function remembered(ask: (word: string) => boolean): (word: string) => boolean {
   const known = new Map<string, boolean>()
   return (word) => {
@@ -143,7 +143,7 @@ function remembered(ask: (word: string) => boolean): (word: string) => boolean {
   }
 }
 
-/** Helm may be told to keep its releases, rendered secrets included, in ConfigMaps. */
+/** Helm can be configured to store releases, including their rendered Secrets, in ConfigMaps. */
 const helmRelease = /(?:^|\/)sh\.helm\.release\.v\d+\.[^/]*$/
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
@@ -155,7 +155,7 @@ function holdsCredential(value: Uint8Array): boolean {
   const texts = Object.entries({ ...(isJsonObject(data) ? data : {}), '': annotations[lastApplied] })
   return (
     texts.some(([name, text]) => typeof text === 'string' && !mayQuote(name, text)) ||
-    // Its bytes are no text, and would all look random.
+    // Only the names of binary entries are checked, because all of their values would look random.
     (isJsonObject(binaryData) && Object.keys(binaryData).some((name) => !mayQuote(name, '')))
   )
 }

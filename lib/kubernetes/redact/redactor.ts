@@ -19,10 +19,10 @@ import { PathNotEvaluated, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { Subject } from './subject'
 
-/** Decides what may be stored of a value. Recording, masking on read and purging all ask here. */
+/** Decides which parts of a value may be stored. Recording, masking on read and purging all use it. */
 
 export interface RedactorOptions {
-  /** Key prefixes with Kubernetes' layout. The defaults of Kubernetes and OpenShift always count. */
+  /** The Kubernetes key prefixes. The defaults of Kubernetes and OpenShift are always included. */
   readonly prefixes: readonly string[]
   /** At least 16 bytes. Fingerprints are comparable only under the same key. */
   readonly fingerprintKey: Uint8Array
@@ -30,8 +30,8 @@ export interface RedactorOptions {
 }
 
 /**
- * Null: the value is unchanged. Bytes: the value with placeholders. `secret`: only a fingerprint and the metadata of a
- * Secret. `whole`: only a fingerprint.
+ * Null means that the value is unchanged, and bytes are the value with placeholders. `secret` keeps only a fingerprint
+ * and the Secret's metadata. `whole` keeps only a fingerprint.
  */
 export type Redacted = Uint8Array | 'secret' | 'whole' | null
 
@@ -43,12 +43,12 @@ export interface KeySubject extends Subject {
 }
 
 export interface Redactor {
-  /** `value` null: only the key is known. */
+  /** Pass null as `value` if only the key is known. */
   subjectOf(key: Uint8Array, value: Uint8Array | null): KeySubject
   redact(subject: KeySubject, value: Uint8Array): Redacted
-  /** Whether a rule is meant for this key in particular, whatever its value. */
+  /** Checks whether a rule targets this key specifically, regardless of its value. */
   covers(subject: KeySubject): boolean
-  /** Applies the patterns that hold for every value. */
+  /** Applies the patterns that are enabled for every value. */
   redactText(text: string): string
 }
 
@@ -63,7 +63,7 @@ export function redactorOf(
     subjectOf(key, value) {
       const printable = textOfKey(key)
       const parsed = parseKeyText(printable, prefixes)
-      // A Secret's key that is not printable is still a Secret's key.
+      // A non-printable key must still be recognized as a Secret's key.
       const text = printable === '' ? bufferOf(key).toString('latin1', 0, 1024) : printable
       const type = value === null ? null : objectTypeOf(value)
       const resource = parsed?.resource ?? plainResourceOfText(printable)
@@ -73,7 +73,7 @@ export function redactorOf(
     redact(subject, value) {
       const plan = rules.planFor(subject, bufferOf(value))
       if (plan === 'whole') return 'whole'
-      // A path rule for Secrets can only be meant for their metadata.
+      // A path rule for a Secret can only target its metadata, so the metadata is not kept.
       if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
       return holdsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
     },
@@ -104,7 +104,7 @@ function redactPaths({ paths, fields }: Plan, value: Buffer, key: Uint8Array): B
       replaceAll(recognised.object, paths, redact) +
       replaceAll(recognised.object, fields, (part) => (isCredential(part) ? redact(part) : null))
     if (found > 0) return Buffer.from(stringifyExactJson(recognised.object))
-    // A path cannot reach a field that a later field of the same name hides.
+    // A duplicate field name hides the earlier field from the path. Different quote counts reveal such duplicates.
     const mayHide = paths.length > 0 && recognised.encoding === 'json'
     return mayHide && quotesIn(value.toString()) !== quotesIn(stringifyExactJson(recognised.object)) ? 'whole' : null
   } catch (error) {
@@ -133,7 +133,10 @@ function redactPatterns(patterns: readonly TextPattern[], value: Buffer, key: Ui
   return isBroken ? 'whole' : Buffer.from(redacted)
 }
 
-/** Protobuf has length prefixes, so the redacted object is stored as JSON. Undefined if no field has the match. */
+/**
+ * Replacing text would break protobuf's length prefixes, so the redacted object is stored as JSON. Returns undefined if
+ * no decoded field contains the match.
+ */
 function redactProtobuf(value: Buffer, apply: (text: string) => string, key: Uint8Array): Buffer | undefined {
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes') return undefined

@@ -1,18 +1,16 @@
 /**
- * The entries of a redacted Secret: name, length and a keyed fingerprint each, stored behind the fingerprint of the
- * whole as a version byte and then, for each entry in the order of names:
- *
- *   u8 length of the name ‖ name ‖ u32 length of the value, little-endian ‖ 8 bytes fingerprint
- *
- * Names are no secret, values are. A Secret that this form cannot hold, or that is not made as the apiserver makes
- * them, has the fingerprint of the whole only.
+ * Encodes the name, length and keyed fingerprint of each entry of a redacted Secret. The data follows the Secret's
+ * overall fingerprint. It is a version byte and then, for each entry in name order:
+ * u8 name length ‖ name ‖ u32 little-endian value length ‖ 8-byte fingerprint
+ * Entry names are not confidential. A Secret that is too large for this format or malformed has only the overall
+ * fingerprint.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export interface SecretEntry {
   readonly name: string
   readonly valueBytes: number
-  /** Equal values have equal ones, whatever entry of whatever Secret they stand in. */
+  /** Equal values have equal fingerprints, in any entry of any Secret. */
   readonly fingerprint: Uint8Array
 }
 
@@ -20,10 +18,10 @@ const formVersion = 1
 const maxEntries = 256
 const maxBytes = 4096
 const fingerprintBytes = 8
-/** What the apiserver accepts as the name of an entry. */
+/** The entry names that the API server accepts. */
 const validName = /^[-._A-Za-z0-9]{1,253}$/
 
-/** Null when the object is no Secret with entries as the apiserver writes them, or has too many. */
+/** Returns null if the object is not a well-formed Secret or has too many entries. */
 export function secretEntries(
   secret: JsonObject,
   fingerprint: (value: Uint8Array) => Uint8Array,
@@ -33,7 +31,7 @@ export function secretEntries(
   const values = new Map<string, Uint8Array>()
   for (const [encoding, fields] of [['base64', data] as const, ['utf8', stringData] as const]) {
     for (const [name, text] of Object.entries(fields)) {
-      // An entry without bytes may be stored as null.
+      // An empty entry can be stored as null.
       if (!validName.test(name) || (typeof text !== 'string' && text !== null)) return null
       values.set(name, Buffer.from(text ?? '', encoding))
     }
@@ -44,7 +42,7 @@ export function secretEntries(
     .map(([name, value]) => ({ name, valueBytes: value.length, fingerprint: fingerprint(value) }))
 }
 
-/** Null when the entries take more than 4 KiB. */
+/** Returns null if the encoded entries exceed 4 KiB. */
 export function writeEntries(entries: readonly SecretEntry[]): Uint8Array | null {
   const parts: Uint8Array[] = [Uint8Array.of(formVersion)]
   for (const { name, valueBytes, fingerprint } of entries) {
@@ -56,7 +54,7 @@ export function writeEntries(entries: readonly SecretEntry[]): Uint8Array | null
   return bytes.length > maxBytes ? null : bytes
 }
 
-/** Null for nothing, for a later form, and for bytes that are not whole. */
+/** Returns null if the input is empty, truncated or in another format version. */
 export function readEntries(stored: Uint8Array): readonly SecretEntry[] | null {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength)
   if (bytes[0] !== formVersion) return null
@@ -77,7 +75,10 @@ export function readEntries(stored: Uint8Array): readonly SecretEntry[] | null {
 
 const maxNamed = 6
 
-/** `Secret entry tls.crt replaced, entry ca.crt added`; null when no entry differs or either side is not known. */
+/**
+ * Example: `Secret entry tls.crt replaced, entry ca.crt added`. Returns null if no entry differs or either side is
+ * unknown.
+ */
 export function entriesSummary(
   before: readonly SecretEntry[] | null,
   after: readonly SecretEntry[] | null,

@@ -1,8 +1,9 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 /**
- * What is kept of a Secret so that it can be re-created: its type, labels and the annotations of known controllers. Other
- * annotations can contain a copy of the data. It is stored before the entries, as a version byte, a u16 length and JSON.
+ * Keeps the metadata needed to re-create a Secret: its type, labels and the annotations of known controllers. Other
+ * annotations can contain a copy of the data. The metadata is stored before the entries, as a version byte, a u16
+ * length and JSON.
  */
 
 const formVersion = 3

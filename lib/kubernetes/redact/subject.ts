@@ -4,9 +4,9 @@ import type { ObjectType } from '../decode/objectType'
 export interface Subject {
   /** The key, in latin1 when it is not UTF-8. */
   readonly text: string
-  /** As changes carry it. */
+  /** The resource name that changes are stored with. */
   readonly resource: string | null
-  /** What the value says that it is; null when it is no object of Kubernetes. */
+  /** The apiVersion and kind of the value, or null if it is not a Kubernetes object. */
   readonly type: ObjectType | null
   readonly isKubernetesKey: boolean
 }

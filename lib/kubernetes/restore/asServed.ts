@@ -1,6 +1,6 @@
 /**
- * Objects in a version that apiservers serve. etcd holds some in another: written before an upgrade, or in the version
- * that the release before knows too. Pure.
+ * Converts an object to an API version that current API servers serve. etcd can store an older version, because the
+ * object predates an upgrade or because the storage version must be readable by the previous release.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { definitionOfToday, keepingUnknownFields } from './definitionOfToday'
@@ -25,7 +25,7 @@ interface Successor {
   readonly version: string
   /** The first release of Kubernetes that serves it. */
   readonly since: string
-  /** Absent where the form is the same. */
+  /** Absent if both versions have the same schema. */
   readonly convert?: (object: JsonObject) => JsonObject
 }
 
@@ -47,7 +47,7 @@ const webhookConfiguration: Successor = {
 const noLimit = 2_147_483_647
 const onDelete = { updateStrategy: { type: 'OnDelete' } }
 
-/** By stored version and kind: the beta versions that a stable one has replaced. */
+/** The stable successors of beta versions, keyed by stored version and kind. */
 const table: Readonly<Record<string, Readonly<Record<string, Successor>>>> = {
   'admissionregistration.k8s.io/v1beta1': {
     MutatingAdmissionPolicy: { ...policies, since: '1.36' },
@@ -120,14 +120,14 @@ const table: Readonly<Record<string, Readonly<Record<string, Successor>>>> = {
   },
 }
 
-/** By `apiVersion kind`. */
+/** Keyed by `apiVersion kind`. */
 export const successors: ReadonlyMap<string, Successor> = new Map(
   Object.entries(table).flatMap(([stored, kinds]) =>
     Object.entries(kinds).map(([kind, successor]) => [`${stored} ${kind}`, successor] as const),
   ),
 )
 
-/** What nothing here converts. */
+/** Remarks for removed versions that have no automatic conversion. */
 const unconverted: ReadonlyMap<string, string> = new Map([
   [
     'autoscaling/v2beta1 HorizontalPodAutoscaler',
@@ -142,7 +142,10 @@ const unconverted: ReadonlyMap<string, string> = new Map([
   ),
 ])
 
-/** `live` is the object as it is now, null when it is gone: a new one has to keep rules that an old one need not. */
+/**
+ * `live` is the current object, or null if it was deleted. Validation is stricter for new objects than for existing
+ * ones.
+ */
 export function asServed(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)
@@ -165,7 +168,7 @@ function withRules(object: JsonObject, live: JsonObject | null, remarks: readonl
   return { object, remarks: [...remarks, `${effects}: ask the webhook's maintainer which value applies`] }
 }
 
-/** Webhooks that may change something although a request is only a trial. */
+/** Returns the names of the webhooks that can have side effects during a dry run. */
 function untoldEffects({ kind, webhooks }: JsonObject): string[] {
   if (!/^(Mutating|Validating)WebhookConfiguration$/.test(String(kind)) || !Array.isArray(webhooks)) return []
   return webhooks

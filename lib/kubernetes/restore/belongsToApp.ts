@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
-/** Where Helm, Argo CD, Flux and people's own manifests name the app that an object is part of. */
+/** The labels in which Helm, Argo CD, Flux and plain manifests name an object's app. */
 const labels = [
   'app.kubernetes.io/instance',
   'app.kubernetes.io/part-of',
@@ -12,7 +12,7 @@ const labels = [
   'app',
 ]
 const annotations = ['meta.helm.sh/release-name']
-/** `app:group/kind:namespace/name` */
+/** The value has the format `app:group/kind:namespace/name`. */
 const trackingId = 'argocd.argoproj.io/tracking-id'
 
 export function belongsToApp(object: JsonObject, app: string): boolean {

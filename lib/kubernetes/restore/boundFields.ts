@@ -1,9 +1,12 @@
-/** Fields that tie an object to the life it had: created again with them it is refused, or harms. Pure. */
+/**
+ * Removes fields that are specific to one instance of an object. Re-creating the object with them would fail or cause
+ * damage.
+ */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export const isJob = ({ kind }: JsonObject) => kind === 'Job'
 
-/** An object without the field at the path; a map that was left empty goes too. */
+/** Returns the object without the field at the path. A parent map that becomes empty is removed too. */
 export function omitted(object: JsonObject, [step = '', ...rest]: readonly string[]): JsonObject {
   if (!Object.hasOwn(object, step)) return object
   const inner = object[step]
@@ -27,13 +30,15 @@ const jobLabels = [
   ['spec', 'template', 'metadata', 'labels', label],
 ])
 
-/** What an object loses that is made anew, by kind. One that still exists keeps them: most can never change. */
+/**
+ * The fields to remove from a re-created object, by kind. An existing object keeps them, because most are immutable.
+ */
 const boundOnce: Readonly<Record<string, readonly Path[]>> = {
   Job: [['spec', 'selector'], ...jobLabels],
   PersistentVolume: [
     annotation('pv.kubernetes.io/bound-by-controller'),
     annotation('pv.kubernetes.io/migrated-to'),
-    // Without it no provisioner deletes the disk: somebody looks first.
+    // Without this annotation no provisioner deletes the disk, so an operator can inspect it first.
     annotation('pv.kubernetes.io/provisioned-by'),
   ],
   PersistentVolumeClaim: [
@@ -60,14 +65,14 @@ export function withoutBinding(
   return object.kind === 'PersistentVolume' ? freedVolume(free, live) : { object: free, remarks: [] }
 }
 
-/** A volume keeps to the claim that it had, and waits for nobody else until that is taken from it. */
+/** A volume stays reserved for its previous claim, and cannot bind to a new one until that UID is removed. */
 export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonObject | null): string[] {
   const volume = kind === 'PersistentVolumeClaim' && live === null && isJsonObject(spec) ? spec.volumeName : undefined
   if (typeof volume !== 'string' || volume === '') return []
   const uid = isJsonObject(metadata) ? metadata.uid : undefined
   const remark = `its data is on volume ${volume}: if the claim stays Pending, the volume is still Released`
   if (![volume, uid].every((word) => /^[a-z0-9][a-z0-9.-]*$/.test(String(word)))) return [remark]
-  // Of a volume that another claim has by now, nothing is taken.
+  // The test operation makes the patch fail if the volume is now bound to another claim.
   const path = '/spec/claimRef/uid'
   const patch = JSON.stringify([
     { op: 'test', path, value: uid },
@@ -76,7 +81,7 @@ export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonOb
   return [`${remark}; to make it available, run: kubectl patch pv ${volume} --type=json -p '${patch}'`]
 }
 
-/** Containers for debugging never leave a Pod: a file without them is refused. */
+/** Ephemeral containers cannot be removed from a Pod, so the API server rejects a manifest without them. */
 function withDebuggers(pod: JsonObject, live: JsonObject): JsonObject {
   const now = isJsonObject(live.spec) ? live.spec.ephemeralContainers : undefined
   if (now === undefined || !isJsonObject(pod.spec)) return pod
@@ -84,8 +89,8 @@ function withDebuggers(pod: JsonObject, live: JsonObject): JsonObject {
 }
 
 /**
- * A volume whose claim has another uid counts as released, and its reclaim policy is carried out: with Delete the disk
- * is gone. One that is bound now keeps to the claim that it has now; any other waits for a claim of that name.
+ * If a volume's claim has a different UID, the volume is released and its reclaim policy runs, which can delete the
+ * disk. A bound volume therefore keeps its current claim. Any other volume waits for a claim with the recorded name.
  */
 function freedVolume(volume: JsonObject, live: JsonObject | null) {
   const claim = isJsonObject(volume.spec) ? volume.spec.claimRef : undefined

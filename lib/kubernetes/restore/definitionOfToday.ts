@@ -1,11 +1,11 @@
-/** Definitions of custom resources: etcd holds each as v1beta1, and apiservers take v1 alone. Pure. */
+/** Converts CustomResourceDefinitions from v1beta1, which etcd stores, to v1, which API servers require. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { omitted } from './boundFields'
 
 const keeps = 'x-kubernetes-preserve-unknown-fields'
 const intOrString = 'x-kubernetes-int-or-string'
 
-/** What v1beta1 had once for all versions, v1 has in each of them. */
+/** In v1, each version repeats the settings that v1beta1 shared between versions. */
 export function definitionOfToday(object: JsonObject): JsonObject {
   if (!isJsonObject(object.spec)) return object
   const {
@@ -30,7 +30,7 @@ export function definitionOfToday(object: JsonObject): JsonObject {
       ...spec,
       versions: each.map((one) => withColumns({ schema: validation ?? {}, ...shared, ...one })),
       ...(isJsonObject(conversion) ? { conversion: conversionOfToday(conversion) } : {}),
-      // In v1beta1 they were kept unless it said no.
+      // v1beta1 preserves unknown fields by default.
       ...(preserveUnknownFields === false ? {} : { preserveUnknownFields: true }),
     },
   }
@@ -50,9 +50,9 @@ function conversionOfToday({ conversionReviewVersions, webhookClientConfig, ...r
 }
 
 /**
- * A definition in v1 that keeps the fields which its schema does not name, as an apiserver takes it. One that keeps
- * them by `preserveUnknownFields` now may go on so; any other has to say it in the schema, or those fields are lost, in
- * the objects that exist too.
+ * Makes a v1 definition preserve unknown fields in a way that the API server accepts. If the live definition uses
+ * `preserveUnknownFields`, it can continue to. Otherwise the schema must declare it, or unknown fields are pruned,
+ * including from existing objects.
  */
 export function keepingUnknownFields(
   definition: JsonObject,
@@ -85,7 +85,10 @@ function keepsByField({ apiVersion, spec }: JsonObject): boolean {
   return apiVersion === 'apiextensions.k8s.io/v1' ? said === true : said !== false
 }
 
-/** The apiserver lists in a condition what no new schema may have; some of it is mended here. */
+/**
+ * The NonStructuralSchema condition lists violations that a new schema must not have. Reports those that this
+ * conversion does not fix.
+ */
 function looseSchema({ status }: JsonObject): string[] {
   const conditions =
     isJsonObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isJsonObject) : []
@@ -99,18 +102,18 @@ function looseSchema({ status }: JsonObject): string[] {
 
 const mended = /Required value: must (not be empty|be specified)|preserveUnknownFields: Invalid value/
 
-/** Filled in by the apiserver itself; the schema may say nothing more of them. */
+/** The API server defines these fields, and a schema must not extend them. */
 const ownFields = new Set(['apiVersion', 'kind', 'metadata'])
 const scalars = new Set<unknown>(['boolean', 'integer', 'number', 'string'])
 
-/** Keeping ends at each property that the schema names, so each place that can hold more has to say it again. */
+/** Preservation stops at each declared property, so every nested object must enable it again. */
 function openSchema(schema: JsonObject, isResource = schema['x-kubernetes-embedded-resource'] === true): JsonObject {
   if (scalars.has(schema.type) || schema[intOrString] === true) return schema
   if (schema.type === undefined && isIntOrString(schema.anyOf))
     return { ...schema, anyOf: intOrStringForms, [intOrString]: true }
   const { properties, additionalProperties, items } = schema
   const open = {
-    // `true` would keep the names and empty their values.
+    // `additionalProperties: true` would keep the field names but prune their values.
     ...(additionalProperties === true ? omitted(schema, ['additionalProperties']) : schema),
     ...(isJsonObject(additionalProperties) ? { additionalProperties: openSchema(additionalProperties) } : {}),
     ...(isJsonObject(properties) ? { properties: openProperties(properties, isResource) } : {}),
@@ -131,7 +134,10 @@ function openProperties(properties: JsonObject, isResource: boolean): JsonObject
 
 const intOrStringForms = [{ type: 'integer' }, { type: 'string' }]
 
-/** As generators wrote it before there was a word for it; v1 takes types below `anyOf` from no other schema. */
+/**
+ * Matches the pattern that generators used before `x-kubernetes-int-or-string`. v1 allows types under `anyOf` only in
+ * that case.
+ */
 function isIntOrString(anyOf: unknown): boolean {
   if (!Array.isArray(anyOf) || anyOf.length !== 2) return false
   return intOrStringForms.every(({ type }) =>

@@ -1,8 +1,8 @@
-/** Objects whose form changed with their version, in the form of the version that took its place. Pure. */
+/** Converts objects whose schema changed between a beta version and its stable successor. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { omitted } from './boundFields'
 
-/** Where a field is missing, the old version meant this and the new one means something else. */
+/** Fills in the old version's defaults, because the new version has different ones. */
 const missing = (object: JsonObject, meant: JsonObject): JsonObject => ({ ...object, ...meant, ...object })
 
 function inPart(object: JsonObject, name: string, change: (part: JsonObject) => JsonObject): JsonObject {
@@ -16,7 +16,7 @@ function inEach(object: JsonObject, name: string, change: (one: JsonObject) => J
   return { ...object, [name]: list.map((one) => (isJsonObject(one) ? change(one) : one)) }
 }
 
-/** `meant`: fields of the spec that the old version filled in; `gone`: one that no version has any more. */
+/** `defaults` are the spec defaults of the old version. `removedField` is a spec field that no longer exists. */
 export function specOfToday(meant: JsonObject, gone?: string): (object: JsonObject) => JsonObject {
   return (object) =>
     inPart(gone === undefined ? object : omitted(object, ['spec', gone]), 'spec', (spec) => missing(spec, meant))
@@ -53,7 +53,7 @@ export function webhooksOfToday(configuration: JsonObject): JsonObject {
   )
 }
 
-/** An empty selector meant no Pod, and means all of them today; Kubernetes itself writes the old meaning so. */
+/** An empty selector matched no Pods in v1beta1, but matches all Pods in v1. Kubernetes converts it in the same way. */
 export function disruptionBudgetOfToday(budget: JsonObject): JsonObject {
   return inPart(budget, 'spec', (spec) =>
     isJsonObject(spec.selector) && Object.keys(spec.selector).length === 0
@@ -74,10 +74,10 @@ export function priorityLevelOfToday(level: JsonObject): JsonObject {
   )
 }
 
-/** Says of a share of 0 that it means 0; today it does, and the mark is refused. */
+/** In v1beta3, this annotation marks a share of 0 as intentional. v1 does not need it and rejects it. */
 const zeroMark = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares'
 
-/** Of its places an endpoint names node and zone today, and no other. */
+/** v1 keeps only the node and zone from an endpoint's topology. */
 export function endpointSliceOfToday(slice: JsonObject): JsonObject {
   return inEach(slice, 'endpoints', ({ topology, ...endpoint }) => {
     const { 'kubernetes.io/hostname': nodeName, 'topology.kubernetes.io/zone': zone } = isJsonObject(topology)

@@ -1,4 +1,4 @@
-/** Fields that the apiserver lets nobody change: an object that differs in one comes back only if it is made anew. Pure. */
+/** Detects changes to immutable fields. Restoring such a field requires re-creating the object. */
 import { isDeepStrictEqual } from 'node:util'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
@@ -7,7 +7,7 @@ type Path = readonly string[]
 const selector: Path = ['spec', 'selector']
 const roleRef: Path = ['roleRef']
 
-/** By kind: the paths that are locked. */
+/** The immutable paths of each kind. */
 const locked: Readonly<Record<string, readonly Path[]>> = {
   ClusterRoleBinding: [roleRef],
   DaemonSet: [selector],
@@ -34,7 +34,7 @@ const locked: Readonly<Record<string, readonly Path[]>> = {
 }
 const immutableContent: readonly Path[] = [['data'], ['binaryData'], ['immutable']]
 
-/** What stands in the way of `kubectl replace`, with the command that makes the object anew; null: nothing. */
+/** Names the fields that block `kubectl replace`, and how to re-create the object. Returns null if there are none. */
 export function lockedRemark(recorded: JsonObject, live: JsonObject): string | null {
   const kind = String(recorded.kind)
   const paths = live.immutable === true ? immutableContent : (locked[kind] ?? [])
@@ -53,7 +53,7 @@ function anewBy(kind: string): string {
 
 function at(object: JsonObject, path: Path): unknown {
   const found = path.reduce<unknown>((part, step) => (isJsonObject(part) ? part[step] : undefined), object)
-  // Of a Pod's containers the image alone may change.
+  // Only the image of a Pod's containers is mutable.
   if (object.kind !== 'Pod' || !Array.isArray(found)) return found
   return found.map((one) => (isJsonObject(one) ? { ...one, image: null } : one))
 }

@@ -1,7 +1,7 @@
-/** What an object names and cannot run without, in its own namespace. Pure. */
+/** Finds the objects in the same namespace that an object references and needs in order to run. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
-/** Fields that hold one reference or several, and the resource that they name. */
+/** Maps fields that contain one or more object references to the referenced resource. */
 const references: ReadonlyMap<string, string> = new Map([
   ['configMap', 'configmaps'],
   ['configMapKeyRef', 'configmaps'],
@@ -12,14 +12,17 @@ const references: ReadonlyMap<string, string> = new Map([
   ['secretKeyRef', 'secrets'],
   ['secretRef', 'secrets'],
 ])
-/** Fields that are a name. */
+/** Maps fields that contain only a name to the referenced resource. */
 const names: ReadonlyMap<string, string> = new Map([
   ['claimName', 'persistentvolumeclaims'],
   ['secretName', 'secrets'],
   ['serviceAccountName', 'serviceaccounts'],
 ])
 
-/** As `secrets/name`; the claims of a StatefulSet as `persistentvolumeclaims/data-web-#`, for each has a number. */
+/**
+ * Returns entries such as `secrets/name`. StatefulSet claims appear as `persistentvolumeclaims/data-web-#`, where `#`
+ * is the ordinal.
+ */
 export function needsOf(object: JsonObject): ReadonlySet<string> {
   const { kind, spec, template, imagePullSecrets } = object
   const found = new Set<string>()

@@ -1,7 +1,6 @@
 /**
- * A recorded object as a document that brings it back: `kubectl replace` where it still exists, `kubectl create` where
- * it is gone. What its owners wrote stays as recorded; what the server keeps is left out, and so is what would harm.
- * docs/guides/rollback.md has the reasons. Pure.
+ * Turns a recorded object into a manifest for `kubectl replace`, or for `kubectl create` if the object was deleted.
+ * User-defined fields are kept. Server-managed and harmful fields are removed, as docs/guides/rollback.md explains.
  */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
@@ -12,11 +11,11 @@ import { lockedRemark } from './lockedFields'
 import { restorableService } from './restorableService'
 
 export interface Restorable {
-  /** apiVersion, kind, metadata first. */
+  /** The first fields are apiVersion, kind and metadata. */
   readonly object: JsonObject
-  /** What a reviewer should know; single lines. */
+  /** Single-line notes for the reviewer. */
   readonly remarks: readonly string[]
-  /** Who makes the object again, or why it should not be made again; null: nobody but the reader brings it back. */
+  /** The reason to leave the object out, such as a controller that re-creates it. Null if it must be restored. */
   readonly leftOut: string | null
 }
 
@@ -33,13 +32,13 @@ const serverMetadata = new Set([
 ])
 const ownAnnotations = new Set([
   'deployment.kubernetes.io/revision',
-  // Recorded ones tell of a manifest that another apply has replaced since; kubectl writes its own with the next.
+  // The recorded value describes an outdated manifest. kubectl writes a new one on the next apply.
   'kubectl.kubernetes.io/last-applied-configuration',
 ])
 
 /**
- * `live` is the object as it is now, null when it is gone. Null: not something that can be restored, having no
- * apiVersion, kind or name.
+ * `live` is the current object, or null if it was deleted. Returns null if the recorded object lacks an apiVersion,
+ * kind or name.
  */
 export function restorableObject(recorded: JsonObject, live: JsonObject | null): Restorable | null {
   const served = asServed(recorded, live)
@@ -92,14 +91,16 @@ function ownMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/** What the control plane makes in every cluster: certificates of the cluster, endpoints, accounts of its own. */
+/**
+ * Objects that only these managers wrote, such as CA bundles, endpoints and system accounts, exist in every cluster.
+ */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 
 function whyLeftOut(recorded: JsonObject): string | null {
   const metadata = metadataOf(recorded)
   const owner = ownersOf(metadata).find(({ controller }) => controller === true)
-  // Made again by a StatefulSet, a claim would hold a new disk and not the data.
+  // A claim that a StatefulSet re-creates would get a new, empty disk.
   if (recorded.kind === 'PersistentVolumeClaim' && owner?.kind !== 'Pod') return null
   if (owner !== undefined) return `${oneLine(owner.kind)} ${oneLine(owner.name)} re-creates it`
   const managers = managersOf(recorded)
@@ -115,7 +116,7 @@ const defaultAccountRemark =
 const isDefaultAccount = ({ kind, metadata }: JsonObject) =>
   kind === 'ServiceAccount' && isJsonObject(metadata) && metadata.name === 'default'
 
-/** Each namespace gets one; only what somebody added to it is worth bringing back. */
+/** Every namespace gets a default ServiceAccount, so it needs restoring only if it was customized. */
 function isBareAccount({ kind, metadata, ...rest }: JsonObject): boolean {
   if (kind !== 'ServiceAccount' || !isJsonObject(metadata) || metadata.name !== 'default') return false
   const { apiVersion: _version, ...content } = rest

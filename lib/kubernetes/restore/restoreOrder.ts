@@ -1,6 +1,9 @@
 import { parseKey } from '../decode/parseKey'
 
-/** What others need comes first; what could refuse the others comes last. Within one rank the keys' order stays. */
+/**
+ * Dependencies come first, and admission controls that could reject other objects come last. Objects of equal rank stay
+ * in key order.
+ */
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],
@@ -27,12 +30,12 @@ const rankOf = new Map([
   ...last.map((resource) => [resource, ranks.length + 1] as const),
 ])
 
-/** Where an object stands in a file that is applied from top to bottom. */
+/** Returns the sort rank of an object in a manifest that is applied from top to bottom. */
 export function restoreRank(key: Uint8Array): number {
   return rankOf.get(parseKey(key, [])?.resource ?? '') ?? ranks.length
 }
 
-/** Kept by the control plane by the thousand, and of no use once they are old. */
+/** The control plane creates these in large numbers, and old ones are not worth restoring. */
 const fleeting = new Set(['events', 'leases', 'masterleases', 'peerserverleases', 'leasecandidates'])
 
 export function isFleeting(key: Uint8Array): boolean {

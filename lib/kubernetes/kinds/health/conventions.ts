@@ -41,9 +41,9 @@ export function statusConditions(status: JsonObject): StatusCondition[] {
   }))
 }
 
-/** These sum up the whole object. Most other conditions describe one part or step. */
+/** These conditions summarise the object. Most others describe one component or step. */
 const summaryTypes = /^(Ready|Available|Healthy|Succeeded)$/i
-/** False means that the operator has refused or cannot apply the spec. */
+/** False means that the operator rejected the spec or cannot apply it. */
 const requiredTypes = /^(Accepted|Programmed|Admitted|Synced|Synchronized|Reconciled|Established|Valid|Validated)$/i
 const transitionalReasons = /Not(Ready|Running|Available|Complete|Yet)|DoesNotExist|Unavailable$/
 
@@ -144,7 +144,8 @@ export function conventionalHealth(
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
-    // An operator that is still working is not ready either. Only a failure in the reason counts then.
+    // An operator that is still reconciling also reports not ready. In that case, only a failure reason counts as
+    // degraded.
     const hasFailed = meaningOf(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []
@@ -154,7 +155,7 @@ export function conventionalHealth(
   const first = (health: HealthWord) => all.find((one) => one.health === health)
   const problem = first('Degraded') ?? first('Suspended') ?? first('Progressing')
   if (problem !== undefined) return problem
-  // One step that has succeeded does not show that the others have.
+  // One successful step does not mean that the other steps succeeded.
   const waiting = conditions.find(
     (one) => isPendingStep(one) || (one.status !== 'True' && meaningOf(one.type) === 'Healthy'),
   )
@@ -162,7 +163,7 @@ export function conventionalHealth(
     return verdict('Progressing', [waiting.reason, waiting.type], waiting.message)
   if (Array.isArray(status.conditions) && status.conditions.length + all.length === 0 && figures.current === null)
     return verdict('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
-  // Ready replicas do not explain a phase that nobody recognizes.
+  // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
   return first('Healthy') ?? null
 }

@@ -66,7 +66,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const figures = customFigures(object, rules)
   const found =
     checked[0] ?? conventionalHealth(object, conditions, isPartitioned(spec) ? { ...figures, updated: null } : figures)
-  // Some controllers never update the generation while they fail.
+  // Some controllers do not update observedGeneration while they are failing.
   if (lag !== null)
     return found?.health === 'Degraded' && found.message
       ? { ...lag, message: `${lag.message} It reported: ${found.message}` }
@@ -109,7 +109,7 @@ function applied(check: HealthCheck, object: JsonObject, conditions: readonly St
   return verdict(check.health, [check.reason, typeof value === 'string' ? value : null], message ?? stated)
 }
 
-/** A list on the path stands for each of its items. */
+/** A list on the path is expanded to its items. */
 const valuesAt = (object: JsonObject, path: readonly string[]): unknown[] =>
   path.reduce<unknown[]>(
     (parents, name) =>

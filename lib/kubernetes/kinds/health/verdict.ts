@@ -24,7 +24,7 @@ export function verdict(
   }
 }
 
-/** Findings about Pods that do not go away by waiting. The first one that applies is the reason. */
+/** Pod insights that do not resolve by themselves. The first one that applies becomes the reason. */
 export const degradingInsights: readonly InsightKind[] = [
   'PodsRefused',
   'NodeNotReady',

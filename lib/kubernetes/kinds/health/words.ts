@@ -1,6 +1,6 @@
 import type { HealthWord } from '../../../core/healthRule'
 
-/** What the words in phases, condition types and reasons usually mean. */
+/** Infers health from common keywords in phases, condition types and reasons. */
 
 const spaced = (text: string) =>
   text
