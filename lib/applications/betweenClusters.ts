@@ -1,6 +1,6 @@
 /**
- * The difference between what two clusters have under one key, in one line. Unlike two versions of one object
- * (netSummary.ts), two objects of one name were never the same: only what people write into them is compared. Pure.
+ * Summarises how two clusters differ under one key. Unlike two versions of one object (netSummary.ts), the objects are
+ * unrelated instances, so only user-defined fields are compared.
  */
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
 import type { NetDescription } from '../kubernetes/describe/netSummary'
@@ -11,17 +11,20 @@ import { entriesSummary } from '../kubernetes/redact/secretEntries'
 import { plainUpdate } from './plainSummary'
 
 export interface ClusterSide {
-  /** Null where only a fingerprint is kept. */
+  /** Null if only a fingerprint is stored. */
   readonly value: Uint8Array | null
   readonly fingerprint: Uint8Array | null
-  /** What people wrote of it; null of a plain value, and of an object that its owner makes. */
+  /** The user-defined fields. Null for a plain value, and for an object that its owner generates. */
   readonly object: JsonObject | null
   readonly isObject: boolean
-  /** The key ends with a lease: a session or a lock, not configuration. */
+  /** A key with a lease is a session or a lock, not configuration. */
   readonly isLeased: boolean
 }
 
-/** `names`: of the two clusters. Null: they hold the same, or nothing that anybody wrote. */
+/**
+ * `names` are the cluster names. Returns null if the values are equal or the object is generated on every side that has
+ * it.
+ */
 export function describeBetween(
   key: string,
   names: readonly [string, string],
@@ -69,7 +72,7 @@ function betweenObjects(before: JsonObject, after: JsonObject): NetDescription |
   }
 }
 
-/** Fingerprints of one key are equal for equal values, in whichever cluster they are. */
+/** Equal values have equal fingerprints in any cluster, because the fingerprint key is shared. */
 function betweenRedacted(before: ClusterSide, after: ClusterSide): NetDescription | null {
   if (before.fingerprint === null || after.fingerprint === null)
     return { summary: 'redacted in one of the two clusters, not comparable', significance: 'spec' }

@@ -13,7 +13,7 @@ interface Count {
 /** `starts` is the last change that is still listed. */
 export type Activity = 'calm' | 'starts' | 'busy'
 
-/** Finds locks and other leased keys that come and go so often that listing each change would bury everything else. */
+/** Detects locks and other leased keys that change so often that listing each change would hide everything else. */
 export class BusyKeys {
   readonly #counts = createBoundedCache<string, Count>(4 * 1024 * 1024)
 

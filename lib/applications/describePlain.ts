@@ -14,7 +14,7 @@ type Words = Pick<Described, 'significance' | 'summary'>
 
 const significances = { configuration: 'spec', event: 'metadata', status: 'status', heartbeat: 'heartbeat' } as const
 
-/** What happened when a key with this role was created, and when it was deleted. */
+/** The summary phrases for creating and for deleting a key with each role. */
 const verbs = {
   leader: ['became the leader', 'is no longer the leader'],
   candidate: ['joined the election', 'left the election'],
@@ -96,7 +96,7 @@ export class PlainDescriber {
     return { significance: activity === 'busy' ? 'heartbeat' : 'metadata', summary }
   }
 
-  /** Remembers who gave up a leader key, and names both holders when it is taken again. */
+  /** Records which holder released a leader key, and names both holders when the key is acquired again. */
   #handover({ op, position }: ChangeToDescribe, key: string, holder: string): string | null {
     if (position === undefined) {
       // After a gap, the last known holder need not be the previous one.
@@ -154,7 +154,7 @@ function significanceOf(
   const type = rule === undefined ? (isLeased ? 'event' : 'configuration') : typeOf(rule)
   if (isNoise) return type === 'configuration' ? 'none' : 'heartbeat'
   if (differences?.some(({ path }) => rule?.notable?.includes(path.join('.')))) return 'metadata'
-  // Without a declared type, a leased key whose counters or timestamps move is a heartbeat.
+  // Without a declared type, an update of a leased key that changes only counters or timestamps is a heartbeat.
   const isRenewal = isLeased && type === 'event' && rule?.type === undefined && (differences?.every(isProgress) ?? true)
   return isRenewal ? 'heartbeat' : significances[type]
 }

@@ -1,6 +1,6 @@
 /**
- * What is stored of a change besides its bytes: which object it is, how much it matters, who made it, and a summary.
- * Secrets are redacted here, before anything else sees the value. It never throws, whatever the bytes.
+ * Computes the stored description of a change: its object, significance, field manager and summary. Secrets are
+ * redacted here, before any other code sees the value. It does not throw on any input.
  */
 import { isKubernetesProtobuf } from '../kubernetes/decode/decodeObject'
 import { keyPrefixes, parseKeyText, textOfKey } from '../kubernetes/decode/parseKey'
@@ -16,7 +16,10 @@ import { createRedactor, type DescriberOptions } from './redactor'
 
 export interface Describer {
   describe(change: ChangeToDescribe): Described
-  /** Whether a key lacks the layout of Kubernetes. Its deletion is then recognized by the previous version. */
+  /**
+   * Checks whether a key lacks the Kubernetes layout. Describing the deletion of such a key requires its previous
+   * value.
+   */
   isPlain(key: Uint8Array): boolean
 }
 
@@ -45,7 +48,7 @@ export function createDescriber(options: DescriberOptions): Describer {
     const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
     const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
     if (kept === null || change.op === 'delete') return described
-    // The fingerprint of the whole value marks the stored one as different from etcd's.
+    // The fingerprint of the original value shows that the stored value differs from the one in etcd.
     return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
@@ -63,7 +66,7 @@ export function createDescriber(options: DescriberOptions): Describer {
   return {
     isPlain: (key) => parseKeyText(textOfKey(key), prefixes) === null,
     describe(change) {
-      // A deletion has no value. What it removes was of the same type.
+      // A deletion has no value, so its type comes from the previous one.
       const typed = change.op === 'delete' ? (change.previous ?? change.value) : change.value
       const subject = redactor.subjectOf(change.key, typed)
       const described = describe(change, subject, typed)
@@ -72,7 +75,7 @@ export function createDescriber(options: DescriberOptions): Describer {
   }
 }
 
-/** For a deletion: the version that it ends was stored without its value. */
+/** Checks whether the change deletes a version that was stored without its value. */
 function wasRedacted({ op, previous, previousFingerprint }: ChangeToDescribe): boolean {
   return op === 'delete' && previousFingerprint !== null && previous === null
 }

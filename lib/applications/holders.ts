@@ -7,13 +7,13 @@ export interface Claim {
   readonly name: string
 }
 
-/** `claim` null: the key was deleted. */
+/** `claim` is null if the key was deleted. */
 export interface ClaimEvent extends Moment {
   readonly key: string
   readonly claim: Claim | null
 }
 
-/** From this moment on, `queue[0]` is the holder and the others wait. */
+/** The state from this revision on: `queue[0]` is the holder, and the others are waiting. */
 export interface Standing extends Moment {
   readonly queue: readonly string[]
   readonly waiters: number
@@ -23,13 +23,14 @@ const queueShown = 21
 
 export interface Start extends Moment {
   readonly claims: readonly Claim[]
-  /** Who held the key last, if nobody holds it at the start. */
+  /** The previous holder, if the key has no holder at the start. */
   readonly vacancy: { readonly holder: string; readonly since: Moment } | null
 }
 
 /**
- * The oldest live key is the holder. A takeover writes nothing, so it shows only as the deletion of the key before it.
- * `isOneKey`: all holders use the same key, so another name in it is another holder.
+ * Replays claim events to find the holder over time. The oldest live key is the holder. A takeover writes nothing, so
+ * it appears only as the deletion of the previous key. With `isOneKey`, all holders share one key, and a new name in it
+ * means a new holder.
  */
 export function replayClaims(
   start: Start,
@@ -51,7 +52,7 @@ export function replayClaims(
     const { key, claim, ...moment } = event
     if (claim === null) live.delete(key)
     else live.set(key, claim)
-    // Nobody can see the state between two changes of one revision.
+    // The changes of one revision are atomic, so intermediate states are skipped.
     if (events[at + 1]?.revision === event.revision) continue
     const next = stand(moment)
     const isSame =

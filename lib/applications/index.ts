@@ -1,3 +1,3 @@
-/** Describes and redacts any key, and understands applications through their profiles. Pure. */
+/** Describes and redacts any key, using profiles to interpret known applications. The module performs no I/O. */
 export { createDescriber, type Describer } from './describer'
 export { createRedactor } from './redactor'

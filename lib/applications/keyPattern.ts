@@ -1,10 +1,13 @@
 export interface PatternMatch {
-  /** What precedes the pattern: empty, or ending in a slash. For a whole-key pattern, its first fixed segment. */
+  /**
+   * The part of the key before the pattern. It is empty or ends in a slash. For a whole-key pattern, it is the first
+   * fixed segment.
+   */
   readonly root: string
   readonly parts: readonly string[]
 }
 
-/** `leaseId` null: it is not known, and any lease ID matches. */
+/** If `leaseId` is null, the lease is unknown and any lease ID matches. */
 export type KeyPattern = (key: string, leaseId: bigint | null) => PatternMatch | null
 
 const leaseRadix: Readonly<Record<string, number>> = { '{lease}': 16, '{leaseDecimal}': 10 }

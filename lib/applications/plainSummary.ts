@@ -1,4 +1,4 @@
-/** One line about a change of a value that is not a Kubernetes object: its JSON paths, its short text, or its size. */
+/** Summarises a change of a non-Kubernetes value in one line, by its JSON paths, its short text or its size. */
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
@@ -7,7 +7,7 @@ import { cut, joinPhrases } from '../kubernetes/describe/objectSummary'
 import { arrow, arrowAt, dotted } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
 
-/** Larger values are described by their size, because parsing both sides would cost more than the line is worth. */
+/** Larger values are described by their size, because parsing both versions is too expensive. */
 const maxJsonBytes = 64 * 1024
 const maxShownBytes = 64
 const maxDifferences = 20
@@ -22,7 +22,7 @@ export interface PlainUpdate {
 export const isNoisePath = (path: string, noise: readonly string[]): boolean =>
   noise.some((field) => path === field || path.startsWith(`${field}.`) || path.startsWith(`${field}[`))
 
-/** `name` is the key, which decides whether the value may be quoted. `before` null: not known. */
+/** `name` is the key, which determines whether the value may be quoted. `before` is null if it is unknown. */
 export function plainUpdate(
   name: string,
   before: Uint8Array | null,
@@ -64,7 +64,7 @@ export function parseJson(bytes: Uint8Array): unknown {
   if (bytes.length < 2 || bytes.length > maxJsonBytes) return undefined
   let end = bytes.length - 1
   while (end > 0 && (bytes[end] === 0x0a || bytes[end] === 0x20 || bytes[end] === 0x0d)) end--
-  // This spares most texts a failing parse.
+  // This check avoids a failing parse for most non-JSON text.
   const isEnclosed = (bytes[0] === 0x7b && bytes[end] === 0x7d) || (bytes[0] === 0x5b && bytes[end] === 0x5d)
   return isEnclosed ? parseContainer(bufferOf(bytes).toString('utf8')) : undefined
 }

@@ -4,18 +4,18 @@ import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 /** What built-in profiles can express in addition to what users can write. */
 
 export interface KeyRule extends KeyRuleInput {
-  /** The rule matches only if one of these does. */
+  /** If `value` or `root` is set, at least one of them must match. */
   readonly value?: RegExp
   readonly root?: RegExp
-  /** Fields of a status whose changes are events. */
+  /** Status fields whose changes count as events. */
   readonly notable?: readonly string[]
-  /** The value does not name the holder, so its lease does. */
+  /** The holder is identified by its lease, because the value does not name it. */
   readonly isNamedByLease?: true
   /** Replaces the title of the profile. */
   readonly title?: string
   /** Names the object. The default is the captured parts, or else the name of the application. */
   readonly nameOf?: (found: { root: string; application: string; parts: readonly string[] }) => string
-  /** Describes a write. Null leaves it to the general summary. */
+  /** Summarises a write. If it returns null, the general summary is used. */
   readonly summaryOf?: (json: unknown) => string | null
 }
 
@@ -26,13 +26,13 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
   /** The key below the root that names the leader, if another profile's rule recognizes it. */
   readonly leaderKey?: string
   explain?(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation>
-  /** Finds changes that leave the leader key as it is, after `fromRevision`. */
+  /** Finds leadership interruptions after `fromRevision` that did not change the leader key. */
   interruptions?(keys: ApplicationKeys, fromRevision: bigint, toRevision: bigint): Promise<(Takeover & Explanation)[]>
   assess?(keys: ApplicationKeys, revision: bigint): Promise<Check[]>
 }
 
 export interface Check extends ApplicationCheck {
-  /** It can change with every heartbeat, so the time since which it is unmet is not known. */
+  /** The result can change with every heartbeat, so the time since which it has been unmet is unknown. */
   readonly isVolatile?: true
 }
 
@@ -40,14 +40,14 @@ export interface Moment {
   readonly revision: bigint
   readonly atMs: number
   readonly isEstimated: boolean
-  /** It was found after a gap, so other changes can be missing before it. */
+  /** The change was found after a gap, so earlier changes can be missing. */
   readonly isInGap?: boolean
 }
 
 export interface Takeover extends Moment {
   readonly from: string | null
   readonly to: string
-  /** When the previous holder's key went away. Null if the new holder replaced it directly. */
+  /** When the previous holder's key was deleted. Null if the new holder replaced it directly. */
   readonly released: Moment | null
 }
 
@@ -57,7 +57,7 @@ export interface Explanation extends Pick<HolderChange, 'classification' | 'deta
 }
 
 export interface Version extends Moment {
-  /** Below the root. */
+  /** The key relative to the application's root. */
   readonly key: string
   readonly isDeleted: boolean
   readonly createRevision: bigint
@@ -71,9 +71,9 @@ export interface Version extends Moment {
 export interface ApplicationKeys {
   at(key: string, revision: bigint): Promise<Version | null>
   under(prefix: string, revision: bigint): Promise<Version[]>
-  /** The next few versions. */
+  /** Returns the next few versions after the revision. */
   after(key: string, revision: bigint): Promise<Version[]>
-  /** The newest updates that are events, after `fromRevision`. Newest first. */
+  /** Returns the latest updates after `fromRevision` that count as events, newest first. */
   events(prefix: string, fromRevision: bigint, toRevision: bigint): Promise<Version[]>
 }
 

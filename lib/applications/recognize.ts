@@ -12,9 +12,9 @@ export interface Recognized extends PatternMatch {
 
 export interface PlainKey {
   readonly key: string
-  /** 0n without a lease. */
+  /** 0n if the key has no lease. */
   readonly leaseId: bigint
-  /** The value, and the one before it. A redacted value is left out. */
+  /** The current and previous values. Redacted values are omitted. */
   readonly values: readonly Uint8Array[]
 }
 
@@ -74,7 +74,7 @@ export function recognize(profiles: readonly Profile[], { key, leaseId, values }
   return null
 }
 
-/** The slash keeps it apart from Kubernetes resources and from the labels of unrecognized keys. */
+/** The slash distinguishes the name from Kubernetes resources and from the labels of unrecognized keys. */
 export const resourceOf = (profile: Profile, rule: KeyRule): string | null =>
   rule.resource === undefined ? null : `${profile.name}/${rule.resource}`
 
@@ -107,7 +107,7 @@ export function objectName({ rule, root, parts }: Recognized, value: Uint8Array 
   return (rule.nameOf?.({ root, application, parts }) ?? inValue ?? parts.join('/')).slice(0, 300) || application
 }
 
-/** Who a leader, candidate, lock or instance key stands for. */
+/** Returns the name of the client that a leader, candidate, lock or instance key represents. */
 export function claimantOf({ rule, parts }: Recognized, value: Uint8Array | null, leaseId: bigint): string {
   const isNamedByKey = rule.role === 'instance' && rule.nameField === undefined && !rule.key.includes('{lease')
   const named = isNamedByKey ? parts.join('/') : rule.isNamedByLease ? null : nameInValue(rule, value)

@@ -9,7 +9,7 @@ export interface DescriberOptions extends RedactorOptions {
   readonly profiles?: readonly ProfileInput[] | undefined
 }
 
-/** The built-in rules also apply if a user's profile replaces theirs. */
+/** Built-in redaction rules still apply when a user's profile replaces the built-in profile. */
 export function createRedactor(options: DescriberOptions): Redactor {
   const own = (options.profiles ?? []).flatMap(({ keys }) => keys)
   return redactorOf(options, [

@@ -1,6 +1,6 @@
 import { type Json, parsedOrNull } from './json'
 
-/** The fields of an audit event, by their columns in Azure Monitor's AKSAudit and AKSAuditAdmin tables. */
+/** Maps audit event fields to the columns of Azure Monitor's AKSAudit and AKSAuditAdmin tables. */
 const textColumns = {
   auditID: 'AuditId',
   stage: 'Stage',

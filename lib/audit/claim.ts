@@ -1,6 +1,5 @@
 /**
- * What an audit event itself says of the revision that its request made, as one short text:
- *
+ * A claim is what an audit event reveals about the revision that its request wrote. It is stored as a short string:
  * - `=1234`: the response contained this version. The request wrote it, unless it was a no-op.
  * - `>1234`: the request replaced this version. It wrote the next one, unless it was a no-op.
  * - `-shop/web@1234 …`: the request deleted these objects, which had these versions.
@@ -29,7 +28,7 @@ export function goneClaim(objects: readonly { namespace: string; name: string; v
     : `-${told.map(({ namespace, name, version }) => `${namespace}/${name}@${version}`).join(' ')}`
 }
 
-/** Null: it says nothing. */
+/** Returns null if the text contains no claim. */
 export function readClaim(text: string): Claim | null {
   const rest = text.slice(1)
   if (text.startsWith('=')) return { kind: 'made', revision: BigInt(rest) }
@@ -43,5 +42,5 @@ export function readClaim(text: string): Claim | null {
   return { kind: 'gone', objects }
 }
 
-/** Longer ones are no revision of etcd. */
+/** An etcd revision has at most 19 digits. */
 const isVersion = (text: string) => /^[1-9]\d{0,18}$/.test(text)

@@ -1,8 +1,8 @@
 import { type Json, listIn, objectIn, textIn } from './json'
 
 /**
- * An entry of Google's Cloud Audit Logs in the form of the apiserver's event. It has no level, stage or objectRef: what
- * was asked for stands in the names of method and resource.
+ * Converts a Google Cloud Audit Logs entry to an API server audit event. The entry has no level, stage or objectRef, so
+ * the request is parsed from its method and resource names.
  */
 export function googleEvent(entry: Json): Json {
   const payload = objectIn(entry, 'protoPayload')
@@ -33,7 +33,7 @@ export function googleEvent(entry: Json): Json {
   }
 }
 
-/** Of gRPC, as HTTP has them. */
+/** Maps gRPC status codes to HTTP status codes. */
 const codes: Readonly<Record<number, number>> = { 3: 400, 5: 404, 6: 409, 7: 403, 8: 429, 10: 409, 16: 401 }
 
 function codeOf(code: unknown, authorizations: readonly unknown[]): number {

@@ -1,6 +1,6 @@
 import { measureJson } from '../core/measureJson'
 
-/** Reads JSON from other programs. A field that is missing or has another type is empty. */
+/** Reads JSON from other programs. A field that is missing or has the wrong type is returned as empty. */
 
 export type Json = Readonly<Record<string, unknown>>
 
@@ -39,6 +39,6 @@ export function parsedOrNull(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    return null // the parser's own words quote the text, which may hold anything
+    return null // The parser's error message is discarded because it can quote sensitive input.
   }
 }

@@ -1,10 +1,10 @@
 import { clusterSnapshot } from '../contract'
 import type { ClusterRow } from '../store'
 
-/** What was written a moment ago may still be on its way into the record. */
+/** Writes within this time may not have been stored yet. */
 const settleMs = 2_000
 
-/** Up to when the record holds every change; null: nothing is recorded. */
+/** Returns the time up to which the history is complete, or null if nothing is recorded. */
 export function recordedThrough({ snapshot, epochs }: ClusterRow): number | null {
   const said = snapshot === null ? null : clusterSnapshot.safeParse(snapshot.document)
   const newestMs = epochs.at(-1)?.lastMs ?? null

@@ -4,14 +4,14 @@ import { beforeClaim, goneClaim, madeClaim, removedClaim } from './claim'
 import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
 
 /**
- * What is kept of an audit event. Its bodies are not: they may hold any secret, and of them only the numbers of versions
- * matter here. Of the address, which may hold commands and tokens, what is asked for stays.
+ * Extracts the stored fields of an audit event. Bodies can contain secrets, so only their resource versions are kept.
+ * The URL can contain commands and tokens, so only the target of the request is kept.
  */
 
-/** Names and addresses are far shorter; what is longer is cut, so that nobody fills the record with one request. */
+/** Longer fields are truncated, so that one request cannot fill the database. Real names and URLs are much shorter. */
 const longest = 500
 
-/** Null for what tells nothing more than a later event of the same request, and for what is none. */
+/** Returns null for an invalid event, and for a RequestReceived event, which a later stage supersedes. */
 export function requestOf(event: Json): AuditRequest | null {
   const stage = textIn(event, 'stage')
   const atMs = Date.parse(textIn(event, 'requestReceivedTimestamp') || textIn(event, 'stageTimestamp'))
@@ -39,7 +39,7 @@ export function requestOf(event: Json): AuditRequest | null {
     agent: cut(textIn(event, 'userAgent')),
     resource: plural === '' ? '' : cut(recordedResource({ group: textIn(object, 'apiGroup'), plural })),
     subresource: cut(textIn(object, 'subresource')),
-    // Of a Namespace the log gives its own name as the namespace that it lies in.
+    // For a Namespace, the audit log repeats its name in the namespace field.
     namespace: plural === 'namespaces' ? '' : cut(textIn(object, 'namespace')),
     name: cut(textIn(object, 'name') || textIn(objectIn(answer, 'metadata'), 'name')),
     code: typeof code === 'number' ? code : 0,
@@ -72,7 +72,7 @@ function detailOf(uri: string, resource: string): string {
   if (resource === '') return path
   const params = new URLSearchParams(search)
   if (params.has('dryRun')) return dryRun
-  // What follows the program may hold passwords.
+  // Keep only the program name, because its arguments can contain passwords.
   const [program = ''] = (params.get('command') ?? '').trim().split(/\s/)
   return program.split('/').at(-1) ?? ''
 }

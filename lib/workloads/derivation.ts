@@ -25,12 +25,12 @@ import { type Moment, RolloutTrack } from './rollouts'
 import { departuresIn, emptyStep, leaves, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
- * From the changes of one epoch, in order, to what is stored of its workloads. Pure: what it learns it hands over with
- * {@link Derivation.take}. Invariant: after the same changes it holds and has handed over the same, wherever between
- * two revisions it was stopped and restored.
+ * Derives workload rows from the ordered changes of one epoch. It performs no I/O: {@link Derivation.take} returns the
+ * rows to store. Invariant: the same changes produce the same state and rows, even if the derivation is stopped and
+ * restored between any two revisions.
  */
 
-/** Recent runs that the next one is measured against. */
+/** The number of recent run durations to compare the next run with. */
 const runsKept = 20
 
 export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
@@ -40,10 +40,10 @@ type Who = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevisi
 interface Track {
   readonly who: Who
   last: WorkloadStepRow | null
-  /** Null for what has no rollouts. */
+  /** Null for objects that have no rollouts. */
   readonly rollouts: RolloutTrack | null
   insights: readonly StoredInsight[]
-  /** Where they stand: of the row that was written last. */
+  /** The revision of the last insight row that was written. */
   insightRevision: bigint
   departures: number[]
   runs: number[]
@@ -55,14 +55,14 @@ export class Derivation {
   readonly #model = new WorkloadModel()
   readonly #tracks = new Map<number, Track>()
   readonly #links = new OwnerLinks((row) => this.#out.owned.push(row))
-  /** When to look at a workload again although nothing of it has changed. */
+  /** When to re-evaluate each workload even if nothing changes. */
   readonly #dueMs = new Map<number, number>()
   #nextDueMs = Number.POSITIVE_INFINITY
   #out = emptyOutput()
 
   constructor(private readonly healthRules: readonly HealthRule[] = []) {}
 
-  /** Objects as they are at the revision where it starts; then {@link restore} or {@link begin}. */
+  /** Loads the objects at the starting revision. Call {@link restore} or {@link begin} next. */
   load(objects: readonly ObjectRow[]): void {
     const ignored = new Set<Entry>()
     for (const row of objects) {
@@ -73,7 +73,9 @@ export class Derivation {
     }
   }
 
-  /** Goes on where an earlier one stopped, with what was stored last of each; `lost` as {@link lose} was told. */
+  /**
+   * Resumes from the last stored rows of an earlier derivation. `lost` lists the resources that are in a partial gap.
+   */
   restore(rest: DerivationRest, gaps: readonly DerivationGap[], lost: readonly string[]): void {
     this.#model.moved.clear()
     for (const resource of lost) this.#model.lost.add(resource)
@@ -81,7 +83,7 @@ export class Derivation {
       const resource = this.#model.entries.get(known.keyId)?.resource
       const track = this.#trackOf(known, resource === undefined || hasRollouts(resource), known)
       const own = gaps.filter((gap) => isOf(gap, resource ?? ''))
-      // A gap of one revision leaves no step of its own between those before it and those behind.
+      // A one-revision gap leaves no step of its own, so earlier steps are excluded by revision.
       const wholeFrom = own.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
       track.insights = track.last?.insights ?? none
@@ -93,12 +95,12 @@ export class Derivation {
       if (this.#model.lost.has(resource ?? '')) forget(track)
     }
     this.#links.restore(rest.owned)
-    // Whatever waits for its time does so again.
+    // Re-evaluate every workload at the next advance, to reschedule time-based insights.
     for (const keyId of this.#tracks.keys()) this.#dueMs.set(keyId, Number.NEGATIVE_INFINITY)
     this.#nextDueMs = Number.NEGATIVE_INFINITY
   }
 
-  /** Begins, or begins anew behind a gap, with the whole state at a revision. */
+  /** Starts, or restarts after a gap, from the complete state at a revision. */
   begin(rest: DerivationRest, at: Moment, lost: readonly string[]): void {
     this.restore(rest, [], lost)
     for (const track of this.#tracks.values()) forget(track)
@@ -108,13 +110,13 @@ export class Derivation {
       this.#podStep(entry, at)
       this.#resume(entry, at)
     }
-    // Gone while nobody watched.
+    // End the tracking of objects that were deleted during the gap.
     for (const { who } of [...this.#tracks.values()]) if (!this.#isTracked(who)) this.#end(who.keyId, at)
     for (const keyId of this.#links.keyIds()) if (!this.#model.entries.has(keyId)) this.#links.unlink(keyId, at)
     this.#evaluate(this.#model.entries.values(), at)
   }
 
-  /** What a workload does when it is seen again: what it wants was begun unseen. */
+  /** Reconciles a workload's rollouts after a gap, during which its desired state may have changed. */
   #resume(entry: Entry, at: Moment): void {
     const role = this.#roleOf(entry)
     if (role === null || this.#isLost(entry)) return
@@ -128,7 +130,7 @@ export class Derivation {
     if (desired !== null) this.#write(rollouts?.baseline(desired, at))
   }
 
-  /** All changes of one revision. */
+  /** Applies all changes of one revision. */
   apply(rows: readonly ObjectRow[]): void {
     const [first] = rows
     if (first === undefined) return
@@ -139,7 +141,9 @@ export class Derivation {
     this.#evaluate(touched, at)
   }
 
-  /** Nothing else has changed up to this time: what has come true by then, time alone did. */
+  /**
+   * Emits the time-based insights that are due by `toMs`. The caller guarantees that nothing else changed before then.
+   */
   advance(toMs: number): void {
     if (toMs < this.#nextDueMs) return
     const due = [...this.#dueMs].filter(([, dueMs]) => dueMs <= toMs).map(([keyId]) => keyId)
@@ -147,22 +151,22 @@ export class Derivation {
       const entry = this.#model.entries.get(keyId)
       const track = this.#tracks.get(keyId)
       if (entry === undefined || track === undefined || this.#isLost(entry)) this.#dueMs.delete(keyId)
-      // Its last row says it beforehand, with the time from which it holds.
+      // Rewrite the last insight row. Each insight carries the time from which it applies.
       else this.#insightsOf(entry, track, null, { revision: track.insightRevision, atMs: toMs })
     }
     this.#nextDueMs = Math.min(Number.POSITIVE_INFINITY, ...this.#dueMs.values())
   }
 
-  /** The record says nothing from here on, until {@link begin}. */
+  /** Marks all objects as unrecorded until {@link begin} is called. */
   breakOff(at: Moment): void {
-    // Also takes back what a derivation that stepped back had said of later.
+    // This also retracts later insights that were written before a rewind.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)
     }
   }
 
-  /** The record says nothing of these resources from here on, until {@link regain}; of all others it goes on. */
+  /** Marks only these resources as unrecorded until {@link endPartialGap} is called. */
   lose(resources: readonly string[], at: Moment): void {
     const { lost, entries } = this.#model
     const added = resources.filter((resource) => !lost.has(resource))
@@ -178,7 +182,7 @@ export class Derivation {
     this.#evaluate(entries.values(), at)
   }
 
-  /** Their objects are as they were put last. */
+  /** Resumes these resources, using the last applied version of each object. */
   regain(resources: readonly string[], at: Moment): void {
     const { lost, entries } = this.#model
     const back = new Set(resources.filter((resource) => lost.delete(resource)))
@@ -188,7 +192,7 @@ export class Derivation {
     this.#evaluate(entries.values(), at)
   }
 
-  /** What was derived since the last call. */
+  /** Returns the rows derived since the last call. */
   take(): Derived {
     const { tracked, steps, insights, podSteps, rollouts, owned } = this.#out
     this.#out = emptyOutput()
@@ -197,7 +201,7 @@ export class Derivation {
       steps,
       insights,
       podSteps,
-      // Of one row written several times the last says all.
+      // If a row was written several times, keep only its last version.
       rollouts: [...new Map(rollouts.map((row) => [`${row.keyId} ${row.fromRevision}`, row])).values()],
       owned: [...new Map(owned.map((row) => [`${row.ownerId} ${row.keyId} ${row.fromRevision}`, row])).values()],
     }
@@ -207,7 +211,7 @@ export class Derivation {
     const before = this.#model.entries.get(row.keyId) ?? null
     const factsBefore = before?.facts ?? null
     const facts = row.op === 'delete' ? null : readFacts(row, factsBefore, this.healthRules)
-    // Deleted and made again within what is not recorded, or under one name in one transaction.
+    // A different UID means that the object was re-created, during a gap or within one transaction.
     const replaced = before !== null && facts !== null && factsBefore?.uid !== facts.uid
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)
     if (facts === null) return
@@ -237,7 +241,7 @@ export class Derivation {
     const { desired, health, generation, observedGeneration } = entry.facts
     const { rollouts } = track
     if (rollouts === null || desired === null) return
-    // Without an observed generation nothing tells when a custom resource has got what it wants.
+    // Without an observed generation, it is impossible to detect when a custom resource has converged.
     const measurable = !entry.resource.includes('.') || observedGeneration !== null
     if (before === null && !(created && measurable)) this.#write(rollouts.baseline(desired, at))
     else if ((before === null || before.generation !== generation) && measurable) {
@@ -253,7 +257,7 @@ export class Derivation {
     if (outcome !== null) this.#write(rollouts.end(outcome, at))
   }
 
-  /** A Job that ends is one run of the workload that it works for. */
+  /** Records a finished Job as one run of its workload. */
   #runOf(entry: Entry, before: ObjectFacts | null, at: Moment): void {
     const { job } = entry.facts
     if (job === null || job.endedMs === null || job.startedMs === null || before?.job?.endedMs != null) return
@@ -300,7 +304,7 @@ export class Derivation {
     }
   }
 
-  /** Writes the insights on a workload under the revision when they differ from those written last. */
+  /** Computes a workload's insights, and writes them at the revision if they have changed. */
   #insightsOf(entry: Entry, track: Track, departures: readonly number[] | null, at: Moment): readonly StoredInsight[] {
     const { insights, nextMs } = insightsOf(entry, {
       model: this.#model,
@@ -325,7 +329,7 @@ export class Derivation {
   #failuresOf(entry: Entry, track: Track, at: Moment): void {
     if (track.rollouts?.open == null) return
     for (const [pod, problem] of [...entry.troubled].sort(([a], [b]) => a.keyId - b.keyId)) {
-      // Not being ready yet is how every Pod begins, and a Pod may have waited for a node before the rollout.
+      // Every Pod starts out not ready, so that is not a failure. An unschedulable Pod counts without the usual delay.
       if (problem.kind === 'PodsNotReady' && problem.fromMs !== null) continue
       if (problem.kind === 'PodsGated') continue
       if (problem.fromMs !== null && problem.fromMs > at.atMs && problem.kind !== 'PodsUnschedulable') continue
@@ -418,7 +422,10 @@ export class Derivation {
   }
 }
 
-/** Null while a rollout continues. kstatus alone calls many unfinished rollouts Current. */
+/**
+ * Returns null while a rollout continues. kstatus reports many unfinished rollouts as Current, so health is checked
+ * too.
+ */
 function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
   // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
   if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))
@@ -427,7 +434,7 @@ function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts
   return status.status === 'Current' && !isWaiting ? 'converged' : null
 }
 
-/** What held before a gap did not hold without a break. */
+/** Clears the state that assumes continuous observation. */
 function forget(track: Track): void {
   track.rollouts?.interrupt()
   track.departures = []

@@ -18,9 +18,9 @@ import { PartialGaps } from './gaps'
 import { flapWindowMs } from './insights'
 
 /**
- * Follows the stored changes of one cluster from where it stopped last and stores what they say of its workloads:
- * live, after a back-fill, for a database that is older than this, and for imported archives alike. Bounded steps,
- * between which everything else gets its turn. Invariant: rows and `derivedThrough` move in one transaction.
+ * Derives and stores workload state from a cluster's stored changes, resuming from its cursor. It handles live changes,
+ * backfills, older databases and imported archives in the same way. It works in bounded batches and yields between
+ * them. Invariant: the rows and `derivedThrough` commit in one transaction.
  */
 
 export interface DeriverContext {
@@ -30,31 +30,31 @@ export interface DeriverContext {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: (message: string) => void
-  /** The cluster's; by default its own. */
+  /** The cluster's failure log. By default, the deriver creates a separate one. */
   readonly troubles?: Troubles
   readonly healthRules?: readonly HealthRule[] | undefined
 }
 
 export interface Deriver {
-  /** Something was stored; `isWhole`: all that was written until now. */
+  /** Signals that changes were stored. `isComplete` means that the history includes every write up to now. */
   wake(isWhole?: boolean): void
-  /** Reads everything that is stored by now; resolves when it has, or when the signal aborts. */
+  /** Processes all stored changes. Resolves when it is done or the signal aborts. */
   catchUp(): Promise<void>
-  /** Catches up whenever it is woken, until the signal aborts. */
+  /** Catches up after each wake call, until the signal aborts. */
   run(): Promise<void>
 }
 
-/** Versions between two turns of the event loop: some 10 ms. */
+/** The rows to process before yielding to the event loop. They take about 10 ms. */
 const rowsPerTurn = 150
-/** Rows of one transaction: each costs an fsync. */
+/** Several batches share one transaction, because each commit costs an fsync. */
 const turnsPerWrite = 20
-/** What comes in while one look is gathered costs one transaction. */
+/** Changes that arrive during this delay share one transaction. */
 const gatherMs = 200
-/** A step back reads every object anew: while streams keep coming late, this often at most. */
+/** A rewind reloads every object, so rewinds are rate-limited while changes keep arriving late. */
 const stepBackEveryMs = 5_000
-/** A cursor that moved over nothing of ours is written this often at most. */
+/** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
-/** With nothing to do it is woken; only what retention removes is found by looking. */
+/** New changes wake the deriver. Polling is needed only to notice what retention removes. */
 const restMs = 10_000
 const retryMs = 5_000
 
@@ -66,7 +66,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** What came late is taken in up to this link. */
+  /** Late changes are included up to this sequence number of the hash chain. */
   chainSeq: number
 }
 
@@ -85,10 +85,10 @@ export function createDeriver(context: DeriverContext): Deriver {
   let nap = new AbortController()
   let woken = true
   let isStepBackDue = false
-  /** Up to this time the record is known to be whole. */
+  /** The history is known to be complete up to this time. */
   let seenMs = Number.NEGATIVE_INFINITY
 
-  /** What was derived but not written is gone with a failure: it is derived again. */
+  /** A failure discards the unwritten state, so it is derived again. */
   async function catchUp(): Promise<void> {
     try {
       await followAll()
@@ -102,7 +102,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     for (const epoch of await writer.derivation(cluster, filter, at)) {
       const through = at?.epoch === epoch.epoch ? at.through : (epoch.derivedThrough ?? -1n)
       if (epoch.lateFrom !== null && (epoch.isOutdated || epoch.lateFrom <= through)) {
-        // Until then nothing more is derived of a record that is known to hold more.
+        // Derivation pauses until the rewind, because it is known to have missed changes.
         isStepBackDue = !epoch.isOutdated && clock.nowMs() < steppedBackMs + stepBackEveryMs
         if (isStepBackDue) return
         await stepBack(epoch, epoch.lateFrom - 1n)
@@ -115,7 +115,10 @@ export function createDeriver(context: DeriverContext): Deriver {
     }
   }
 
-  /** To before what came late, never into a gap: behind one everything begins anew. */
+  /**
+   * Rewinds to before the late changes. If that is inside a gap, it rewinds to before the gap, because derivation
+   * restarts after each gap.
+   */
   async function stepBack({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
     const around = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
     const through = around === undefined ? below : around.fromRevision - 1n
@@ -134,7 +137,7 @@ export function createDeriver(context: DeriverContext): Deriver {
       await changesUpTo(at, end, partial)
       if (signal.aborted || gap === undefined || gap.toRevision > epoch.storedRevision) return
       at.derivation.breakOff({ revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
-      // Through the gap's start and no further: stopped here, it begins behind the gap again.
+      // Keep the cursor before the gap, so that a restart at this point handles the gap again.
       await write(at, maxBigInt(at.through, gap.fromRevision - 1n))
       at = await beginBehind(epoch, gap, partial)
     }
@@ -175,7 +178,7 @@ export function createDeriver(context: DeriverContext): Deriver {
       const { rows, through } = await writer.objectChanges(cluster, position.epoch, range, filter, rowsPerTurn)
       for (const revision of byRevision(rows)) position.derivation.apply(revision)
       position.through = through
-      // Before anything is written: who goes on from there takes it as done.
+      // Apply gap boundaries before writing, because a resumed derivation assumes that they were applied.
       passEdges(position, partial)
       if (++turns % turnsPerWrite === 0) await write(position, through)
       if (position.through < end) await new Promise(setImmediate)
@@ -233,7 +236,7 @@ export function createDeriver(context: DeriverContext): Deriver {
           troubles.over(part)
         } catch (error) {
           at = null
-          // The recording goes on; whoever took the cluster over derives it.
+          // Recording is not affected. If another collector took over the cluster, it continues the derivation.
           troubles.failed(part, error)
           await clock.sleep(retryMs, signal)
           woken = true

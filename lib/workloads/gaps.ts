@@ -1,12 +1,12 @@
 import type { DerivationGap } from '../store'
 
-/** Which resources a gap is about: the others go on in it. Pure. */
+/** A gap without a resource list affects all resources. */
 
 export function isOf(gap: DerivationGap, resource: string): boolean {
   return gap.resources?.includes(resource) ?? true
 }
 
-/** Gaps of some resources, and what they do to whoever has read all up to a revision. */
+/** Tracks the gaps that affect only some resources. */
 export class PartialGaps {
   readonly #gaps: readonly { readonly gap: DerivationGap; readonly resources: readonly string[] }[]
 
@@ -14,21 +14,24 @@ export class PartialGaps {
     this.#gaps = gaps.flatMap((gap) => (gap.resources === null ? [] : [{ gap, resources: gap.resources }]))
   }
 
-  /** Resources of which nothing is known at a revision. */
+  /** Returns the resources that are not recorded at a revision. */
   lostAt(revision: bigint): string[] {
     return this.#gaps.flatMap(({ gap, resources }) =>
       gap.fromRevision <= revision && revision < gap.toRevision ? resources : [],
     )
   }
 
-  /** The next revision behind which one begins or ends. */
+  /** Returns the next revision after which a gap begins or ends, or `end` if there is none before it. */
   nextEdge(after: bigint, end: bigint): bigint {
     return this.#gaps
       .flatMap(({ gap }) => [gap.fromRevision - 1n, gap.toRevision])
       .reduce((next, edge) => (edge > after && edge < next ? edge : next), end)
   }
 
-  /** Those that end with the revision, but for what another hides on, and then those that begin behind it. */
+  /**
+   * Returns the gaps that end at the revision, and those that are open after it. Resources that are still in an open
+   * gap do not count as ended.
+   */
   edgesAt(revision: bigint) {
     const open = this.#gaps.filter(({ gap }) => gap.fromRevision - 1n <= revision && revision < gap.toRevision)
     const hidden = new Set(open.flatMap(({ resources }) => resources))

@@ -28,7 +28,8 @@ export function healthOf(entry: Entry, figures: Figures | null, insights: readon
   const counts =
     isCustom && own.health !== 'Progressing' && figures !== null ? countHealth({ ...figures, updated: null }) : null
   const stated = counts?.health === 'Progressing' ? counts : own
-  // An operator that counts no replicas can be wrong about its Pods. So can a running Job.
+  // A healthy status can hide failing Pods if it comes from a running Job or from an operator that reports no replica
+  // counts.
   const trustsStatus =
     stated.health === 'Healthy' &&
     job?.outcome !== 'running' &&

@@ -7,19 +7,22 @@ import type { StoredInsight } from '../store'
 import type { Entry, WorkloadModel } from './model'
 
 /**
- * Our insights on one workload at a time, from the model alone. What time alone will bring (a Pod that does not become
- * ready, a run that is late) is no insight yet; `nextMs` says when to look again.
+ * Computes the insights of one workload at a point in time. Time-based problems, such as a late run or a Pod that stays
+ * unready, are omitted until they are due. `nextMs` is the time to evaluate again.
  */
 
-/** A load balancer or a volume may take this long. */
+/** The time allowed for provisioning a load balancer or a volume. */
 const provisionWindowMs = 60_000
-/** Past this the controller should have started the run. */
+/** A run counts as missed if it has not started this long after its schedule. */
 export const missedAfterMs = 60_000
-/** A run is long from this many times the median of at least so many earlier ones, and never sooner than a minute. */
+/**
+ * A run is long if it exceeds both `longFactor` times the median and one minute. The median needs `minRuns` earlier
+ * runs.
+ */
 const longFactor = 3
 const runsNeeded = 3
 const longAtLeastMs = 60_000
-/** Leaving Current this often within the window, without a change of what is wanted, is flapping. */
+/** A workload is flapping if it leaves Current `flapDepartures` times within this window without a spec change. */
 export const flapWindowMs = 1_800_000
 const flapDepartures = 3
 
@@ -28,19 +31,22 @@ const maxDetailLength = 140
 
 export interface InsightContext {
   readonly model: WorkloadModel
-  /** Of the earlier runs of a CronJob, oldest first. */
+  /** The durations of a CronJob's earlier runs, oldest first. */
   readonly runs: readonly number[]
-  /** Times at which the workload left Current under its present generation, oldest first; null: nothing has changed. */
+  /**
+   * The times at which the workload left Current in its present generation, oldest first. Null if only time has
+   * advanced.
+   */
   readonly departures: readonly number[] | null
-  /** What was said of it last. */
+  /** The previous Flapping insight. */
   readonly flapping: StoredInsight | null
   readonly atMs: number
 }
 
 export interface Remarks {
-  /** Ordered by kind as the codes are, so that equal states give equal lists. */
+  /** The order of kinds is fixed, so that equal states produce equal lists. */
   readonly insights: readonly StoredInsight[]
-  /** When more of them come true, if nothing changes before; null: never. */
+  /** When the next time-based insight is due if nothing changes. Null if there is none. */
   readonly nextMs: number | null
 }
 
@@ -65,7 +71,7 @@ export function insightsOf(workload: Entry, context: InsightContext): Remarks {
   }
 }
 
-/** In a gap of some resources nothing is said of their objects. */
+/** Suppresses insights about objects whose resource is in a partial gap. */
 function isSeen({ kind, keyIds }: StoredInsight, { lost, entries }: WorkloadModel): boolean {
   if (lost.size === 0) return true
   if (kind === 'NodeNotReady' && lost.has('nodes')) return false
@@ -87,7 +93,7 @@ function podInsights(workload: Entry, atMs: number): Remarks {
   const due: [Entry, PodProblem][] = []
   for (const [pod, problem] of workload.troubled) {
     const { fromMs } = problem
-    // What failed before a Job was done was tried again.
+    // A Job that completed has retried its failed Pods successfully.
     if (problem.kind === 'PodsFailed' && pod.parent?.facts.job?.outcome === 'complete') continue
     if (fromMs === null || fromMs <= atMs) due.push([pod, problem])
     else nextMs = Math.min(nextMs ?? fromMs, fromMs)
@@ -124,7 +130,7 @@ function joined(reason: string, detail: string): string {
   return detail === '' ? reason : `${reason}, ${detail}`
 }
 
-/** A webhook, a quota or a policy that refuses the Pods: nothing of them is there to tell why. */
+/** If a webhook, quota or policy rejects the Pods, no Pod exists to report the reason. */
 function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[] {
   if (desired?.refused == null || status.status === 'Current') return []
   return [insight('PodsRefused', desired.refused.message || desired.refused.reason, [])]
@@ -151,7 +157,7 @@ function serviceInsights(workload: Entry, model: WorkloadModel): StoredInsight[]
   ]
 }
 
-/** Scaled to nothing, or done: that nobody serves is as it should be. */
+/** A workload that is finished or scaled to zero is expected to have no endpoints. */
 function wantsPods({ facts: { figures, job, pod } }: Entry): boolean {
   if (figures?.desired === 0 || (job !== null && job.outcome !== 'running')) return false
   return pod?.state.phase !== 'succeeded' && pod?.state.phase !== 'failed'
@@ -184,13 +190,13 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
   return found
 }
 
-/** From UTC to the zone that is farthest behind it. */
+/** The largest offset of any time zone west of UTC. */
 const farthestZoneMs = 12 * 3_600_000
 
 /**
- * When the controller should begin the next run. One whose time came while it was suspended or held begins once it is
- * free, unless its deadline has passed by then. Without a time zone a schedule is read in that of the controller manager,
- * which no object tells: mostly UTC, and before a first run any may be meant.
+ * Returns when the controller should start the next run. A run that was due while the CronJob was suspended or blocked
+ * starts when it is unblocked, unless its deadline has passed. Without a time zone, the schedule uses the controller
+ * manager's, which is unknown. It is usually UTC, but any zone is allowed for before the first run.
  */
 function nextOf(cron: CronFacts, createdMs: number | null, freedMs: number): number | null {
   const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron
@@ -214,9 +220,11 @@ function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] 
   return [insight('JobLong', String(usual), running, Math.min(...froms))]
 }
 
-/** An insight that still holds for long stands as it is: one that follows every departure would be a row for each. */
+/**
+ * Keeps the existing insight while more than half of its window remains, to avoid writing a row for every departure.
+ */
 function flapInsights({ departures, flapping, atMs }: InsightContext): StoredInsight[] {
-  // It says itself until when it holds, and a row that is looked at again later must go on saying it.
+  // The insight has its own expiry time, and must stay in the row when it is re-evaluated later.
   if (departures === null) return flapping === null ? [] : [flapping]
   const oldest = departures.at(-flapDepartures)
   const standing = flapping?.untilMs != null && flapping.untilMs > atMs ? flapping : null

@@ -1,4 +1,4 @@
-/** Sets by key, where an empty set takes no room. */
+/** A map of sets that removes a set when it becomes empty. */
 export class KeyedSets<K, V> {
   readonly #sets = new Map<K, Set<V>>()
 

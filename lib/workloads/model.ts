@@ -6,8 +6,8 @@ import type { PodStepRow } from '../store'
 import { KeyedSets } from './keyedSets'
 
 /**
- * The objects of one cluster at one revision, and how they hang together: by controller, selector, node, claim and
- * scale target. Invariant: the same objects make the same model, whatever the way that led to them.
+ * The objects of one cluster at one revision, linked by controller, selector, node, claim and scale target. Invariant:
+ * the same objects produce the same model, regardless of the order of changes.
  */
 export interface Entry {
   readonly keyId: number
@@ -16,14 +16,14 @@ export interface Entry {
   readonly name: string
   readonly createRevision: bigint
   facts: ObjectFacts
-  /** The object that its controller reference names, when the model has it. */
+  /** The controlling owner, if it is in the model. */
   parent: Entry | null
   readonly children: Set<Entry>
-  /** Of a Pod: the listed workload that it works for. */
+  /** For a Pod, the listed workload that it belongs to. */
   home: Entry | null
-  /** Of a workload: its Pods that have a problem. */
+  /** For a workload, its Pods that have a problem. */
   readonly troubled: Map<Entry, PodProblem>
-  /** Of a Pod: what was said of it last. */
+  /** For a Pod, the last state row that was derived. */
   podStep: PodStepRow | null
 }
 
@@ -31,12 +31,12 @@ export type EntryPlace = Pick<Entry, 'keyId' | 'resource' | 'namespace' | 'name'
 
 export class WorkloadModel {
   readonly entries = new Map<number, Entry>()
-  /** Whose owner has come since they were put; whoever reads it empties it. */
+  /** Entries whose owner was added after them. The reader clears this set. */
   readonly moved = new Set<Entry>()
-  /** Resources of which nothing is recorded at present: what is known of them may no longer be so. */
+  /** Resources that are currently not recorded, so their entries may be stale. */
   readonly lost = new Set<string>()
   readonly #byUid = new Map<string, Entry>()
-  /** By the uid of a controller that is not there. */
+  /** Keyed by the UID of the missing controller. */
   readonly #orphans = new KeyedSets<string, Entry>()
   readonly #workloads = new KeyedSets<string, Entry>()
   readonly #services = new KeyedSets<string, Entry>()
@@ -46,10 +46,10 @@ export class WorkloadModel {
   readonly #podsOfClaim = new KeyedSets<string, Entry>()
   readonly #named = new Map<string, Entry>()
 
-  /** Puts an object's version in the place of the one before, and tells which workloads and Services it may touch. */
+  /** Adds or replaces an object, and adds the workloads and Services that it may affect to `touched`. */
   put(place: EntryPlace, facts: ObjectFacts, touched: Set<Entry>): Entry {
     const known = this.entries.get(place.keyId)
-    // Another object under the same name: nothing of the first one holds on.
+    // A different UID is a different object with the same name, so none of the old state applies.
     if (known !== undefined && known.facts.uid !== facts.uid) this.remove(place.keyId, touched)
     const kept = this.entries.get(place.keyId)
     if (kept !== undefined) {
@@ -80,7 +80,7 @@ export class WorkloadModel {
   }
 
   #replace(entry: Entry, facts: ObjectFacts, touched: Set<Entry>): void {
-    // A node's word on anything but its readiness touches none of its Pods.
+    // A node affects its Pods only if its readiness changes.
     if (facts.nodeReady !== null && facts.nodeReady === entry.facts.nodeReady) {
       entry.facts = facts
       touched.add(entry)
@@ -111,20 +111,20 @@ export class WorkloadModel {
     return entry
   }
 
-  /** Deployments and the like always; ReplicaSets, Jobs and Pods when no workload owns them. */
+  /** ReplicaSets, Jobs and Pods are listed only if no workload owns them. Other workload kinds are always listed. */
   isListed(entry: Entry): boolean {
     const listing = listingOf(entry.resource)
     if (listing !== 'bare') return listing !== 'never'
     const { owner } = entry.facts
-    // Static Pods, such as etcd's own, are owned by the node whose files they come from.
+    // Static Pods, such as etcd's, are owned by the node that runs them.
     if (owner?.kind === 'Node' && owner.group === '') return true
     return owner === null || (entry.parent === null && !ownsWorkloads(owner.group, owner.kind))
   }
 
-  /** The listed workload that an object works for, itself included. */
+  /** Returns the nearest listed workload among the object and its owners. */
   homeOf(entry: Entry): Entry | null {
     let at: Entry | null = entry
-    // Ownership is a tree, but what is written may be a circle.
+    // Ownership should be a tree, but stored references can form a cycle.
     for (let hops = 0; at !== null && hops < maxHops; hops++) {
       if (this.isListed(at)) return at
       at = at.parent
@@ -139,10 +139,10 @@ export class WorkloadModel {
     )
   }
 
-  /** Null where no EndpointSlice can be seen: each cluster has at least that of its apiserver. */
+  /** Returns null if EndpointSlices are not being recorded. Every cluster has at least the API server's slice. */
   endpointsOf(service: Entry): { ready: number; notReady: number } | null {
     if (this.#slices.isEmpty || this.lost.has('endpointslices')) return null
-    // Ports that differ between Pods give them slices of their own: a Pod may stand in several.
+    // A Pod can appear in several slices if ports differ between Pods.
     const families = new Map<string, Map<string, boolean>>()
     for (const { keyId, facts } of this.#slices.of(`${service.namespace}/${service.name}`)) {
       if (facts.slice === null) continue
@@ -163,7 +163,7 @@ export class WorkloadModel {
     return this.#autoscalers.of(`${namespace}/${facts.kind}/${name}`)
   }
 
-  /** Claims that its Pods mount and that are not bound, each once. */
+  /** Returns the distinct unbound claims that the workload's Pods mount. */
   pendingClaimsOf(workload: Entry): Entry[] {
     const found = new Set<Entry>()
     for (const pod of podsUnder(workload)) {
@@ -184,7 +184,7 @@ export class WorkloadModel {
     return this.#named.get(nameKey('nodes', '', pod.facts.pod?.node ?? '')) ?? null
   }
 
-  /** `moves` is false when it hangs where it hung before, so that its Pods need not be looked at. */
+  /** `reparent` is false if the owner is unchanged, so that the entry's Pods need no update. */
   #index(entry: Entry, moves = true): void {
     const { facts, namespace, name, resource } = entry
     if (moves && facts.owner !== null) {
@@ -236,7 +236,7 @@ export class WorkloadModel {
     if (facts.nodeReady !== null) for (const pod of this.#podsOnNode.of(name)) this.#settle(pod)
   }
 
-  /** Finds the home of every Pod under an object anew, and what is wrong with it. */
+  /** Recomputes the workload and problem of every Pod under an object. */
   #settle(entry: Entry): void {
     for (const pod of podsUnder(entry)) {
       leaveHome(pod)
@@ -301,7 +301,7 @@ function leaveHome(pod: Entry): void {
   pod.home = null
 }
 
-/** The Pods at or under an object. */
+/** Yields the object if it is a Pod, and all Pods that it owns directly or indirectly. */
 export function* podsUnder(entry: Entry, hops = 0): Generator<Entry> {
   if (entry.facts.pod !== null) yield entry
   if (hops < maxHops) for (const child of entry.children) yield* podsUnder(child, hops + 1)

@@ -2,7 +2,7 @@ import type { OwnedRow } from '../store'
 import type { Entry } from './model'
 import type { Moment } from './rollouts'
 
-/** Who belongs to whom, from when to when: one open row an object, written anew when its owner or node is another. */
+/** Tracks ownership intervals. Each object has one open row, which is written again when its owner or node changes. */
 export class OwnerLinks {
   readonly #open = new Map<number, OwnedRow>()
   readonly #write: (row: OwnedRow) => void
@@ -24,7 +24,7 @@ export class OwnerLinks {
     const bare = entry.facts.pod !== null && isListed
     const node = entry.facts.pod?.node ?? null
     const known = this.#open.get(entry.keyId)
-    // Its owner may be deleted before it: it belongs to it until it is gone itself or names another.
+    // If the owner is deleted first, the link stays until the object is deleted or references another owner.
     const former = entry.facts.owner === null ? null : (known?.ownerId ?? null)
     const ownerId = entry.parent?.keyId ?? (bare ? entry.keyId : former)
     if (known !== undefined && known.ownerId === ownerId && known.node === node) return

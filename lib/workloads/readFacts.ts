@@ -6,8 +6,8 @@ import { unknown } from '../kubernetes/kinds/result'
 import type { ObjectRow } from '../store'
 
 /**
- * What a stored version says. Null when it says nothing of workloads. A version that cannot be read leaves what was
- * known before, with the status Unknown.
+ * Extracts the facts of a stored version, or returns null if it is irrelevant to workloads. An unreadable version keeps
+ * the previous facts, with the status Unknown.
  */
 export function readFacts(
   row: ObjectRow,

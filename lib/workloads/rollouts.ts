@@ -2,8 +2,8 @@ import type { Desired } from '../kubernetes/kinds/facts'
 import type { RolloutFailure, RolloutRow, StoredCause } from '../store'
 
 /**
- * One workload's rollouts: each change of its pod template or of its replicas is one, and it ends at the first of
- * Current, Failed, the next one, deletion. Pure but for its own state. Invariant: at most one is open.
+ * Tracks the rollouts of one workload. A change of the pod template or replica count starts a rollout. It ends when the
+ * workload is Current, fails, is deleted or starts another rollout. Invariant: at most one rollout is open.
  */
 
 const failuresKept = 50
@@ -22,7 +22,7 @@ export class RolloutTrack {
   readonly #keyId: number
   readonly #templates: Set<number>
   #open: OpenRollout | null
-  /** A gap of the record lies within the open one: how long it took nobody knows. */
+  /** True if the open rollout spans a gap, so its duration is unknown. */
   #interrupted = false
 
   constructor(keyId: number, known: { templates: Iterable<number>; open: RolloutRow | null }) {
@@ -39,7 +39,7 @@ export class RolloutTrack {
     this.#interrupted = true
   }
 
-  /** The workload as it is when the record of it begins: no rollout, but its template is known from now on. */
+  /** Records the template of a workload when it is first seen, so that a later rollback to it is recognized. */
   baseline(desired: Desired, at: Moment): RolloutRow[] {
     if (desired.template === null || this.#templates.has(desired.template)) return []
     this.#templates.add(desired.template)
@@ -48,12 +48,13 @@ export class RolloutTrack {
     ]
   }
 
-  /** A change of generation, or its first version. Returns the rows to write: the one that ends, the one that begins. */
+  /** Handles a new generation or a new workload. Returns the rows of the rollout that ends and the one that begins. */
   begin(before: Desired | null, desired: Desired, at: Moment): RolloutRow[] {
-    // A Deployment counts a generation for each annotation too.
+    // A Deployment also increments its generation when an annotation changes.
     if (before !== null && wantsTheSame(before, desired)) return []
     const cause = this.#causeOf(before, desired)
-    // Its Pods stay as they are, and those of a rollout that is under way go on. Without a template, all counts.
+    // Other spec changes do not replace Pods, so an open rollout continues. For a kind without a template, every change
+    // counts.
     if (cause === 'other' && desired.template !== null) return []
     const rows = this.end(cause === 'rollback' ? 'rolled-back' : 'superseded', at)
     if (desired.template !== null) this.#templates.add(desired.template)
@@ -79,14 +80,14 @@ export class RolloutTrack {
     ]
   }
 
-  /** One of its Pods that was there at the start is deleted. */
+  /** Records the deletion of a Pod that existed when the rollout started. */
   podDeleted(createRevision: bigint, { revision }: Moment): RolloutRow[] {
     if (this.#open === null || createRevision > this.#open.fromRevision) return []
     this.#open.replacedAt.push(revision)
     return [mutable(this.#open)]
   }
 
-  /** Each reason once an object. */
+  /** Records each failure reason once per object. */
   failed(failure: RolloutFailure): RolloutRow[] {
     const open = this.#open
     if (open === null || open.failures.length >= failuresKept) return []
@@ -125,7 +126,7 @@ function wantsTheSame(before: Desired, now: Desired): boolean {
   return before.template === now.template && before.replicas === now.replicas && before.rest === now.rest
 }
 
-/** A copy that shares no list with what it is of. */
+/** Copies a row, including its arrays. */
 function mutable(row: RolloutRow): OpenRollout {
   return { ...row, failures: [...row.failures], replacedAt: [...row.replacedAt] }
 }

@@ -5,7 +5,7 @@ import { figuresOf, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
 import type { Moment } from './rollouts'
 
-/** What is stored of an object at a revision, and when two of those say the same. Pure. */
+/** Builds and compares steps. A step is the stored state of an object at a revision. */
 
 const noFigures = { desired: null, current: null, updated: null, ready: null, available: null }
 
@@ -59,7 +59,7 @@ export function emptyStep(keyId: number, status: 'gone' | 'unrecorded', { revisi
   }
 }
 
-/** Insights apart: they are kept by themselves. */
+/** Ignores insights, which are stored separately. */
 export function sameStep(a: WorkloadStepRow, b: WorkloadStepRow): boolean {
   return (
     a.status === b.status &&
@@ -85,12 +85,12 @@ function listOf({ kind, fromMs, untilMs, count, detail, keyIds }: StoredInsight)
   return [kind, fromMs, untilMs, count, detail, keyIds]
 }
 
-/** From Current to something worse; deletion is meant. */
+/** Checks for a transition from Current to a worse status. Deletion is intentional and does not count. */
 export function leaves(last: Pick<WorkloadStepRow, 'status'>, status: StepStatus | WorkloadStatus): boolean {
   return last.status === 'Current' && (status === 'InProgress' || status === 'Failed' || status === 'Unknown')
 }
 
-/** When it left Current under the generation of the last of these steps. */
+/** Returns the times at which the workload left Current during the generation of the last step. */
 export function departuresIn(steps: readonly WorkloadStepRow[]): number[] {
   let departures: number[] = []
   for (const [index, step] of steps.entries()) {

@@ -4,7 +4,7 @@ import type { KeyRule, Profile } from '../profile'
 
 const apisixKey =
   /\/(routes|stream_routes|services|upstreams|consumers|consumer_groups|ssls?|secrets|global_rules|plugin_configs|plugin_metadata)\/[^/]/
-/** Under another root than `/apisix`, its values are recognized by their timestamp or their plugins. */
+/** Under a root other than `/apisix`, values are recognized by their timestamp or their plugins. */
 const isApisix = ({ text, type, isKubernetesKey }: Subject, value: Buffer | null) =>
   type === null &&
   !isKubernetesKey &&
@@ -14,7 +14,7 @@ const isApisix = ({ text, type, isKubernetesKey }: Subject, value: Buffer | null
 const resources = `routes stream_routes services upstreams consumers consumer_groups ssls global_rules plugin_configs
   plugin_metadata protos`.split(/\s+/)
 
-/** The Admin API sets `update_time` on every save, also if nothing changed. */
+/** The Admin API sets `update_time` on every save, even if nothing changed. */
 const saved = { root: /apisix[^/]*\/$/, value: /"update_time"\s*:\s*\d/, nameField: 'name', noise: ['update_time'] }
 
 export const apisix: Profile = {

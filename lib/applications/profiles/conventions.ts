@@ -4,7 +4,7 @@ const byRoot: Pick<KeyRule, 'nameOf'> = { nameOf: ({ root }) => root.replace(/\/
 const lock = { resource: 'locks', role: 'lock', title: 'Lock', ...byRoot } as const
 const instance = { resource: 'instances', role: 'instance', title: 'Service', ...byRoot } as const
 
-/** Layouts that many applications share. It comes after all other profiles. */
+/** Key layouts that many applications share. This profile is tried last. */
 export const conventions: Profile = {
   name: 'app',
   keys: [

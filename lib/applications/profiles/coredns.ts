@@ -1,6 +1,6 @@
 import type { KeyRule, Profile } from '../profile'
 
-/** The key holds the labels of the DNS name in reverse order. */
+/** The key contains the labels of the DNS name in reverse order. */
 export const coredns: Profile = {
   name: 'coredns',
   title: 'CoreDNS',

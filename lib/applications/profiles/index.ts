@@ -10,7 +10,7 @@ import { vault } from './vault'
 
 export const builtInProfiles: readonly Profile[] = [patroni, apisix, coredns, calico, vault, milvus, conventions]
 
-/** In the order in which they are tried. */
+/** Returns the profiles in matching order. A user's profile replaces the built-in one of the same name. */
 export function profilesWith(own: readonly ProfileInput[] = []): readonly Profile[] {
   if (own.length === 0) return builtInProfiles
   return [...own, ...builtInProfiles.filter(({ name }) => !own.some((one) => one.name === name))]

@@ -3,7 +3,7 @@ import { type ApplicationKeys, type Check, type Explanation, fieldOf, type Takeo
 
 /** Patroni's defaults. */
 const defaults = { ttl: 30, maximum_lag_on_failover: 1_048_576, synchronous_node_count: 1 }
-/** Clocks of Patroni's hosts and ours differ by less. */
+/** The assumed maximum clock skew between Patroni's hosts and etcdscope. */
 const clockSlackMs = 5_000
 
 const setting = (config: Version | null, name: keyof typeof defaults) =>

@@ -9,7 +9,7 @@ import { succeeded, userOf, type Write, writesOf } from './writes'
 
 /** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
 
-/** More candidates than this say nothing useful about the author. */
+/** A longer list of candidates does not help to identify the author. */
 const maxCandidates = 10
 
 /** Returns one attribution for every version. The result does not depend on the order of `requests`. */
@@ -40,14 +40,17 @@ export async function attribute<Change extends RecordedChange>(
 }
 
 let yieldedMs = 0
-/** Recording and member polling share this process. */
+/** Yields to the event loop, because recording and member polling share this process. */
 async function yieldSometimes(): Promise<void> {
   if (performance.now() - yieldedMs < 10) return
   await new Promise(setImmediate)
   yieldedMs = performance.now()
 }
 
-/** How far the API server's clock is ahead of ours. The upper quartile ignores changes that were recorded late. */
+/**
+ * Estimates how far the API server's clock is ahead of the collector's. The upper quartile ignores changes that were
+ * recorded late.
+ */
 function clockOffset(firstPass: readonly { sequence: Sequence; possible: Candidates }[]): number {
   const offsets = firstPass.flatMap(({ sequence, possible }) =>
     sequence.steps.flatMap(({ version: { change } }, index) => {
@@ -114,7 +117,10 @@ async function decide(
   })
 }
 
-/** A change that no request fits promptly was recorded late, and so were the changes in the same backlog. */
+/**
+ * If no request matches a change's recorded time, the change was recorded late. So were the other changes in its
+ * backlog.
+ */
 function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
     prompt.remaining[index]?.length === 0 && possible.remaining[index]?.length ? version.change.atMs : [],
@@ -140,8 +146,8 @@ function isClear({ version }: Step, fitting: readonly Write[] = [], remaining: r
 }
 
 /**
- * If a request is missing from the log, the order alone can shift every author by one version. A write and a version that
- * fit only each other in recorded time therefore stay candidates, and cast doubt on any other use of that write.
+ * If a request is missing from the log, alignment by order can shift every author by one version. A write and a version
+ * that match only each other by recorded time therefore stay candidates, and any other use of that write is dropped.
  */
 function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
   const pinned = prompt.fitting.map((fitting, index) => {
@@ -156,7 +162,10 @@ function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[]
   })
 }
 
-/** Any other request can have been a no-op, even an update that names the version it replaces. */
+/**
+ * Checks that the write certainly produced this version. Other requests can be no-ops, even an update that names the
+ * version it replaces.
+ */
 function isProven(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
   const rivals = (possible.fitting[index] ?? []).filter((other) => other !== write)
   if (write.claim?.kind === 'made' && write.claim.revision === revision) return rivals.length === 0
@@ -176,7 +185,7 @@ const onlyOf = (writes: readonly Write[] = []) => (writes.length === 1 ? writes[
 
 const shift = ({ fromMs, toMs }: Interval, byMs: number): Interval => ({ fromMs: fromMs + byMs, toMs: toMs + byMs })
 
-/** Each user's request that ended closest to the given time, closest first. */
+/** Returns each user's request that ended closest to the given time, closest first. */
 function onePerUser(writes: readonly Write[], atMs: number): Write[] {
   const sorted = writes.toSorted((a, b) => Math.abs(a.during.toMs - atMs) - Math.abs(b.during.toMs - atMs))
   const seen = new Set<string>()

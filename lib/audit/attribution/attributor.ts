@@ -8,8 +8,8 @@ import { maxPauseMs, toleranceMs, versionsOf } from './versions'
 import { writesOf } from './writes'
 
 /**
- * Keeps the stored authors of one cluster up to date. A new page of requests causes every change that they can have made
- * to be evaluated again, against all stored requests. The order in which requests arrive therefore does not matter.
+ * Keeps the stored authors of one cluster up to date. For each new page of requests, every change that they could have
+ * caused is evaluated again against all stored requests. The order in which requests arrive therefore does not matter.
  */
 
 export interface AttributorOptions {
@@ -34,7 +34,7 @@ const rowsPerRead = 1_000
 export function createAttributor({ reader, store, cluster, signal }: AttributorOptions): Attributor {
   const readEvidence = createEvidenceReader(reader, cluster)
 
-  /** Reads every change that can have been written within the interval, and one before them. */
+  /** Reads every change that could have been written within the interval, and one change before them. */
   async function changesAround(epoch: number, { fromMs, toMs }: Interval): Promise<ChangeRow[]> {
     const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
     const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
@@ -93,7 +93,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
             if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
-        // Until then, more changes can be recorded that these requests made.
+        // A page stays open while changes that its requests caused can still be recorded.
         await store.closePages(due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs))
         open = await store.openPages(cluster, { before: batch.at(-1) ?? null, limit: pagesPerBatch })
       }

@@ -3,18 +3,18 @@ import { type Step, weightOf } from './fit'
 import { type Interval, intersect, overlaps } from './interval'
 import { succeeded, type Write } from './writes'
 
-/** Finds the writes that can have made each version of one object. */
+/** The writes that could have produced each version of one object. */
 
 export interface Candidates {
   /** How much of the history the writes explain. */
   readonly score: number
-  /** For each step, every write that fits it. */
+  /** For each step, every write that matches it. */
   readonly fitting: readonly (readonly Write[])[]
   /** For each step, the writes that remain once the order of all versions and requests is considered. */
   readonly remaining: readonly (readonly Write[])[]
 }
 
-/** `writes` are sorted by start time. `windows` say when each step can have been written. */
+/** `writes` must be sorted by start time. `windows` are the intervals in which each step could have been written. */
 export function candidatesOf(
   steps: readonly Step[],
   writes: readonly Write[],
@@ -93,7 +93,10 @@ function concurrentGroups(writes: readonly Write[]): Write[][] {
   return groups
 }
 
-/** A write that is the only candidate of one version cannot have made another. If two need it, neither gets it. */
+/**
+ * A write that is the only candidate for one version cannot have produced another. If two versions need it, neither
+ * gets it.
+ */
 function eliminate(candidates: readonly (readonly Write[])[]): (readonly Write[])[] {
   const needed = new Map<Write, number>()
   for (const [only, ...others] of candidates) {

@@ -5,11 +5,11 @@ import { askedToGo, isGoing } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, RecordReader } from '../../store'
 import type { Interval } from './interval'
 
-/** What a stored value says about the write that produced it. */
+/** Evidence from a stored value about the write that produced it. */
 export interface Evidence {
   /** The second that the API server recorded in managedFields. */
   readonly stamp?: Interval
-  /** Of a deletion: whether the object was terminating before. */
+  /** For a deletion, whether the object was already terminating. */
   readonly wasTerminating?: boolean
 }
 

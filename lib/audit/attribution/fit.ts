@@ -6,15 +6,17 @@ export interface Step {
   readonly version: Version
   readonly previous: Version | undefined
   readonly next: Version | undefined
-  /** Of a deletion: whether the object was terminating before. Undefined until its stored value has been read. */
+  /** For a deletion, whether the object was already terminating. Undefined until its stored value has been read. */
   readonly wasTerminating: boolean | undefined
 }
 
-/** Two matches outweigh one, whatever its evidence. */
+/** With these weights, two matches outweigh one confirmed match. */
 const matched = 10
 const confirmed = 3
 
-/** How well a write explains a version, apart from time and order. 0 means that it cannot have made it. */
+/**
+ * Scores how well a write explains a version, ignoring time and order. 0 means that the write cannot have produced it.
+ */
 export function weightOf(step: Step, write: Write): number {
   if (!fitsEffect(step, write) || !fitsClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matched + confirmed

@@ -1,4 +1,4 @@
-/** Epoch milliseconds. Both ends are included. */
+/** An inclusive range in epoch milliseconds. */
 export interface Interval {
   readonly fromMs: number
   readonly toMs: number
@@ -16,7 +16,7 @@ export const intersect = (a: Interval, b: Interval): Interval => ({
   toMs: Math.min(a.toMs, b.toMs),
 })
 
-/** The smallest interval that contains all of them. */
+/** Returns the smallest interval that contains all of the given intervals. */
 export const spanOf = (intervals: readonly Interval[]): Interval =>
   intervals.reduce(
     (span, one) => ({ fromMs: Math.min(span.fromMs, one.fromMs), toMs: Math.max(span.toMs, one.toMs) }),

@@ -13,8 +13,8 @@ export interface Sequence {
 const maxSteps = 100
 
 /**
- * One sequence per object. A `generateName` request has no object name in the log, so the creations that no named request
- * explains form one more sequence per resource and namespace.
+ * Builds one sequence per object. A `generateName` request has no object name in the log, so creations without a named
+ * request form an additional sequence per resource and namespace.
  */
 export function sequencesOf(versions: readonly Version[], writes: readonly Write[]): Sequence[] {
   const sorted = writes.toSorted(
@@ -56,7 +56,10 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
   return sequences
 }
 
-/** Each part keeps every write that may belong to it. The surplus can make a result ambiguous, but not wrong. */
+/**
+ * Splits a long sequence. Each part keeps every write that may belong to it. Extra writes can make a result ambiguous,
+ * but not wrong.
+ */
 function split(steps: readonly Step[], writes: readonly Write[]): Sequence[] {
   const parts: Sequence[] = []
   for (let from = 0; from < steps.length; from += maxSteps) {

@@ -19,14 +19,14 @@ export type RecordedChange = Pick<
   | 'origin'
 >
 
-/** A change to a Kubernetes object, with what the history says about when it was written. */
+/** A change to a Kubernetes object, with the intervals in which it could have been written. */
 export interface Version<Change extends RecordedChange = RecordedChange> {
   readonly change: Change
   /** The change set the object's deletionTimestamp. */
   readonly isMark: boolean
-  /** It was written within this interval, however late it was recorded. */
+  /** The write happened within this interval, however late it was recorded. */
   readonly possible: Interval
-  /** It was written within this interval if it was recorded promptly and the clocks agree. */
+  /** The write happened within this interval if it was recorded promptly and the clocks agree. */
   readonly recorded: Interval
 }
 

@@ -18,7 +18,7 @@ export interface Write {
 
 /** Allows for the clocks of several API servers. */
 const serverSkewMs = 5
-/** Google's format has one timestamp, and does not say whether it is the start or the end. */
+/** Google's format has only one timestamp, which could be the start or the end. */
 const withoutDurationMs = 1_000
 /** These requests look like writes but store nothing. */
 const unstored =
