@@ -84,7 +84,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
   )
   expect(await api('clusters/etcd/changes/export?preset=secrets')).not.toMatch(/c4n4ry|YzRuNHJ5/)
   if (!isLongRun) return
-  // The manual promises that read access outlives a rotation.
+  // The manual states that the log's read permission survives a rotation.
   expect(readdirSync(plane.etcd.folder).some((name) => name.endsWith('.log.gz'))).toBe(true)
   expect(statSync(file('audit.log')).mode & 0o777).toBe(0o640)
 })

@@ -30,7 +30,7 @@ import { until } from '../support/until'
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
-/** A bound, not an expectation: a minute on two idle cores. */
+/** A generous timeout. The build takes about a minute on two idle cores. */
 const installAndBuildMs = 20 * 60_000
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-packed-'))
 const clone = path.join(folder, 'etcdscope')
@@ -58,10 +58,10 @@ async function start(
   return program
 }
 
-/** npm at the newcomer's hands; answers what it printed. */
+/** Runs npm, by default as the unprivileged user, and returns its output. */
 function npm(args: readonly string[], cwd: string, identity: object = newcomer.identity): string {
   const env = { ...newcomer.env, NODE_ENV: undefined, CI: 'true' }
-  // What root leaves in the newcomer's cache the newcomer could not write beside.
+  // Root uses a separate cache, because root-owned files would make the user's cache unwritable.
   const cache = identity === newcomer.identity ? [] : [`--cache=${path.join(folder, 'cache-of-root')}`]
   return execFileSync('npm', [...args, ...cache, '--prefer-offline', '--loglevel=error'], {
     cwd,
@@ -75,7 +75,7 @@ function npm(args: readonly string[], cwd: string, identity: object = newcomer.i
 /** Returns the processes that were started from the folder. */
 const leftBehind = (place: string) => processTable().filter(({ command }) => command.includes(place))
 
-/** Every file below the folder with its time and size: equal when nothing was written. */
+/** Lists every file under the folder with its modification time and size, in order to detect writes. */
 function filesOf(place: string): string[] {
   return readdirSync(place, { recursive: true, encoding: 'utf8' }).map((name) => {
     const { mtimeMs, size } = statSync(path.join(place, name))
@@ -83,7 +83,7 @@ function filesOf(place: string): string[] {
   })
 }
 
-it('the package of the current build records the demo on a machine without etcd', async () => {
+it('records the demo from the package of the current build on a machine without etcd', async () => {
   const unpacked = path.join(folder, 'unpacked')
   const flags = ['--json', '--ignore-scripts', '--pack-destination', folder]
   const [packed] = JSON.parse(npm(['pack', ...flags], projectDir, {})) as Packed[]
@@ -114,21 +114,21 @@ it('the package of the current build records the demo on a machine without etcd'
 })
 
 if (isLongRun)
-  it('a fresh clone shows a live dashboard after npm start, ends without a trace, starts again in seconds, and watches a real cluster', {
+  it('serves a fresh clone with npm start, stops cleanly, restarts without rebuilding, and records a real cluster', {
     tags: ['etcd'],
     timeout: installAndBuildMs + 5 * 60_000,
   }, async () => {
     const first = await start(['npm', 'start'], { cwd: clone, withinMs: installAndBuildMs })
     await liveCluster(first.address, 'demo')
     const stored = async () => Number((await liveCluster(first.address, 'demo')).storedRevision) > 100
-    await until('the demo’s first hundred revisions in the record', stored, 60_000)
+    await until('the demo to be recorded', stored, 60_000)
     expect(first.output).toContain('a simulated etcd of three members')
     expect(await (await fetch(first.address)).text()).toContain('<html')
     expect(first.output).toContain(`data      ${path.join(clone, 'data/etcdscope.db')}`)
     await first.interrupt()
     expect(first.output).toContain('etcdscope is shutting down.')
     await until('every process to end', () => leftBehind(clone).length === 0, 10_000)
-    // The clone is somebody else's, which git would refuse.
+    // Another user owns the clone, which git rejects by default.
     const status = ['-c', `safe.directory=${clone}`, 'status', '--porcelain']
     expect(execFileSync('git', status, { cwd: clone, encoding: 'utf8' })).toBe('')
 
@@ -157,7 +157,7 @@ interface Packed {
 }
 
 let made: Packed | null = null
-/** The package of the clone, made once. */
+/** Packs the clone on the first call. */
 function pack(): Packed {
   made ??= (JSON.parse(npm(['pack', '--json', '--pack-destination', folder], clone)) as Packed[])[0] ?? null
   if (made === null) throw new Error('npm pack named no file')
@@ -165,7 +165,7 @@ function pack(): Packed {
 }
 
 if (isLongRun)
-  it('a package that root installed runs for an ordinary user, who keeps the record through an upgrade and after the end', {
+  it('runs a package installed by root as an ordinary user, and keeps the data through an upgrade and an uninstall', {
     tags: ['etcd'],
     timeout: installAndBuildMs,
   }, async () => {
@@ -176,7 +176,7 @@ if (isLongRun)
     expect(packed.unpackedSize).toBeLessThan(60_000_000)
 
     const prefix = path.join(folder, 'global')
-    // With another prefix npm would look there for what this machine has set for all.
+    // With a different prefix, npm would look for its global configuration under that prefix.
     const config = `--globalconfig=${npm(['config', 'get', 'globalconfig'], folder).trim()}`
     const asRoot = (args: readonly string[]) => npm([...args, '--global', `--prefix=${prefix}`, config], folder, {})
     asRoot(['install', path.join(folder, packed.filename)])
@@ -197,7 +197,7 @@ if (isLongRun)
       await cluster.etcdctl('put', 'written/before', 'the upgrade')
       const before = await start([etcdscope], options)
       expect(before.output).toContain(`data      ${database}`)
-      const firstTime = await until('the first change in the record', async () => {
+      const firstTime = await until('the first recorded change', async () => {
         return (await liveCluster(before.address, 'default')).firstTime
       })
       await before.interrupt()
@@ -216,7 +216,7 @@ if (isLongRun)
     expect(existsSync(database)).toBe(true)
   })
 
-/** The same package under a later version. */
+/** Repacks the package with a higher version. */
 function newerVersion(packed: string): string {
   const next = path.join(folder, 'next')
   mkdirSync(next)
@@ -231,12 +231,11 @@ function newerVersion(packed: string): string {
 }
 
 /**
- * The Dockerfile's own steps, each in a root file system that holds nothing else, and then its command as `docker run
- * --read-only` gives it: an ordinary user who can write to /data and /tmp alone. Root file systems are made by root, and
- * not within every sandbox.
+ * Runs each Dockerfile stage in an empty root file system. The image then runs as with `docker run --read-only`, as an
+ * ordinary user who can write only to /data and /tmp. This needs root, and does not work in every sandbox.
  */
 if (isLongRun)
-  it('the image builds, records the demo without root on a read-only file system, and reports its health', {
+  it('builds an image that records the demo without root on a read-only file system and reports its health', {
     tags: ['mount'],
     timeout: installAndBuildMs,
   }, async () => {
@@ -249,7 +248,7 @@ if (isLongRun)
 
     const [port = 0] = await freePorts(1)
     const env = { PORT: String(port) }
-    // A new volume takes over whose /data of the image is.
+    // A new volume inherits the owner of the image's /data.
     chownSync(data, ...image.user)
     const isHealthy = async () => {
       const check = runImage(image, image.health, data, env)
@@ -279,7 +278,7 @@ if (isLongRun)
 
 if (isLongRun)
   it(
-    'a git URL is built when it is installed, and npx shows the dashboard from an empty folder',
+    'builds when installed from a git URL, and serves the dashboard with npx from an empty folder',
     async () => {
       const empty = path.join(folder, 'empty')
       npm(['install', `git+file://${clone}`], empty)

@@ -19,7 +19,7 @@ it(
     const { failures, accuracy, wrong } = await score(driver)
     expect(failures).toEqual([])
     if (isLongRun) return expect(accuracy).toBeGreaterThanOrEqual(0.95)
-    // A handful of changes cannot measure a rate. A stalled machine may make one unknown, but none may be wrong.
+    // A few changes are too few to measure accuracy. A stalled machine may leave one unknown, but none may be wrong.
     expect(wrong.filter(({ change }) => change?.classification !== 'unknown')).toEqual([])
     expect(wrong.length).toBeLessThanOrEqual(1)
   },

@@ -9,7 +9,7 @@ import { freePorts } from '../../support/freePorts'
 import { startProduct } from '../../support/product'
 import { until } from '../../support/until'
 
-/** A control plane and the built product, configured from the manual. */
+/** The control plane and the product are configured with snippets from this page of the manual. */
 
 const manual = readFileSync(new URL('../../../docs/operations/audit-log.md', import.meta.url), 'utf8')
 const blockFrom = (firstLine: string) => {

@@ -20,7 +20,7 @@ const bindings = '/apis/rbac.authorization.k8s.io/v1/namespaces/audit/rolebindin
 /** Two users share a client, so that the field manager alone cannot tell them apart. */
 const agents = { alice: 'kubectl/v1.34.3', bob: 'kubectl/v1.34.3', robot: 'robot/v1', deployer: 'Helm/4' }
 
-/** A named creation is posted to the collection. */
+/** Returns the URL of the object. A create request is posted to the collection, so the name is appended. */
 function targetOf(url: string, body?: { metadata?: { name?: string } }): string {
   const name = body?.metadata?.name
   return name === undefined || url.endsWith(`/${name}`) ? url : `${url}/${name}`
@@ -28,7 +28,7 @@ function targetOf(url: string, body?: { metadata?: { name?: string } }): string 
 
 /** Makes seeded writes, and keeps the ground truth from the API server's responses. */
 export class Driver {
-  /** By resource version. A deletion returns none, so it is listed under `delete NAME`. */
+  /** The writes by resource version. A deletion returns no version, so its key is `delete NAME`. */
   readonly truth = new Map<string, Truth>()
   readonly #cluster: AuditedCluster
   readonly #random: () => number
@@ -71,7 +71,7 @@ export class Driver {
     }
   }
 
-  /** Defines a new resource and writes its first object at once, before etcdscope has discovered it. */
+  /** Defines a new resource and immediately writes its first object, before etcdscope has discovered it. */
   async addDefinition(): Promise<void> {
     const [plural, kind] = [`k${++this.#counter}s`, `K${this.#counter}`]
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }

@@ -47,7 +47,7 @@ export function missingFrom(first: History, second: History): string[] {
         Number(revision) <= Number(toRevision) &&
         (keyPrefixes?.some((prefix) => key.startsWith(prefix)) ?? true),
     )
-  // The API server does not serve its own bookkeeping.
+  // The API server does not serve its internal keys.
   const isServed = ({ key = '' }: Change) =>
     !/^(compact_rev_key|\/registry\/(masterleases|peerserverleases|ranges)\/)/.test(key)
   return first.changes

@@ -21,7 +21,7 @@ const sampleMs = 250
 export class Driver {
   readonly startedMs = Date.now()
   readonly log: { operation: Operation; fromMs: number; toMs: number }[] = []
-  /** What the driver did to the leader of each term, named as the cause that the product should report. */
+  /** The expected cause of the election that ends each term. */
   readonly causes = new Map<number, string>()
   readonly detectionsMs: number[] = []
   readonly failures: Record<'falseHealthy' | 'missedQuorumLoss' | 'missedForeignMember' | 'notRecovered', string[]> = {
@@ -81,13 +81,13 @@ export class Driver {
     return role === 'leader' ? leader : (followers[Math.floor(this.random() * followers.length)] ?? leader)
   }
 
-  /** Logs the cause of the next election, if the node leads. */
+  /** Stores the expected cause of the next election, if the node is the leader. */
   async aboutTo(cause: string, node: Node): Promise<void> {
     const { leader, term } = await this.cluster.stable()
     if (leader === node) this.causes.set(term, cause)
   }
 
-  /** The product must stop reporting the nodes as healthy, and must not change its mind until `hold` ends. */
+  /** The product must stop reporting the nodes as healthy, and must keep reporting that until `hold` ends. */
   async expectUnhealthy(nodes: readonly Node[], hold: () => Promise<unknown>): Promise<void> {
     const isReported = async () => {
       const [members, { quorum }] = await Promise.all([this.observer.members(), this.observer.cluster()])

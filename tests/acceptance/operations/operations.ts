@@ -25,7 +25,7 @@ const restart = (signal: 'SIGTERM' | 'SIGKILL', role: Role) =>
   (signal === 'SIGTERM' ? routine : fault)(`${signal} ${role}`, async (driver) => {
     const node = await driver.pick(role)
     await stop(driver, node, signal)
-    // Otherwise it restarts at once, as under a supervisor, possibly between two polls.
+    // Half of the time, the member restarts immediately, as under a supervisor. That can fall between two polls.
     if (driver.random() < 0.5) await holdOutage(driver, node)
     await driver.cluster.spawn(node)
   })
@@ -37,7 +37,8 @@ const freeze = (role: Role) =>
     await node.process?.kill('SIGSTOP')
     await holdOutage(driver, node)
     await node.process?.kill('SIGCONT')
-    // Only a scrape can show that the process survived, so the next operation must not restart it before one.
+    // Only a scrape can show that the process survived, so the next operation must not restart it before the next
+    // scrape.
     if (role === 'leader') await sleep(scrapeIntervalMs)
   })
 
@@ -162,8 +163,8 @@ const weights: readonly (readonly [Operation, number])[] = [
 export const shortSchedule = [moveLeader, upgrade, restart('SIGKILL', 'leader'), loseQuorum]
 
 /**
- * Deals operations from shuffled decks, so that a long run includes every one. The first fifth is routine only, where no
- * earlier fault can excuse a page. The upgrade comes halfway.
+ * Draws operations from shuffled decks, so that a long run includes every one. The first fifth has only routine
+ * operations, during which every page is a false one. The upgrade runs halfway through.
  */
 export function randomSchedule(count: number, seed: number): Operation[] {
   const random = seededRandom(seed)

@@ -55,7 +55,10 @@ export async function score(driver: Driver) {
   }
 }
 
-/** etcd logs every election. It was a handover if the winner had been told to campaign in the previous term. */
+/**
+ * Reads the elections from etcd's logs. An election is planned if the winner received MsgTimeoutNow in the previous
+ * term.
+ */
 function readElections({ cluster, causes, firstTerm }: Driver): Election[] {
   const log = [...cluster.logFiles].map((file) => readFileSync(file, 'utf8')).join('\n')
   const won = [...log.matchAll(/"ts":"([^"]+)".*"msg":"(\w+) became leader at term (\d+)"/g)]
@@ -64,7 +67,7 @@ function readElections({ cluster, causes, firstTerm }: Driver): Election[] {
     .sort((a, b) => a.term - b.term)
   return won.map((election, index) => {
     const planned = log.includes(`${election.leaderId} [term ${election.term - 1}] received MsgTimeoutNow`)
-    // If the driver left the leader alone, the only cause it can have provoked is a member that came back.
+    // If the driver did not disturb the leader, it can only have caused the election by restoring a member.
     const cause = causes.get(won[index - 1]?.term ?? firstTerm) ?? 'member-rejoin'
     return { ...election, planned, cause: cause === 'graceful-stop' && !planned ? 'shutdown-without-handover' : cause }
   })

@@ -18,7 +18,7 @@ export interface Node {
   readonly endpoint: string
   /** Index of its peer port and proxy. */
   readonly index: number
-  /** Decimal, as in etcd's JSON API. */
+  /** The member ID in decimal, as in etcd's JSON API. */
   id: string
   process: EtcdMember | null
 }
@@ -42,7 +42,7 @@ export class TestCluster {
   readonly logFiles = new Set<string>()
   readonly pki: Pki
   readonly links: PeerLinks
-  /** Applies to members when they next start. */
+  /** The etcd version that members use at their next start. */
   version: EtcdVersion
   readonly #peerPorts: readonly number[]
   readonly #processes: EtcdMember[] = []
@@ -186,7 +186,10 @@ export class TestCluster {
   }
 }
 
-/** tmpfs keeps a busy disk from causing elections. Each member preallocates 128 MB, which a container's may not have. */
+/**
+ * Prefers tmpfs, so that a busy disk causes no elections. Each member preallocates 128 MB, which may not fit in a
+ * container's /dev/shm.
+ */
 function scratchFolder(): string {
   const space = existsSync('/dev/shm') ? statfsSync('/dev/shm') : null
   return space !== null && space.bavail * space.bsize > 2 ** 31 ? '/dev/shm' : tmpdir()
