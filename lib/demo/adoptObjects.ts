@@ -3,7 +3,10 @@ import { decodeObject, isJsonObject } from '../kubernetes/decode/decodeObject'
 import type { ObjectStore } from './kube/objectStore'
 import type { KubeObject } from './kube/objects'
 
-/** Takes up the objects that an earlier run left in its cluster; answers how many. Events are left to their leases. */
+/**
+ * Loads the objects that an earlier run left in etcd, and returns their number. Events are skipped because their leases
+ * expire.
+ */
 export async function adoptObjects(endpoints: readonly string[], objects: ObjectStore): Promise<number> {
   const client = new Etcd3({
     hosts: [...endpoints],
@@ -23,7 +26,7 @@ export async function adoptObjects(endpoints: readonly string[], objects: Object
   }
 }
 
-/** The demo wrote it itself; what has a kind, a name and a uid is one of its objects. */
+/** The demo wrote these values itself, so a kind, a name and a UID are sufficient validation. */
 function isObject(object: unknown): object is KubeObject {
   if (!isJsonObject(object) || !isJsonObject(object.metadata)) return false
   return typeof object.kind === 'string' && typeof object.metadata.name === 'string' && 'uid' in object.metadata

@@ -4,9 +4,9 @@ import type { OnWritten, WriteQueue } from './kube/objectStore'
 import type { LeaseCalls } from './leases'
 
 export interface EtcdWriter extends WriteQueue, LeaseCalls {
-  /** Writes that wait. */
+  /** The number of queued writes. */
   readonly backlog: number
-  /** All waiting writes are done, or the signal aborted. */
+  /** Resolves when all queued writes are done or the signal aborts. */
   drained(): Promise<void>
   close(): void
 }
@@ -22,8 +22,8 @@ const callWithinMs = 6000
 const retryAfterMs = 250
 
 /**
- * Writes in order, one after the other, each until it succeeded: while the cluster has no leader the writes wait. A
- * write whose answer was lost may happen twice, which puts the same value again and harms nothing.
+ * Writes sequentially and retries each write until it succeeds, so writes queue up while there is no leader. A write
+ * whose response was lost can happen twice, which harmlessly stores the same value again.
  */
 export function createEtcdWriter(options: {
   endpoints: readonly string[]
@@ -56,7 +56,7 @@ export function createEtcdWriter(options: {
         write.onWritten?.({ revision: header.revision, tookMs: Math.max(1, clock.nowMs() - startedMs) })
         return
       } catch (error) {
-        // The lease ran out while the write waited; the key would be gone by now.
+        // The lease expired while the write was queued, so the key would already be deleted.
         if (isLeaseGone(error)) return
         await clock.sleep(retryAfterMs, signal)
       }

@@ -1,11 +1,11 @@
 import type { Clock } from '../core/clock'
 
-/** All of them reject when the cluster does not answer. */
+/** Every call rejects if the cluster does not respond. */
 export interface LeaseCalls {
   grant(ttlSeconds: number): Promise<string>
-  /** Deletes its keys; a lease that is gone already is fine. */
+  /** Revokes a lease and deletes its keys. Succeeds if the lease no longer exists. */
   revoke(id: string): Promise<void>
-  /** The ids of all leases. */
+  /** Lists the IDs of all leases. */
   granted(): Promise<readonly string[]>
 }
 
@@ -15,11 +15,10 @@ export interface RenewedLease {
 }
 
 /**
- * A lease that many keys share, replaced by a new one now and then, as the apiserver does for Events: when an old one
- * ends, all its keys are deleted in one revision.
- *
- * A new leader gives every lease its whole time again, and the demo has one every few minutes. So that the keys do not
- * pile up, leases are ended here when their time is over, also those of an earlier run.
+ * Maintains a lease that many keys share and replaces it periodically, as the API server does for Events. When an old
+ * lease ends, all of its keys are deleted in one revision.
+ * A new leader resets every lease's TTL, and the demo changes leaders every few minutes. Overdue leases, including
+ * those of an earlier run, are therefore revoked here so that keys do not accumulate.
  */
 export function keepLease(options: {
   calls: LeaseCalls
@@ -45,7 +44,7 @@ export function keepLease(options: {
         }
         await clock.sleep(renewMs, signal)
       } catch {
-        await clock.sleep(1000, signal) // no leader at the moment: the old lease does for another second
+        await clock.sleep(1000, signal) // There is no leader, so keep using the old lease and retry.
       }
     }
   })()

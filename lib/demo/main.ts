@@ -5,8 +5,8 @@ import { logLine as log, openLog } from '../core/log'
 import { runningDemo, startDemo } from './startDemo'
 
 /**
- * The demo's process, bundled to `dist/demo.js`. Its folder comes in ETCDSCOPE_DEMO_DIR, a wished seed in
- * ETCDSCOPE_DEMO_SEED; it answers its endpoints over IPC. It ends with its parent, and its members with it.
+ * The demo process, bundled to `dist/demo.js`. It reads ETCDSCOPE_DEMO_DIR and the optional ETCDSCOPE_DEMO_SEED, and
+ * reports its endpoints over IPC. It stops its members and exits when its parent exits.
  */
 const abort = new AbortController()
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   await demo.stop()
 }
 
-/** A second start by mistake uses the first one's cluster, and takes it over when the first one ends. */
+/** If another demo is running in this folder, uses its cluster and waits to take it over. */
 async function waitForOther(folder: string): Promise<void> {
   let told = false
   for (;;) {

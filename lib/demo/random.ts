@@ -1,12 +1,12 @@
-/** Seeded randomness (mulberry32): the same seed tells the same story. */
+/** A seeded random generator (mulberry32). The same seed produces the same scenario. */
 export interface Random {
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   next(): number
-  /** In [from, to]. */
+  /** Returns an integer in [from, to]. */
   whole(from: number, to: number): number
   pick<T>(items: readonly [T, ...T[]] | readonly T[]): T
   chance(probability: number): boolean
-  /** `length` characters of the alphabet that Kubernetes draws name suffixes from. */
+  /** Returns `length` characters from the alphabet of Kubernetes name suffixes. */
   suffix(length: number): string
   uuid(): string
 }
@@ -38,7 +38,7 @@ export function createRandom(seed: number): Random {
   }
 }
 
-/** A short stable hash of a text in the same alphabet, as pod-template-hash is. */
+/** Returns a short, stable hash in the same alphabet, like pod-template-hash. */
 export function stableSuffix(text: string, length: number): string {
   let hash = 2_166_136_261
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 16_777_619) >>> 0

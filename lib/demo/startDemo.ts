@@ -27,7 +27,7 @@ export interface Demo {
 }
 
 export interface DemoOptions {
-  /** The demo's own folder; what lies in it is the demo's to delete. */
+  /** The demo's directory. Its contents may be deleted. */
   readonly folder: string
   readonly seed: number
   readonly signal: AbortSignal
@@ -37,16 +37,16 @@ export interface DemoOptions {
   readonly schedule?: ClusterSchedule
 }
 
-/** Above this many waiting writes the story pauses: the cluster has no leader, and nobody acts blindly. */
+/** The workload pauses above this many queued writes, which accumulate while the cluster has no leader. */
 const maxBacklog = 400
 const stepMs = 250
 
-/** Another demo process that runs this folder's cluster; null when there is none. */
+/** Returns the other demo process that runs this folder's cluster, or null if there is none. */
 export async function runningDemo(folder: string): Promise<{ pid: number; endpoints: string[] } | null> {
   const content = readClusterFile(clusterFilePath(folder))
   const owner = content?.owner ?? null
   if (content === null || owner === null || owner.pid === process.pid || !isAlive(owner.pid)) return null
-  // Windows shows no command lines. There the ports tell the owner from a later process that was given its pid.
+  // Command lines are not available on Windows, so the ports are checked to rule out PID reuse.
   const isOwner =
     owner.commandLine === ''
       ? !(await areFree(content.members.map(({ clientPort }) => clientPort)))
@@ -54,7 +54,7 @@ export async function runningDemo(folder: string): Promise<{ pid: number; endpoi
   return isOwner ? { pid: owner.pid, endpoints: endpointsOf(content) } : null
 }
 
-/** Starts the cluster and its life. Resolves when the cluster answers; the opening goes on behind it. */
+/** Starts the cluster and its workload. Resolves when the cluster responds, while seeding continues. */
 export async function startDemo(options: DemoOptions): Promise<Demo> {
   const { clock = systemClock } = options
   const cluster = await startLocalCluster({ ...options, clock })
@@ -67,7 +67,7 @@ export async function startDemo(options: DemoOptions): Promise<Demo> {
   const stop = () => {
     stopped ??= (async () => {
       ending.abort()
-      // The members go first: a story that waits for an answer gets its error then.
+      // Stop the members first, so that any pending request of the workload fails instead of hanging.
       await cluster.stop()
       await story
     })()
@@ -90,7 +90,7 @@ async function tellStory(
     queue: writer,
     random,
     nowMs,
-    // A policy that people use leaves out what renews itself all the time.
+    // Typical audit policies exclude Lease renewals.
     onWritten(write, written) {
       if (write.kind !== 'Lease') audit.add(requestBehind(write, written))
     },

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { appendFileSync, existsSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { Requester } from './requester'
 
-/** One request to the demo's apiserver. */
+/** One request to the demo's API server. */
 export interface DemoRequest {
   readonly by: Requester
   readonly verb: string
@@ -13,7 +13,7 @@ export interface DemoRequest {
   readonly name?: string | undefined
   readonly code: number
   readonly tookMs: number
-  /** That it made. */
+  /** The revision that the request wrote. */
   readonly revision?: string
   readonly uri?: string
   readonly reason?: string
@@ -25,7 +25,7 @@ export interface AuditLog {
 
 const longestBytes = 8 * 1024 * 1024
 
-/** The audit log as an apiserver writes it: one event a line; a full file is moved beside and a new one begun. */
+/** Writes an audit log in the API server's format, with one event per line. A full file is rotated. */
 export function openAuditLog(file: string, nowMs: () => number): AuditLog {
   if (!existsSync(file)) writeFileSync(file, '')
   let bytes = statSync(file).size

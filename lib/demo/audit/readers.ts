@@ -2,7 +2,10 @@ import type { ObjectStore } from '../kube/objectStore'
 import type { AuditLog, DemoRequest } from './auditLog'
 import { kubectl, person, type Requester } from './requester'
 
-/** Who asks without changing anything: an exporter that reads far too much, and what an audit is searched for. */
+/**
+ * Simulates requests that change nothing: an exporter that lists Pods too often, and requests that a security audit
+ * looks for.
+ */
 
 const exporter: Requester = {
   user: 'system:serviceaccount:monitoring:pod-exporter',

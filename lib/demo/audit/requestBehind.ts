@@ -3,14 +3,14 @@ import type { ObjectWrite, OnWritten } from '../kube/objectStore'
 import type { DemoRequest } from './auditLog'
 import { requesterOf } from './requester'
 
-/** Resources whose name in the interface is another than where the apiserver keeps them. */
+/** Maps storage paths to API resource names where they differ. */
 const plurals: Readonly<Record<string, string>> = {
   minions: 'nodes',
   'services/specs': 'services',
   'services/endpoints': 'endpoints',
 }
 
-/** What an audit log says of a write that etcd has taken. */
+/** Builds the audit request for a write that etcd has committed. */
 export function requestBehind(
   { verb, object, kind, actor }: ObjectWrite,
   { revision, tookMs }: Parameters<OnWritten>[0],
@@ -19,7 +19,7 @@ export function requestBehind(
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : ''
   const { namespace, name } = object.metadata
   const by = requesterOf(actor, object)
-  // The apiserver itself marks what is to go, at somebody's request to delete it.
+  // The API server sets the deletion timestamp itself, in response to a delete request.
   const isMark = actor.manager === 'kube-apiserver'
   return {
     by,

@@ -1,7 +1,7 @@
 import type { Actor } from '../kube/fieldOwnership'
 import type { KubeObject } from '../kube/objects'
 
-/** Who sends a request, as an audit log names them. */
+/** The sender of a request, as it appears in an audit log. */
 export interface Requester {
   readonly user: string
   readonly groups: readonly string[]
@@ -36,7 +36,7 @@ const tools: Readonly<Record<string, Requester>> = {
   'kube-scheduler': { ...account('kube-system', '', `kube-scheduler/${release}`), user: 'system:kube-scheduler' },
 }
 
-/** Each controller of Kubernetes has an account of its own; a write is the work of the one for the owner's kind. */
+/** Each controller has its own service account. A write is attributed to the controller of the owner's kind. */
 const controllers: Readonly<Record<string, string>> = {
   ReplicaSet: 'replicaset-controller',
   StatefulSet: 'statefulset-controller',
@@ -53,7 +53,7 @@ const controllers: Readonly<Record<string, string>> = {
   HorizontalPodAutoscaler: 'horizontal-pod-autoscaler',
 }
 
-/** Behind a write of the demo, by the manager that the object names. */
+/** Derives the sender of a write from its field manager. */
 export function requesterOf({ manager, subresource }: Actor, object: KubeObject): Requester {
   const known = tools[manager]
   if (known !== undefined) return known

@@ -11,7 +11,7 @@ import { scheduler } from './scheduler'
 import { statefulSets } from './statefulSets'
 import type { Controller } from './world'
 
-/** In the order in which a change travels: from what is wanted to what runs. */
+/** The controllers run in the order in which a change propagates, from desired state to running pods. */
 export const allControllers: readonly Controller[] = [
   onChange(['Deployment', 'ReplicaSet'], deployments),
   onChange(['StatefulSet', 'Pod'], statefulSets),

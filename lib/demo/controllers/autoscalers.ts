@@ -2,7 +2,7 @@ import type { Autoscaler, Condition } from '../kube/objects'
 import { setCondition } from './conditions'
 import { type Controller, managers, type World } from './world'
 
-/** Load comes and goes in waves of this length; the autoscaler follows. */
+/** The period of the simulated load that the autoscaler follows. */
 const waveMs = 240_000
 const target = 60
 
@@ -22,7 +22,7 @@ function sync(world: World, autoscaler: Autoscaler): void {
   const work = 130 + 300 * wave + random.whole(0, 20)
   const utilization = Math.round(work / current)
   const wanted = Math.ceil((current * utilization) / target)
-  // The real one does nothing within 10 % of its target.
+  // The real autoscaler does not scale within 10% of its target.
   const steady = Math.abs(utilization / target - 1) <= 0.1
   const { minReplicas, maxReplicas } = autoscaler.spec
   const desired = steady ? current : Math.min(maxReplicas, Math.max(minReplicas, wanted))

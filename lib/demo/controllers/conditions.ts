@@ -1,6 +1,6 @@
 import type { Condition } from '../kube/objects'
 
-/** Sets a condition; its transition time moves only when the status does. Answers whether anything changed. */
+/** Sets a condition and returns whether anything changed. The transition time changes only with the status. */
 export function setCondition(
   conditions: Condition[],
   next: { type: string; status: Condition['status']; reason?: string; message?: string },

@@ -5,7 +5,7 @@ import { type Controller, managers, type World } from './world'
 
 const generationLabel = 'pod-template-generation'
 
-/** One pod on every node, replaced one after the other. */
+/** Runs one pod on every node, and replaces outdated pods one at a time. */
 export const daemonSets: Controller = (world) => {
   for (const set of world.objects.list('DaemonSet')) {
     const pods = world.objects.ownedBy('Pod', set)
@@ -15,7 +15,7 @@ export const daemonSets: Controller = (world) => {
   }
 }
 
-/** Status does not count: only a changed template makes pods outdated. */
+/** Status updates do not change the generation, so they do not make pods outdated. */
 function templateGeneration(set: DaemonSet): string {
   return String(set.metadata.generation ?? 1)
 }

@@ -2,7 +2,7 @@ import type { Condition, Deployment } from '../kube/objects'
 import { setCondition } from './conditions'
 import { managers, type World } from './world'
 
-/** The status that the deployment controller writes, counted from the ReplicaSets' own. */
+/** Writes a Deployment's status, computed from the status of its ReplicaSets. */
 export function reportDeployment(world: World, deployment: Deployment, newestName: string): void {
   const { objects } = world
   const sets = objects.ownedBy('ReplicaSet', deployment)
@@ -55,7 +55,7 @@ function availability(available: number, desired: number): Next {
   }
 }
 
-/** A rollout that makes no progress for its deadline has failed, until something moves again. */
+/** A rollout fails if it makes no progress before its deadline. It stays failed until it makes progress again. */
 function progress(
   world: World,
   deployment: Deployment,
@@ -72,7 +72,7 @@ function progress(
   }
   if (state.moved) world.timers.forget(deadline)
   else if (present?.reason === 'ProgressDeadlineExceeded' && present.message?.startsWith(quoted)) return { ...present }
-  // The opening hurries what pods do, not how long they are given: on a busy machine each first rollout would fail.
+  // The deadline ignores the faster startup pace. Otherwise the first rollouts would time out on a busy machine.
   if (world.timers.due(deadline, (deployment.spec.progressDeadlineSeconds * 1000) / world.timers.pace)) {
     const message = `${quoted} has timed out progressing.`
     return { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', message }

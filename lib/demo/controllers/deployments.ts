@@ -6,7 +6,7 @@ import { type Controller, managers, type World } from './world'
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision'
 
-/** Rolls each Deployment to its template: a ReplicaSet per template, the new one up and the old ones down in step. */
+/** Rolls out each Deployment. Every template has a ReplicaSet, and the new one scales up as the old ones scale down. */
 export const deployments: Controller = (world) => {
   for (const listed of world.objects.list('Deployment')) {
     const newest = newReplicaSet(world, listed)
@@ -27,7 +27,7 @@ function newReplicaSet(world: World, deployment: Deployment): ReplicaSet {
   if (present !== undefined && Number(present.metadata.annotations?.[revisionAnnotation]) === highest) return present
   const revision = String(highest + 1)
   noteRevision(world, deployment, revision)
-  // Going back to an earlier template takes the old ReplicaSet up again under a new revision.
+  // A rollback reuses the old ReplicaSet under a new revision.
   if (present !== undefined) {
     return objects.update<'ReplicaSet'>(present, managers.controllerManager, (draft) => {
       draft.metadata.annotations = { ...draft.metadata.annotations, [revisionAnnotation]: revision }
@@ -47,7 +47,7 @@ function newReplicaSet(world: World, deployment: Deployment): ReplicaSet {
         annotations: { [revisionAnnotation]: revision },
         ownerReferences: [ownerReference(deployment)],
       },
-      // The very first set starts whole; later ones grow as the old ones shrink.
+      // The first ReplicaSet starts at full size. Later ones grow as the old ones shrink.
       spec: {
         replicas: owned.length === 0 ? deployment.spec.replicas : 0,
         selector: { matchLabels: labels },
@@ -83,7 +83,7 @@ function roll(world: World, deployment: Deployment, newest: ReplicaSet): void {
     if (room > 0)
       scale(world, deployment, newest, newest.spec.replicas + Math.min(room, desired - newest.spec.replicas))
   }
-  // Only as many old pods go as leave enough available; those that are not available cost nothing.
+  // Scale down only as far as the availability budget allows. Unavailable pods do not count against it.
   const available = sets.reduce((sum, set) => sum + (set.status.availableReplicas ?? 0), 0)
   let budget = available - (desired - unavailable)
   for (const set of old) {

@@ -4,7 +4,7 @@ import { stableSuffix } from '../random'
 import { isReady, isTerminating } from './podState'
 import { type Controller, managers, type World } from './world'
 
-/** Who answers for each Service: its Endpoints and its EndpointSlice, after every change of a pod's readiness. */
+/** Updates the Endpoints and EndpointSlice of each Service to match the readiness of its pods. */
 export const endpoints: Controller = (world) => {
   for (const service of world.objects.list('Service')) {
     const { selector } = service.spec

@@ -3,7 +3,7 @@ import type { ObjectStore, WriteQueue } from '../kube/objectStore'
 import type { KubeObject } from '../kube/objects'
 import type { Random } from '../random'
 
-/** Leases as the events need them: the id of one that ends about ten minutes from now. */
+/** Provides the ID of a lease that expires in about ten minutes. */
 export interface EventLeases {
   current(): string | undefined
 }
@@ -18,8 +18,8 @@ interface Known {
 }
 
 /**
- * Kubernetes Events: written under a lease, so that etcd deletes them in batches when it ends. The same thing said
- * again raises the count of the Event that said it first, as client-go does.
+ * Writes Kubernetes Events under a lease, so that etcd deletes them in batches when it expires. As in client-go, a
+ * repeated event increments the count of the existing Event.
  */
 export class EventRecorder {
   readonly #known = new Map<string, Known>()

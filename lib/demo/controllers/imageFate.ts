@@ -1,7 +1,7 @@
-/** Tags that the stories use for releases that go wrong. */
+/** Image tag suffixes that the scenarios use for broken releases. */
 export const badTags = { missing: '-rcl', crashing: '-debug' } as const
 
-/** What becomes of a container with this image. */
+/** Returns how a container with this image behaves. */
 export function imageFate(image: string): 'fine' | 'missing' | 'crashing' {
   if (image.endsWith(badTags.missing)) return 'missing'
   if (image.endsWith(badTags.crashing)) return 'crashing'

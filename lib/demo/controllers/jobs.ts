@@ -5,7 +5,7 @@ import { isReady } from './podState'
 import { podOf } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
-/** A Job a minute for each CronJob, each Job's pod, and no more finished ones than the limits keep. */
+/** Creates each CronJob's Jobs and their pods, and deletes finished Jobs beyond the history limit. */
 export const jobs: Controller = (world) => {
   for (const cron of world.objects.list('CronJob')) schedule(world, cron)
   for (const job of world.objects.list('Job')) advance(world, job)
@@ -16,7 +16,7 @@ const minuteMs = 60_000
 function schedule(world: World, cron: CronJob): void {
   const { objects } = world
   const minute = Math.floor(world.nowMs() / minuteMs)
-  // `*/2 * * * *` and `* * * * *` are the only schedules of the demo.
+  // The demo uses only the schedules `*/2 * * * *` and `* * * * *`.
   const every = cron.spec.schedule.startsWith('*/2') ? 2 : 1
   const name = `${cron.metadata.name}-${minute}`
   const last = cron.status.lastScheduleTime
@@ -102,7 +102,7 @@ function advance(world: World, job: Job): void {
   events.record(job, 'job-controller', 'Normal', 'Completed', 'Job completed')
 }
 
-/** After a Job is through: the CronJob's own status, and the oldest Jobs go with their pods. */
+/** Updates the CronJob's status after its Jobs finish, and deletes the oldest Jobs with their pods. */
 function tidy(world: World, cron: CronJob): void {
   const { objects } = world
   const owned = objects.ownedBy('Job', cron)

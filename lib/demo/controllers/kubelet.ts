@@ -5,7 +5,7 @@ import { imageFate } from './imageFate'
 import { isFinished, isReady, isTerminating } from './podState'
 import { type Controller, managers, type World } from './world'
 
-/** Carries each bound pod through its life: creating, running, ready, finished or failing, and away. */
+/** Moves each scheduled pod through its lifecycle, from container creation to removal. */
 export const kubelet: Controller = (world) => {
   for (const pod of world.objects.list('Pod')) {
     if (isTerminating(pod)) terminate(world, pod)
@@ -70,7 +70,7 @@ function advance(world: World, pod: Pod): void {
   } else if (waiting?.reason === 'ImagePullBackOff') {
     if (timers.due(`${uid}/pull-again`, 15_000)) failPull(world, pod, 'ErrImagePull')
   } else if (waiting?.reason === 'CrashLoopBackOff') {
-    // Doubles as the kubelet's own does, from 4 s instead of 10 s: nobody watches a demo for five minutes.
+    // The backoff doubles like the kubelet's, but starts at 4 s instead of 10 s to keep the demo short.
     if (timers.due(`${uid}/restart`, Math.min(60_000, 4000 * 2 ** status.restartCount))) start(world, pod)
   } else if (running !== undefined && fate === 'crashing') {
     if (!timers.due(`${uid}/crash`, 1500)) return
@@ -120,7 +120,7 @@ function finish(world: World, pod: Pod): void {
   })
 }
 
-/** Changes the first container's status, and with it what follows for the pod: phase, address, readiness. */
+/** Changes the first container's status, and updates the pod's phase, IP address and readiness to match. */
 function setStatus(
   world: World,
   pod: Pod,

@@ -4,7 +4,7 @@ import { type Controller, managers, type World } from './world'
 
 const leaseNamespace = 'kube-node-lease'
 
-/** Nodes say that they live: a Lease each 10 s, a status each minute; and the control plane's leaders theirs. */
+/** Renews node Leases every 10 s, node status every minute, and the control plane's leader Leases. */
 export const nodes: Controller = (world) => {
   for (const node of world.objects.list('Node')) {
     const { uid, name } = node.metadata
@@ -21,7 +21,7 @@ export const nodes: Controller = (world) => {
   }
 }
 
-/** Now and then another replica takes over, the first time soon: failovers are there to be seen. */
+/** Periodically moves leadership to another replica. The first failover is early so that users see one. */
 function failOver(world: World, component: string): void {
   const lease = world.objects.get('Lease', 'kube-system', component)
   if (lease === null) return
@@ -63,7 +63,7 @@ function heartbeat(world: World, node: Node): void {
   })
 }
 
-/** The kubelet's word on its node: ready again, or why not. */
+/** Sets a node's Ready condition as the kubelet would. */
 export function setNodeReady(world: World, node: Node, ready: boolean): void {
   world.objects.update<'Node'>(node, managers.kubeletStatus, (draft) => {
     const next = ready

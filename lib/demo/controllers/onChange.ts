@@ -1,10 +1,10 @@
 import type { Kind } from '../kube/objects'
 import type { Controller, World } from './world'
 
-/** A controller that looks again although nothing it reads has changed, for what depends on time alone. */
+/** A controller runs at least this often, so that its timers fire even if no object changes. */
 const lookAgainMs = 1000
 
-/** The controller, left alone while the objects that it reads stay as they are. */
+/** Wraps a controller so that it runs only when objects of these kinds change, or at the resync interval. */
 export function onChange(kinds: readonly Kind[], controller: Controller): Controller {
   const seen = new WeakMap<World, { version: number; atMs: number }>()
   return (world) => {

@@ -13,7 +13,7 @@ export function isFinished(pod: Pod): boolean {
   return pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed'
 }
 
-/** Not yet finished and not on its way out: what a controller counts as one of its pods. */
+/** Controllers count only active pods towards their replicas. */
 export function isActive(pod: Pod): boolean {
   return !isTerminating(pod) && !isFinished(pod)
 }

@@ -1,7 +1,7 @@
 import { type Draft, ownerReference } from '../kube/objectStore'
 import type { Container, KubeObject, PodTemplate } from '../kube/objects'
 
-/** A pod template as `kubectl apply` leaves it after the apiserver's defaults. */
+/** Builds a pod template with the API server's defaults filled in. */
 export function podTemplate(options: {
   labels: Record<string, string>
   image: string
@@ -55,7 +55,7 @@ export function podTemplate(options: {
   }
 }
 
-/** A new pod of an owner, not yet scheduled. */
+/** Builds a new pod for an owner, in the Pending phase. */
 export function podOf(
   owner: KubeObject,
   template: PodTemplate,

@@ -3,7 +3,7 @@ import { isActive, isReady } from './podState'
 import { podOf } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
-/** Keeps as many pods as each ReplicaSet asks for. */
+/** Keeps the number of pods equal to each ReplicaSet's replica count. */
 export const replicaSets: Controller = (world) => {
   for (const set of world.objects.list('ReplicaSet')) {
     const pods = world.objects.ownedBy('Pod', set).filter(isActive)
@@ -27,7 +27,7 @@ function addPods(world: World, set: ReplicaSet, count: number): void {
   }
 }
 
-/** Pods that are not ready go first, as they serve nobody. */
+/** Unready pods are removed first because they serve no traffic. */
 function removePods(world: World, set: ReplicaSet, pods: Pod[], count: number): void {
   const order = pods.toSorted((a, b) => Number(isReady(a)) - Number(isReady(b)))
   for (const pod of order.slice(0, count)) {

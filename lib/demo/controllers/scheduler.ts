@@ -3,7 +3,7 @@ import { setCondition } from './conditions'
 import { isTerminating } from './podState'
 import { type Controller, managers } from './world'
 
-/** Binds pending pods to the node that runs the fewest. */
+/** Binds each pending pod to the node with the fewest pods. */
 export const scheduler: Controller = (world) => {
   const { objects, timers, events } = world
   const pods = objects.list('Pod')

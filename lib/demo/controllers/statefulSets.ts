@@ -6,10 +6,10 @@ import { podOf } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
 const revisionLabel = 'controller-revision-hash'
-/** As Kubernetes has it where a set says nothing. */
+/** The Kubernetes default. */
 const revisionHistoryLimit = 10
 
-/** One pod after the other: created from ordinal 0 up, replaced from the highest down. */
+/** Changes one pod at a time. Pods are created from ordinal 0 up, and replaced from the highest ordinal down. */
 export const statefulSets: Controller = (world) => {
   for (const set of world.objects.list('StatefulSet')) {
     const update = updateRevision(world, set)
@@ -51,7 +51,7 @@ function podsByOrdinal(world: World, set: StatefulSet): (Pod | undefined)[] {
   )
 }
 
-/** At most one change at a time, and only while all others are ready. */
+/** Creates or replaces at most one pod. The caller checks that all existing pods are ready. */
 function step(world: World, set: StatefulSet, update: string, pods: (Pod | undefined)[]): void {
   const missing = pods.indexOf(undefined)
   if (missing >= 0) {

@@ -1,6 +1,6 @@
 /**
- * Delays by name: `due` is false until the delay since its first asking is over, then true once. `pace` below 1 makes
- * the first moments quick, so that there is something to see at once.
+ * Named timers. The first `due` call starts a timer, and the first call after its delay returns true and clears it. A
+ * `pace` below 1 shortens all delays, which speeds up the demo's startup.
  */
 export class Timers {
   readonly #dueMs = new Map<string, number>()
@@ -22,7 +22,7 @@ export class Timers {
     return true
   }
 
-  /** Forgets what waited for an object that is gone; names start with its uid. */
+  /** Cancels the timers of a deleted object, whose names start with its UID. */
   forget(prefix: string): void {
     for (const name of this.#dueMs.keys()) if (name.startsWith(prefix)) this.#dueMs.delete(name)
   }

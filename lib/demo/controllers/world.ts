@@ -3,7 +3,7 @@ import type { Random } from '../random'
 import type { EventRecorder } from './eventRecorder'
 import type { Timers } from './timers'
 
-/** What every controller and every story works with. */
+/** The simulated cluster state that controllers and scenarios share. */
 export interface World {
   readonly objects: ObjectStore
   readonly random: Random
@@ -13,7 +13,7 @@ export interface World {
   nowMs(): number
 }
 
-/** A controller looks at the objects as they are and moves them one step nearer to what they should be. */
+/** A controller reconciles objects one step towards their desired state. */
 export type Controller = (world: World) => void
 
 export const managers = {

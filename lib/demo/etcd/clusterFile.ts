@@ -2,19 +2,19 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
 
-/** What the demo writes down about its cluster, so that the next start finds data, ports and left-over processes. */
+/** The saved state of the demo cluster, from which the next start finds its data, ports and leftover processes. */
 const clusterFile = z.object({
   version: z.literal(1),
   seed: z.number().int(),
-  /** Of a simulated etcd what its ids are made of; null: the members are real. */
+  /** The token from which a simulated cluster derives its IDs. Null if the members are real. */
   simulated: z.object({ token: z.string() }).nullable().default(null),
-  /** The demo process that runs the cluster and its command line, which tells it from a later one with its pid. */
+  /** The demo process that runs the cluster. Its command line protects against PID reuse. */
   owner: z.object({ pid: z.number().int(), commandLine: z.string() }).nullable(),
   members: z.array(
     z.object({
       name: z.string(),
       clientPort: z.number().int(),
-      /** Simulated members have none: 0. */
+      /** 0 for simulated members. */
       peerPort: z.number().int(),
       pid: z.number().int().nullable(),
     }),
@@ -26,22 +26,22 @@ export function clusterFilePath(folder: string): string {
   return join(folder, 'cluster.json')
 }
 
-/** Null when there is none or it is not readable as one: then the demo begins anew. */
+/** Returns null if the file is missing or invalid. The demo then creates a new cluster. */
 export function readClusterFile(path: string): ClusterFile | null {
   let text: string
   try {
     text = readFileSync(path, 'utf8')
   } catch {
-    return null // the first start
+    return null // The file does not exist on the first start.
   }
   try {
     return clusterFile.parse(JSON.parse(text))
   } catch {
-    return null // cut off or of another version
+    return null // The file is truncated or has another version.
   }
 }
 
-/** Written beside and renamed: a reader sees the old one or the new one. */
+/** Replaces the file atomically by renaming a temporary one. */
 export function writeClusterFile(path: string, content: ClusterFile): void {
   mkdirSync(dirname(path), { recursive: true })
   const draft = `${path}.${process.pid}`

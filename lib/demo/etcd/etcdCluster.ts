@@ -10,15 +10,15 @@ import { type MemberProcess, startMember } from './memberProcess'
 import { commandLineOf } from './processes'
 
 interface Options extends LocalClusterOptions {
-  /** The program. */
+  /** The path of the etcd binary. */
   readonly etcd: string
 }
 
 const bootWithinMs = 30_000
-/** A leader that is asked to stop first hands over, which can take seconds when the others stop as well. */
+/** A stopping leader first transfers leadership, which can take seconds if the other members are stopping too. */
 const killAfterMs = 1500
 
-/** Starts real members: with the data of an earlier run where that is there and answers, otherwise anew. */
+/** Starts real etcd members. It reuses the data of an earlier run if that cluster comes up again. */
 export async function startEtcdCluster(options: Options): Promise<LocalCluster> {
   const { folder, log } = options
   const earlier = readClusterFile(clusterFilePath(folder))
@@ -46,7 +46,7 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
   throw new ScopeError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
 }
 
-/** Null when it does not answer in time; its processes are gone then. */
+/** If the cluster does not respond in time, stops its processes and returns null. */
 async function boot(options: Options, plan: ClusterFile, resumed: boolean): Promise<LocalCluster | null> {
   const { etcd, folder, clock, signal, log } = options
   const running = new Map<number, MemberProcess>()
@@ -56,7 +56,7 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
     const members = plan.members.map((member, i) => ({ ...member, pid: running.get(i)?.pid ?? null }))
     writeClusterFile(clusterFilePath(folder), { ...plan, owner, members })
   }
-  /** Members that were asked to go; the others are started again when they end. */
+  /** Members that were stopped on purpose. Any other member is restarted when it exits. */
   const away = new Set<number>()
   const start = (index: number) => {
     const member = plan.members[index]
@@ -106,7 +106,7 @@ async function boot(options: Options, plan: ClusterFile, resumed: boolean): Prom
   }
 }
 
-/** A linearizable read is answered: there is a quorum and a leader. */
+/** Waits for a linearizable read to succeed, which requires a quorum and a leader. */
 async function answers(endpoints: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
   const deadlineMs = clock.nowMs() + bootWithinMs
   const client = new Etcd3({ hosts: [...endpoints], defaultCallOptions: () => ({ deadline: Date.now() + 2000 }) })
@@ -114,7 +114,7 @@ async function answers(endpoints: readonly string[], clock: Clock, signal: Abort
     while (clock.nowMs() < deadlineMs && !signal.aborted) {
       const answered = await client.kv.range({ key: Buffer.from('\0'), limit: 1 }).then(
         () => true,
-        () => false, // not up yet: that is what the loop is for
+        () => false, // The cluster is not up yet.
       )
       if (answered) return true
       await clock.sleep(150, signal)
@@ -125,7 +125,7 @@ async function answers(endpoints: readonly string[], clock: Clock, signal: Abort
   }
 }
 
-/** Members of a run that was killed: told by pid and by a command line that names this very folder. */
+/** Kills the members that a killed run left behind. Both the PID and the data directory must match. */
 async function stopLeftOvers(earlier: ClusterFile, options: Options): Promise<void> {
   const { folder, clock, log } = options
   const leftOvers = earlier.members.flatMap(({ name, pid }) =>

@@ -1,20 +1,20 @@
 import type { Clock } from '../../core/clock'
 
-/** The demo's three members, real or simulated: the story does not know which. */
+/** The demo's three members. Scenarios use real and simulated members in the same way. */
 export interface LocalCluster {
   readonly isSimulated: boolean
   readonly endpoints: readonly string[]
   readonly names: readonly string[]
   readonly seed: number
-  /** True: the data of an earlier run was taken up again. */
+  /** True if the data of an earlier run was reused. */
   readonly resumed: boolean
-  /** Ends one member and starts it again after `awayMs`. */
+  /** Stops one member and restarts it after `downtimeMs`. */
   bounce(index: number, how: 'stopped' | 'killed', awayMs: number): Promise<void>
   stop(): Promise<void>
 }
 
 export interface LocalClusterOptions {
-  /** The cluster's own; what lies in it may be deleted. */
+  /** The cluster's directory. Its contents may be deleted. */
   readonly folder: string
   readonly seed: number
   readonly clock: Clock
@@ -23,7 +23,7 @@ export interface LocalClusterOptions {
 }
 
 export const memberNames = ['demo-1', 'demo-2', 'demo-3']
-/** Twice this much of the past is there at most. */
+/** The compaction retention. etcd keeps at most twice this much history. */
 export const keptMinutes = 10
-/** Far more than the demo writes in that time, and small enough that the quota shows on the screens. */
+/** Well above what the demo writes in that time, but small enough that quota usage is visible in the UI. */
 export const quotaBytes = 64 * 1024 * 1024

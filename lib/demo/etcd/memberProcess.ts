@@ -14,12 +14,12 @@ export interface MemberAddress {
 export interface MemberProcess {
   readonly pid: number
   readonly exited: Promise<void>
-  /** SIGTERM, and SIGKILL when that takes longer than `killAfterMs`. Resolves when it is gone. */
+  /** Sends SIGTERM, and SIGKILL after `killAfterMs`. Resolves when the process has exited. */
   stop(killAfterMs: number): Promise<void>
   kill(): Promise<void>
 }
 
-/** Starts one member. What it has to say goes to `<folder>/<name>.log`, written anew at each start. */
+/** Starts one member. Its output goes to `<folder>/<name>.log`, which is overwritten at each start. */
 export function startMember(
   etcd: string,
   folder: string,
@@ -49,7 +49,7 @@ export function startMember(
     '--log-level=warn',
   ]
   const child = spawn(etcd, args, {
-    // A session of its own: Ctrl-C in the terminal reaches us, and we stop the members in order.
+    // In a separate session, the members do not receive Ctrl-C, so the demo can stop them cleanly.
     detached: true,
     stdio: ['ignore', log, log],
     env: withoutEtcdVariables(process.env),

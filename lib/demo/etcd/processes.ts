@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
-/** The command line of a living process; null when there is none, so that a pid that was given again is told apart. */
+/** Returns a process's command line, or null if it has exited. Callers use it to detect PID reuse. */
 export function commandLineOf(pid: number): string | null {
   if (!isAlive(pid)) return null
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim() || null
   } catch {
-    return commandLineFromPs(pid) // no /proc, as on macOS
+    return commandLineFromPs(pid) // Some systems, such as macOS, have no /proc.
   }
 }
 
@@ -15,7 +15,7 @@ function commandLineFromPs(pid: number): string | null {
   try {
     return execFileSync('ps', ['-o', 'command=', '-p', String(pid)], { encoding: 'utf8' }).trim() || null
   } catch {
-    return null // ps says by its exit code that the process is gone
+    return null // ps fails if the process does not exist.
   }
 }
 

@@ -10,8 +10,8 @@ import { keptMinutes, type LocalCluster, type LocalClusterOptions, memberNames, 
 import { commandLineOf } from './processes'
 
 /**
- * The demo's members within this process, for machines without etcd. They keep their state in the folder, so that the
- * next start goes on with the same cluster, however this one ended.
+ * Runs the demo's members in this process, for machines without etcd. They save their state in the folder, so the next
+ * start resumes the same cluster, even after a crash.
  */
 export async function startSimulatedCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { folder, clock, log } = options

@@ -2,8 +2,8 @@ import protobuf from 'protobufjs/minimal.js'
 import { fieldsOf, messageOfKind, resolveType, ruleOf } from '../../kubernetes/decode/tables'
 
 /**
- * The apiserver's JSON of an object to what the apiserver stores: "k8s\0", runtime.Unknown, the object's own message.
- * The way back of lib/kubernetes' decoder, driven by the same tables; the demo is its only user.
+ * Encodes an object as the API server stores it: "k8s\0", a runtime.Unknown and the object's message. This is the
+ * inverse of the decoder in lib/kubernetes, and uses the same tables.
  */
 export function encodeObject(object: { apiVersion: string; kind: string }): Buffer {
   const message = messageOfKind(object.apiVersion, object.kind)
@@ -46,7 +46,7 @@ function writeMessage(writer: protobuf.Writer, message: string, value: unknown):
   }
 }
 
-/** An inlined message is written only when one of its fields stands in the parent. */
+/** An inlined message is written only if the parent has one of its fields. */
 function hasFieldOf(message: string, value: Fields): boolean {
   return Object.keys(fieldsOf(message) ?? {}).some((name) => {
     const shown = value[ruleOf(message, name).json ?? name]
@@ -82,7 +82,7 @@ function writeOne(writer: protobuf.Writer, id: number, type: string, value: unkn
 
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
-/** Messages whose JSON is not an object of their fields. */
+/** Encoders for messages with a custom JSON form. */
 const specials: Readonly<Record<string, (writer: protobuf.Writer, value: unknown) => void>> = {
   [`${meta}.Time`]: writeTime,
   [`${meta}.MicroTime`]: writeTime,
@@ -97,7 +97,7 @@ const specials: Readonly<Record<string, (writer: protobuf.Writer, value: unknown
   },
 }
 
-/** RFC 3339 with up to microseconds, which `Date` alone would cut to milliseconds. */
+/** Parses the fraction separately, because `Date` would truncate microseconds to milliseconds. */
 function writeTime(writer: protobuf.Writer, value: unknown): void {
   const text = String(value)
   const fraction = /\.(\d{1,9})Z$/.exec(text)?.[1] ?? ''

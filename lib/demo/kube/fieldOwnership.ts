@@ -1,6 +1,6 @@
 import type { KubeObject, ManagedFields } from './objects'
 
-/** Who wrote: what `metadata.managedFields` names. */
+/** The writer, as `metadata.managedFields` identifies it. */
 export interface Actor {
   readonly manager: string
   readonly operation?: 'Apply' | 'Update'
@@ -8,8 +8,8 @@ export interface Actor {
 }
 
 /**
- * managedFields after a write: the fields that changed now belong to the actor, whoever had them before, and fields
- * that are gone belong to nobody. Times have the apiserver's one second.
+ * Computes managedFields after a write. Changed fields move to the actor, and removed fields lose their owner.
+ * Timestamps have one-second precision, as in the API server.
  */
 export function ownFields(before: KubeObject | null, after: KubeObject, actor: Actor, time: string): ManagedFields[] {
   const old = before === null ? new Map<string, string>() : leavesOf(before)
@@ -40,12 +40,12 @@ export function ownFields(before: KubeObject | null, after: KubeObject, actor: A
   return [...entries, actor.subresource === undefined ? entry : { ...entry, subresource: actor.subresource }]
 }
 
-/** Between the segments of a path; stands in no field name. */
+/** Joins path segments. No field name contains this character. */
 const separator = '\u0001'
 const notOwned = new Set(['apiVersion', 'kind'])
 const ownedMetadata = ['labels', 'annotations', 'ownerReferences', 'finalizers', 'generateName']
 
-/** Every owned leaf with its value as text. Lists of named things are owned item by item, other lists as a whole. */
+/** Maps each owned leaf to its JSON text. Keyed lists are owned per item, and other lists are atomic. */
 function leavesOf(object: KubeObject): Map<string, string> {
   const leaves = new Map<string, string>()
   for (const [name, value] of Object.entries(object)) {
@@ -82,7 +82,7 @@ function addLeaves(leaves: Map<string, string>, path: string[], value: unknown):
   }
 }
 
-/** The key by which Kubernetes merges lists of this shape; null for lists that are one value. */
+/** Returns the item's merge key, or null if its list is atomic. */
 function itemKey(item: unknown): string | null {
   if (typeof item !== 'object' || item === null) return null
   if ('uid' in item && 'kind' in item) return JSON.stringify({ uid: item.uid })

@@ -5,11 +5,11 @@ interface KindFacts {
   /** The path below /registry. */
   readonly path: string
   readonly namespaced: boolean
-  /** The apiserver counts generations of this kind. */
+  /** Whether the API server sets metadata.generation for this kind. */
   readonly generation: boolean
 }
 
-/** Where the apiserver keeps objects of each kind that the demo has. */
+/** The storage layout of each kind that the demo uses. */
 export const kinds: Readonly<Record<Kind, KindFacts>> = {
   Namespace: { apiVersion: 'v1', path: 'namespaces', namespaced: false, generation: false },
   Node: { apiVersion: 'v1', path: 'minions', namespaced: false, generation: false },

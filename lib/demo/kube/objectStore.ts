@@ -4,10 +4,10 @@ import { type Actor, ownFields } from './fieldOwnership'
 import { isKind, keyOf, kinds } from './kinds'
 import type { Kind, KindTable, KubeObject, ObjectMeta, OwnerReference } from './objects'
 
-/** Told once etcd has taken a write. */
+/** Called after etcd has committed a write. */
 export type OnWritten = (written: { readonly revision: string; readonly tookMs: number }) => void
 
-/** Where writes go, in order. */
+/** An ordered queue of writes to etcd. */
 export interface WriteQueue {
   put(key: string, value: Buffer | string, leaseId?: string, onWritten?: OnWritten): void
   remove(key: string, onWritten?: OnWritten): void
@@ -25,9 +25,8 @@ export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | '
 }
 
 /**
- * The demo's apiserver: objects in memory, every write of them to etcd in the stored form. It does what the apiserver
- * does on the way: uid, creationTimestamp, generation (only a changed spec counts), managedFields; a write that
- * changes nothing is none.
+ * The demo's API server. It keeps objects in memory and writes each change to etcd in the storage format. It sets uid,
+ * creationTimestamp, generation and managedFields, and skips writes that change nothing.
  */
 export class ObjectStore {
   readonly #byKind = new Map<Kind, Map<string, KubeObject>>()
@@ -53,12 +52,12 @@ export class ObjectStore {
     return [...this.#byKind.values()].reduce((sum, objects) => sum + objects.size, 0)
   }
 
-  /** Grows with every change of an object of these kinds, so that a controller can tell that nothing happened. */
+  /** Increases whenever an object of these kinds changes, so that a controller can skip an unnecessary run. */
   versionOf(kinds: readonly Kind[]): number {
     return kinds.reduce((sum, kind) => sum + (this.#versions.get(kind) ?? 0), 0)
   }
 
-  /** RFC 3339 with whole seconds, as the apiserver writes times. */
+  /** Formats a time as the API server does: RFC 3339 without fractional seconds. */
   time(nowMs = this.#nowMs()): string {
     return new Date(nowMs).toISOString().replace(/\.\d{3}Z$/, 'Z')
   }
@@ -99,7 +98,7 @@ export class ObjectStore {
     return narrow<K>(object)
   }
 
-  /** Applies `change` to a copy and stores it when something is different; answers the object as it then is. */
+  /** Applies `change` to a copy and stores it if it differs. Returns the resulting object. */
   update<K extends Kind>(object: KindTable[K], actor: Actor, change: (draft: KindTable[K]) => void): KindTable[K] {
     const before = this.#objectsOf(narrowKind(object)).get(keyOfObject(object))
     if (before === undefined) return object
@@ -114,7 +113,7 @@ export class ObjectStore {
     return after
   }
 
-  /** Replaces one part, and costs next to nothing when it is the same: controllers report far more than they change. */
+  /** Replaces a top-level field. It is cheap if the value is unchanged, as it is for most status reports. */
   replace<K extends Kind, P extends keyof KindTable[K]>(
     object: KindTable[K],
     actor: Actor,
@@ -127,7 +126,7 @@ export class ObjectStore {
     })
   }
 
-  /** First call: marks for deletion with the pod's grace period, as the apiserver does for pods. */
+  /** Sets the deletion timestamp and grace period, unless the object is already terminating. */
   markDeleted<K extends Kind>(object: KindTable[K], graceSeconds: number): void {
     if (object.metadata.deletionTimestamp !== undefined) return
     this.update(object, { manager: 'kube-apiserver' }, (draft) => {
@@ -144,7 +143,7 @@ export class ObjectStore {
     this.#queue.remove(key, (written) => this.#onWritten({ verb: 'delete', object, kind, actor }, written))
   }
 
-  /** Takes over what etcd holds from an earlier run; nothing is written. */
+  /** Adds an object that an earlier run stored in etcd, without writing it. */
   adopt(object: KubeObject): void {
     if (isKind(object.kind)) this.#keep(object)
   }
@@ -190,7 +189,7 @@ function narrowKind(object: KubeObject): Kind {
   return object.kind
 }
 
-/** The one cast: an object below the path of a kind was put there as that kind. */
+/** The cast is safe because objects are stored by kind. */
 function narrow<K extends Kind>(object: KubeObject): KindTable[K] {
   return object as KindTable[K]
 }

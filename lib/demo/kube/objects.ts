@@ -45,7 +45,7 @@ export interface Condition {
   lastProbeTime?: string | null
 }
 
-/** What every kind has; controllers narrow it with the interfaces below. */
+/** The fields that every kind has. */
 export interface KubeObject {
   apiVersion: string
   kind: string

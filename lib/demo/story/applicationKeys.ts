@@ -3,8 +3,8 @@ import type { EtcdWriter } from '../etcdWriter'
 import type { Random } from '../random'
 
 /**
- * Keys of applications that use etcd directly, beside Kubernetes: configuration, flags, locks, sessions, counters, and
- * reports, which fill the database for an hour and a half before the oldest are written over.
+ * Simulates applications that use etcd directly: configuration, flags, locks, sessions, counters and reports. The
+ * reports grow the database for 90 minutes, and then the oldest are overwritten.
  */
 export interface ApplicationKeys {
   step(): void
@@ -29,7 +29,7 @@ export function createApplicationKeys(options: {
     writer.put(`/app/config/${name}.json`, `${JSON.stringify(configs.get(name), null, 2)}\n`)
   const putFlag = (name: string) => writer.put(`/app/feature-flags/${name}`, String(flagState.get(name)))
 
-  /** Writes under a lease of its own; while the cluster has no leader such a key simply does not come into being. */
+  /** Writes a key under a new lease. The write is skipped if the lease cannot be granted. */
   const putLeased = (key: string, value: string, ttlSeconds: number) => {
     writer.grant(ttlSeconds).then(
       (leaseId) => writer.put(key, value, leaseId),
@@ -63,7 +63,7 @@ export function createApplicationKeys(options: {
         flagState.set(name, !flagState.get(name))
         putFlag(name)
       }
-      // A program that saves the same settings over and over: the hot loop that a ledger should find.
+      // Simulates a hot loop that saves the same settings repeatedly, so that it shows up among the top writers.
       if (timers.due('app/hot-loop', 2_500)) putConfig('search')
       if (timers.due('app/session', 12_000)) {
         const id = random.uuid()
@@ -78,7 +78,7 @@ export function createApplicationKeys(options: {
       if (timers.due('app/motd', 90_000)) {
         writer.put('/app/motd', `Welcome to the demo shop.\nToday's code: ${random.suffix(6)}\n`)
       }
-      // A bloom filter: bytes that are neither text nor JSON.
+      // A bloom filter provides a value that is neither text nor JSON.
       if (timers.due('app/bloom', 40_000)) {
         writer.put('/app/cache/seen.bloom', Buffer.from(Array.from({ length: 256 }, () => random.whole(0, 255))))
       }
@@ -86,7 +86,7 @@ export function createApplicationKeys(options: {
   }
 }
 
-/** With 80 KiB each they take two thirds of the demo's quota. */
+/** At 80 KiB each, the reports use two thirds of the demo's quota. */
 const reportsKept = 540
 const reportLines = 1_650
 

@@ -4,13 +4,13 @@ import { sentenceOf } from '../../core/errors'
 import type { LocalCluster } from '../etcd/localCluster'
 import type { Random } from '../random'
 
-/** When the members get something to do; the rest of the time etcd is left in peace. */
+/** The schedule of leader changes and member outages. */
 export interface ClusterSchedule {
-  /** The leader is killed in the first minute, so that whoever looks sees a lost leader. Absent: not then. */
+  /** When to kill the leader first, early enough for a new user to see it. If absent, this step is skipped. */
   readonly firstLeaderLossMs?: number
   readonly firstLeaderMoveMs: number
   readonly firstMemberStopMs: number
-  /** Afterwards one of the episodes about this often. */
+  /** The approximate interval between later episodes. */
   readonly everyMs: number
   readonly awayMs: number
 }
@@ -25,7 +25,7 @@ export const laptopSchedule: ClusterSchedule = {
 
 type Episode = 'move' | 'stop-follower' | 'stop-leader' | 'kill-leader'
 
-/** A planned leader move, a follower stopped, the leader stopped, the leader killed: in turns, for as long as it runs. */
+/** Cycles through leader transfers, follower stops, leader stops and leader kills until the signal aborts. */
 export async function runClusterEpisodes(options: {
   cluster: LocalCluster
   schedule: ClusterSchedule
@@ -50,7 +50,7 @@ export async function runClusterEpisodes(options: {
     if (!signal.aborted) await attempt(turns[turn % turns.length] ?? 'move')
   }
 
-  /** While an election is on, or the machine is busy, nobody can say who leads; a moment later somebody can. */
+  /** Retries because the leader can be briefly unknown, during an election or on a busy machine. */
   async function attempt(episode: Episode): Promise<void> {
     for (let tries = 1; !signal.aborted; tries++) {
       try {
@@ -86,7 +86,7 @@ async function play(options: Parameters<typeof runClusterEpisodes>[0], episode: 
   await cluster.bounce(target, how, schedule.awayMs)
 }
 
-/** The leader as its own member knows it, and every member's id; rejects while there is none. */
+/** Returns the index of the leader and every member's ID. Rejects if there is no leader. */
 async function findLeader(endpoints: readonly string[]): Promise<{ index: number; memberIds: string[] }> {
   const statuses = await Promise.all(
     endpoints.map((endpoint) => withClient(endpoint, (client) => client.maintenance.status())),
@@ -97,7 +97,7 @@ async function findLeader(endpoints: readonly string[]): Promise<{ index: number
   return { index, memberIds }
 }
 
-/** Only the leader itself takes this request. */
+/** Only the leader accepts this request. */
 function moveLeader(endpoints: readonly string[], leader: number, targetID: string): Promise<unknown> {
   return withClient(endpoints[leader] ?? '', (client) => client.maintenance.moveLeader({ targetID }))
 }

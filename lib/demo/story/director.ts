@@ -4,13 +4,13 @@ import { type Episode, episodes } from './episodes'
 import { createInitialWorld } from './initialWorld'
 
 export interface Director {
-  /** Fills an empty cluster and lets the first minutes of its life happen at once: a few hundred revisions. */
+  /** Seeds an empty cluster, and fast-forwards through its first minutes, which adds a few hundred revisions. */
   opening(sleep: (ms: number) => Promise<void>): Promise<void>
-  /** One look of every controller and every episode whose time has come. */
+  /** Runs every controller once, and every episode that is due. */
   step(): void
 }
 
-/** The opening's pace: everything that takes seconds takes milliseconds. */
+/** During seeding, delays of seconds shrink to milliseconds. */
 const hurriedPace = 0.02
 const openingWithinMs = 6_000
 

@@ -4,10 +4,10 @@ import type { World } from '../controllers/world'
 import type { Deployment } from '../kube/objects'
 import { argo, madeUp } from './initialWorld'
 
-/** What people and tools do to the cluster. Each episode is one thing done now; some arrange their own end. */
+/** An action that a user or tool performs on the cluster. Some episodes schedule a follow-up action. */
 export interface Episode {
   readonly name: string
-  /** First time after the start, then about this often. */
+  /** The delay before the first run. Later runs are about `everyMs` apart. */
   readonly firstMs: number
   readonly everyMs: number
   run(world: World, later: Later): void
@@ -28,7 +28,7 @@ export const episodes: readonly Episode[] = [
   { name: 'drain', firstMs: 170_000, everyMs: 360_000, run: troubleNode },
 ]
 
-/** A deployment that no other episode is busy with: all its replicas are there and none is failing. */
+/** Picks a Deployment that is fully rolled out and available. */
 function quietDeployment(world: World): Deployment | null {
   const quiet = world.objects
     .list('Deployment')
@@ -64,7 +64,7 @@ function scale(world: World): void {
   })
 }
 
-/** A release that cannot start; somebody notices after a while and goes back. */
+/** Deploys a release that cannot start, and rolls it back after about a minute. */
 function badRelease(world: World, later: Later, fate: keyof typeof badTags): void {
   const deployment = quietDeployment(world)
   if (deployment === null) return
@@ -122,7 +122,7 @@ function upgradeAgents(world: World): void {
   })
 }
 
-/** A worker loses its network for half a minute and is kept free of new pods meanwhile. */
+/** Makes a worker NotReady and cordons it for 30 seconds. */
 function troubleNode(world: World, later: Later): void {
   const name = `worker-${world.random.whole(1, 4)}`
   const cordon = (unschedulable: boolean) => {

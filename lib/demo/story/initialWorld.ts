@@ -2,7 +2,7 @@ import { podTemplate } from '../controllers/podTemplates'
 import type { World } from '../controllers/world'
 import { initialDaemonSets, initialNodes } from './initialNodes'
 
-/** The little shop that the demo cluster runs, as its people first applied it. */
+/** The initial objects of the sample shop that the demo cluster runs. */
 
 export const argo = { manager: 'argocd-controller', operation: 'Apply' } as const
 const apply = { manager: 'kubectl-client-side-apply' } as const
@@ -97,7 +97,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
         template: podTemplate({ labels, image, port, configMap, secret }),
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
         revisionHistoryLimit: 4,
-        // The default of ten minutes is longer than anybody watches a demo.
+        // The default of ten minutes is too long for a demo.
         progressDeadlineSeconds: 40,
       },
       status: {},
@@ -106,7 +106,7 @@ function createShop(world: World, shop: (typeof shopDeployments)[number]): void 
   )
 }
 
-/** Values of secrets are obviously made up, in case somebody reads them where they should not be. */
+/** Secret values are clearly marked as fake, in case one is ever exposed. */
 export function madeUp(text: string): string {
   return Buffer.from(`demo-${text}`).toString('base64')
 }
