@@ -1,8 +1,8 @@
 /**
- * Alerting without its machinery: a rule is data, evaluation and state machine are pure. One round of the engine:
+ * The pure part of alerting: rules, evaluation and the state machine. One evaluation cycle looks like this:
  *
  *     const prepared = rules.map(prepareRule)
- *     const feed = openClusterView(reader, cluster); feed.cover(prepared.map((p) => p.needs))
+ *     const feed = openClusterView(reader, cluster); feed.setDependencies(prepared.map((p) => p.dependencies))
  *     const view = await feed.at(nowMs)
  *     const { state, steps } = evaluateRule(prepared[0], view, previousState, { maxStepMs: maxStepOf(intervalMs) })
  */

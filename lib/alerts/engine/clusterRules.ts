@@ -102,14 +102,14 @@ export class ClusterRules {
       alerts.push(...ended)
       steps.push(...ended.map((alert) => stepOf(alert, alert.phase, nowMs)))
     }
-    const entries = this.#held
+    const held = this.#held
     return {
       nowMs,
       alerts,
       steps,
       faults,
       commit: () => {
-        for (const [at, one] of entries.entries()) one.state = states[at] ?? one.state
+        for (const [at, one] of held.entries()) one.state = states[at] ?? one.state
         this.#open = open
         this.#faultsSinceMs = new Map(faults.map((fault) => [fault.ruleId, fault.sinceMs]))
         if (refresh) this.#refreshedMs = nowMs

@@ -53,13 +53,8 @@ export class ChangeFeed {
   }
 
   /** Returns true if it reached the end of the history. */
-  async #read(
-    filter: ChangeFilter,
-    nowMs: number,
-    unlimited: boolean,
-    signal: AbortSignal | undefined,
-  ): Promise<boolean> {
-    for (let page = 0; unlimited || page < pagesPerLook; page++) {
+  async #read(filter: ChangeFilter, nowMs: number, all: boolean, signal: AbortSignal | undefined): Promise<boolean> {
+    for (let page = 0; all || page < pagesPerLook; page++) {
       signal?.throwIfAborted()
       const rows = await this.#page(filter, 'asc', pageLimit)
       for (const row of rows) await this.#take(row)

@@ -3,23 +3,23 @@ import { type Labels, labelsKey, type Measured } from './measured'
 import type { AlertState, AlertStep, RuleState, Stepped } from './ruleState'
 
 /**
- * The state machine of alerts: inactive → pending → firing → resolved, as a pure function of (rule, measured, previous
- * state, now). Live engine and backtest step the same one.
+ * The alert state machine (inactive → pending → firing → resolved) as a pure function. The live engine and backtests
+ * both use it.
  *
- * Invariant: only observed time counts towards a hold. A step longer than `maxStepMs` (a restart, a pause, a clock
- * that jumped) adds nothing, one backwards is no step at all; so neither can make an alert fire.
+ * Only observed time counts toward the pending period. A step longer than `maxStepMs`, caused by a restart, a pause or
+ * a clock jump, adds no time. A step backwards is ignored. Neither can make an alert fire.
  */
 
 export type SteppedRule = Pick<AlertRuleInput, 'comparison' | 'thresholds' | 'missingData'>
 
 export interface StepOptions {
-  /** The longest time between two evaluations that still counts as watching. */
+  /** The longest interval between two evaluations that still counts as observed time. */
   readonly maxStepMs: number
 }
 
-/** A pending alert that nobody watched for this long begins anew; as long as Prometheus bridges its own outages. */
+/** A pending alert starts over after an outage of this length. It matches Prometheus' default outage tolerance. */
 export const outageToleranceMs = 3_600_000
-/** A series that ended this long ago is gone for good, and no longer missing. */
+/** A series that has been absent for this long is forgotten and no longer counts as missing. */
 export const knownForMs = 86_400_000
 const knownMost = 1_000
 
@@ -29,16 +29,16 @@ type Threshold = SteppedRule['thresholds'][number]
 
 interface Subject {
   readonly labels: Labels
-  /** Null while its data is missing. */
+  /** Null while the series has no data. */
   readonly measured: Measured | null
 }
 
-/** How often the live engine must at least look for its looks to count as watching. */
+/** Returns `maxStepMs` for an evaluation interval. */
 export function maxStepOf(intervalMs: number): number {
   return Math.max(30_000, 4 * intervalMs)
 }
 
-/** `previous` null: the rule has not been evaluated on this cluster before. */
+/** Advances a rule's state by one evaluation. `previous` is null for the first evaluation on a cluster. */
 export function step(
   rule: SteppedRule,
   measured: readonly Measured[],
@@ -67,7 +67,7 @@ export function step(
       if (next.phase === 'firing') supersededBy ??= threshold.severity
     }
   }
-  // What is left held at the last evaluation and does not any more, or its severity is no longer in the rule.
+  // The remaining alerts have ended. Their condition is no longer true, or their severity was removed from the rule.
   const ended = [...before.values()].map((alert): AlertStep => {
     return { kind: alert.phase === 'firing' ? 'resolved' : 'cancelled', atMs: nowMs, alert }
   })
@@ -76,7 +76,7 @@ export function step(
 
 const inOrder = new WeakMap<SteppedRule['thresholds'], SteppedRule['thresholds']>()
 
-/** Asked for at each step of each rule, and always the same. */
+/** Sorts the thresholds, most severe first. The result is cached, because every evaluation needs it. */
 function gravestFirst({ thresholds }: SteppedRule): SteppedRule['thresholds'] {
   const known = inOrder.get(thresholds)
   if (known !== undefined) return known
@@ -101,10 +101,10 @@ function nextOf(
   { nowMs, watchedMs }: { nowMs: number; watchedMs: number },
 ): AlertState | null {
   if (measured === null && missingData === 'resolve') return null
-  // What is kept stands still: it neither ends nor comes nearer to firing.
+  // With `keep`, the alert is frozen. It neither ends nor gets closer to firing.
   if (measured === null && missingData === 'keep') return was === undefined ? null : { ...was, value: null }
   if (measured !== null && !holds(comparison, measured.value, threshold.value)) return null
-  // From a look without data to this one nobody knows whether it held.
+  // The time since an evaluation without data was not observed, so it does not count.
   const watched = was?.value === null && missingData === 'keep' ? 0 : watchedMs
   const heldMs = was === undefined ? 0 : was.heldMs + watched
   const firing = was?.phase === 'firing' || heldMs >= threshold.forMs
@@ -124,7 +124,7 @@ function nextOf(
   }
 }
 
-/** Every series that is measured, and those that an alert or the memory of the rule says should be. */
+/** Lists the series that have data, and the missing ones that have an alert or were seen before. */
 function subjectsOf(
   rule: SteppedRule,
   measured: readonly Measured[],
@@ -134,7 +134,7 @@ function subjectsOf(
   const subjects = new Map<string, Subject>()
   for (const one of measured) subjects.set(labelsKey(one.labels), { labels: one.labels, measured: one })
   const missing = [...(previous?.alerts ?? []), ...known].map(({ labels }) => labels)
-  // As Prometheus' absent(): where nothing ever was, the rule itself is what has no data.
+  // Like Prometheus' absent(), a rule that has never seen a series gets one missing series without labels.
   if (rule.missingData === 'fire' && measured.length === 0 && known.length === 0) missing.push({})
   for (const labels of missing) {
     const key = labelsKey(labels)
@@ -143,7 +143,7 @@ function subjectsOf(
   return [...subjects.values()]
 }
 
-/** Of a rule whose missing data fires, an alert lives as long as its series is remembered. */
+/** If a rule fires on missing data, the alert lasts only as long as its series is remembered. */
 function stillMissing(
   rule: SteppedRule,
   labels: Labels,
@@ -161,14 +161,14 @@ function knownNow(measured: readonly Measured[], previous: RuleState | null, now
   const gone = (previous?.known ?? []).filter(
     ({ labels, seenMs }) => !seen.has(labelsKey(labels)) && Math.abs(nowMs - seenMs) < knownForMs,
   )
-  // Alerts survive a restart, the memory of healthy series does not.
+  // `known` is lost in a restart, so it is rebuilt from the open alerts.
   const restored = previous !== null && previous.known.length === 0 ? previous.alerts : []
   const firing = new Map(restored.map(({ labels }) => [labelsKey(labels), { labels, seenMs: nowMs }]))
   const absent = [...firing].flatMap(([key, one]) => (seen.has(key) || key === labelsKey({}) ? [] : [one]))
   return [...measured.map(({ labels }) => ({ labels, seenMs: nowMs })), ...gone, ...absent].slice(0, knownMost)
 }
 
-/** NaN holds against nothing, as in PromQL. */
+/** Every comparison with NaN is false. */
 export function holds(comparison: Comparison, value: number, threshold: number): boolean {
   if (Number.isNaN(value) || Number.isNaN(threshold)) return false
   switch (comparison) {

@@ -3,13 +3,13 @@ import { ScopeError } from '../../core/errors'
 import { type Labels, labelsKey, type Measured } from './measured'
 import { holds } from './step'
 
-/** Operators between lists of values: aggregation, matching by labels, sets. As in PromQL, without group_left. */
+/** Vector operators: aggregation, label matching and set operations. They follow PromQL, without group_left. */
 
 const picks = new Map<string, WeakMap<Labels, Labels>>()
-/** Lists of labels come from rules: bounded by them, and emptied should somebody make up ever new ones. */
+/** Label lists come from rules, so there are normally few. The cache is cleared if it reaches this size anyway. */
 const pickLimit = 5_000
 
-/** Only these labels (`keep`), or all but these. One object for one set of labels, so that its text is made once. */
+/** Keeps or drops the named labels. Results are cached by identity, so that `labelsKey` computes each key only once. */
 export function pick(labels: Labels, names: readonly string[], keep: boolean): Labels {
   const id = `${keep ? '+' : '-'}${names.join(',')}`
   let known = picks.get(id)
@@ -49,13 +49,12 @@ function reduced(fn: Aggregate['fn'], values: readonly number[]): number {
     const sum = values.reduce((a, b) => a + b, 0)
     return fn === 'sum' ? sum : sum / values.length
   }
-  // Of numbers and NaN the numbers count; NaN only where there is nothing else.
+  // `min` and `max` ignore NaN unless all values are NaN.
   const numbers = values.filter((value) => !Number.isNaN(value))
   if (numbers.length === 0) return Number.NaN
   return fn === 'min' ? Math.min(...numbers) : Math.max(...numbers)
 }
 
-/** One value without labels, as `number` gives it, or a list. */
 export type Operand = { readonly scalar: number } | { readonly vector: readonly Measured[] }
 
 export function arithmetic(
@@ -78,7 +77,7 @@ export function arithmetic(
   })
 }
 
-/** Without `bool` what does not hold is left out, and what does keeps its own value: the list's, or the left one's. */
+/** Without `bool`, filters the series by the comparison. A kept series has the value of the (left) vector operand. */
 export function compare(
   fn: Comparison,
   left: Operand,

@@ -4,28 +4,28 @@ import type { Labels, Measured } from './measured'
 import type { Needs } from './needs'
 
 /**
- * What an expression reads: everything is in memory already, so that evaluation is synchronous and pure. Live engine
- * and backtest fill it differently and read it the same way.
+ * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
+ * and backtests load it differently but read it in the same way.
  */
 export interface View {
   readonly nowMs: number
-  /** Every series of the metric; they may hold samples from before any window and, in a backtest, after now. */
+  /** All series of the metric. They can contain samples from before the window and, in a backtest, after `nowMs`. */
   series(metric: string): readonly SampleSeries[]
-  /** Changes within (now - windowMs, now], one value for each set of `by`; {} with 0 when there was none. */
+  /** Counts the changes in (nowMs - windowMs, nowMs] per value of the `by` labels. Without `by`, no change gives 0. */
   changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
   state(state: AlertStateName, windowMs: number): readonly Measured[]
-  /** Answers of this moment that rules share, by what was asked. */
+  /** Leaf results that the rules of this evaluation share, keyed by expression. */
   readonly memo: Map<string, readonly Measured[]>
 }
 
-/** The samples of one series, ascending. Old ones are dropped from the front. */
+/** The samples of one series, oldest first. */
 export class SampleSeries {
   readonly labels: Labels
   readonly kind: 'gauge' | 'counter' | 'histogram'
-  /** Upper bounds of a histogram's buckets, ascending, the last `Infinity`. */
+  /** The upper bounds of a histogram's buckets in ascending order. The last one is `Infinity`. */
   readonly bounds: readonly number[]
   readonly rows: StoredSample[] = []
-  /** Of each row the sum of all values before it, and at the end of all: rules ask for the same sums again and again. */
+  /** Prefix sums of the row values, because rules request the same sums repeatedly. */
   readonly #sums = [0]
 
   constructor(labels: Labels, kind: SampleSeries['kind'], bounds: readonly number[] = []) {
@@ -34,7 +34,7 @@ export class SampleSeries {
     this.bounds = bounds
   }
 
-  /** Samples that are not newer than the newest one are left out: late data changes nothing that was evaluated. */
+  /** Ignores a sample that is not newer than the last one, so that late data cannot change past evaluations. */
   push(row: StoredSample): void {
     const newest = this.rows.at(-1)
     if (newest !== undefined && row.atMs <= newest.atMs) return
@@ -42,12 +42,12 @@ export class SampleSeries {
     this.#sums.push((this.#sums.at(-1) ?? 0) + row.value)
   }
 
-  /** Of the values of these rows, the last one not among them. */
+  /** Sums the values of the rows in [from, to). */
   sum(from: number, to: number): number {
     return (this.#sums[to] ?? 0) - (this.#sums[from] ?? 0)
   }
 
-  /** Index of the first sample after that moment. */
+  /** Returns the index of the first sample after `atMs`. */
   firstAfter(atMs: number): number {
     let low = 0
     let high = this.rows.length
@@ -61,19 +61,19 @@ export class SampleSeries {
 
   dropThrough(atMs: number): void {
     const first = this.firstAfter(atMs)
-    // Moving the rest costs as much as it frees only when enough is freed.
+    // Removing rows copies the rest of the array, so it is only done when enough rows can go.
     if (first <= 64 || first * 4 <= this.rows.length) return
     this.rows.splice(0, first)
-    // From zero again, so that what was large long ago takes no digits from what is small now.
+    // The sums restart at zero, so that large old values do not reduce the precision of small new ones.
     this.#sums.length = 1
     for (const { value } of this.rows) this.#sums.push((this.#sums.at(-1) ?? 0) + value)
   }
 }
 
-/** Feeds the view of one cluster from the record; kept from one evaluation to the next. */
+/** Loads the data of one cluster incrementally. It is kept between evaluations. */
 export interface ClusterView {
-  /** What rules are going to read; replaces what was said before. */
+  /** Sets the data that the rules will read, replacing the previous set. */
   cover(needs: readonly Needs[]): void
-  /** Reads what the record has gained since the last moment, and the first time as far back as the needs reach. */
+  /** Loads what was stored since the last call. The first call reads as far back as the rules need. */
   at(nowMs: number, signal?: AbortSignal): Promise<View>
 }

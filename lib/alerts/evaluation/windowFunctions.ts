@@ -3,16 +3,15 @@ import type { StoredSample } from '../../store'
 import type { SampleSeries } from './view'
 
 /**
- * Functions over one series in the window (nowMs - windowMs, nowMs], as Prometheus computes them; null where it has no
- * result. The record keeps increases of counters within one process life and not their totals, so two things differ,
- * both for the better: a restart adds nothing (Prometheus adds the new process's total), and an increase is never cut
- * off at zero by the extrapolation (for which the total would be needed).
+ * Prometheus' range functions over the window (nowMs - windowMs, nowMs]. They return null where Prometheus has no
+ * result. etcdscope stores the increases of a counter instead of its totals, which causes two differences. A restart
+ * adds nothing, whereas Prometheus adds the new process's total. Extrapolation is not clamped at the counter's zero.
  */
 
 export interface Within {
   readonly nowMs: number
   readonly windowMs: number
-  /** Of predict-linear. */
+  /** The forecast horizon of predict-linear. */
   readonly aheadMs?: number | undefined
 }
 
@@ -74,16 +73,16 @@ function reduce(
 }
 
 export interface Spans {
-  /** First and one past the last row whose increase lies wholly within the window. */
+  /** [from, to) are the rows whose increase lies entirely within the window. */
   readonly from: number
   readonly to: number
-  /** By what the sum of the increases is multiplied to stand for the whole window. */
+  /** The factor that extrapolates the sum of the increases to the whole window. */
   readonly factor: number
 }
 
 /**
- * Which increases count, and how they are extrapolated. Prometheus takes the samples within the window; the increase
- * between two of them is one of our rows, whose span begins at the first.
+ * Selects the increases within the window and computes their extrapolation factor. One stored row corresponds to the
+ * increase between two Prometheus samples, so it only counts if its span starts inside the window.
  */
 export function spansWithin(series: SampleSeries, { nowMs, windowMs }: Within): Spans | null {
   const { rows } = series
@@ -103,8 +102,8 @@ function beginOf(row: StoredSample | undefined): number {
 }
 
 /**
- * To the window's edges where samples could be expected to go on until there, else by half their distance; 1.1 is
- * Prometheus' own measure. Zero where nothing was measured between the two.
+ * Computes Prometheus' extrapolation factor. It extends to a window edge that is within 1.1 sample intervals, and
+ * otherwise by half an interval. Returns 0 if the samples cover no time.
  */
 function extrapolation(firstMs: number, lastMs: number, intervals: number, { nowMs, windowMs }: Within): number {
   const measuredMs = lastMs - firstMs
@@ -128,12 +127,12 @@ function delta(rows: readonly StoredSample[], from: number, to: number, within: 
   return (last.value - first.value) * extrapolation(first.atMs, last.atMs, to - from - 1, within)
 }
 
-/** Least squares; slope per second, and the line's value now. Null below two samples. */
+/** Fits a line by least squares. Returns its slope per second and its value now, or null for fewer than two samples. */
 function lineThrough(rows: readonly StoredSample[], from: number, to: number, nowMs: number) {
   const count = to - from
   if (count < 2) return null
   let [sumX, sumY, sumXX, sumXY] = [0, 0, 0, 0]
-  // Around the first value, so that large sizes lose no digits.
+  // Values are taken relative to the first one, to preserve precision for large sizes.
   const origin = rows[from]?.value ?? 0
   for (let at = from; at < to; at++) {
     const row = rows[at]

@@ -1,14 +1,13 @@
 import { BlockList, isIP } from 'node:net'
 
 /**
- * Which addresses a channel may connect to. A channel is written by whoever may write here, and would otherwise reach
- * what only this machine can: metadata services, databases, the cluster's own etcd. So only addresses of the public
- * internet are let through, unless the settings of the one who runs etcdscope allow more.
+ * Limits the addresses that a channel may connect to, to prevent SSRF. Any user who can edit channels could otherwise
+ * reach internal services, such as cloud metadata, databases or etcd. Only public addresses are allowed by default.
  */
 export interface TargetPolicy {
-  /** Every address. */
+  /** Allows every address. */
   readonly allowPrivate: boolean
-  /** Hosts (`alerts.internal`, `*.corp.example`), addresses and networks (`10.0.0.0/8`) that are allowed beside. */
+  /** Additional allowed hosts (`alerts.internal`, `*.corp.example`), addresses and networks (`10.0.0.0/8`). */
   readonly allow: readonly string[]
 }
 
@@ -30,7 +29,9 @@ const refusedV4: readonly (readonly [string, number])[] = [
   ['224.0.0.0', 4],
   ['240.0.0.0', 4],
 ]
-/** Of IPv6 only this is public, without these: protocol assignments, documentation, 6to4 (which embeds IPv4). */
+/**
+ * The public IPv6 range. The blocked parts of it are protocol assignments, documentation and 6to4, which embeds IPv4.
+ */
 const publicV6 = ['2000::', 3] as const
 const refusedV6: readonly (readonly [string, number])[] = [
   ['2001::', 23],
@@ -45,10 +46,10 @@ for (const [network, bits] of refusedV6) refused.addSubnet(network, bits, 'ipv6'
 const global = new BlockList()
 global.addSubnet(...publicV6, 'ipv6')
 
-/** A null address is unknown, and is allowed only if every address of the host is. */
+/** A null address means that it is unknown. It passes only if the policy allows the host regardless of its address. */
 export type AddressCheck = (host: string, address: string | null) => boolean
 
-/** Whether a connection to `host` may go to `address`, one of those that it resolved to. */
+/** Returns a function that tests whether a connection to a host may use one of its resolved addresses. */
 export function compilePolicy(policy: TargetPolicy): AddressCheck {
   if (policy.allowPrivate) return (_host, address) => address === null || isIP(address) !== 0
   const allowed = new BlockList()
@@ -70,7 +71,7 @@ export function compilePolicy(policy: TargetPolicy): AddressCheck {
   }
 }
 
-/** A network or address of an allow list; null when it is a host's name. */
+/** Parses an allow list entry as a network or an address. Returns null for anything else, such as a hostname. */
 export function networkOf(entry: string): { address: string; bits: number; family: 'ipv4' | 'ipv6' } | null {
   const [address = '', bits] = entry.split('/')
   const version = isIP(address)
@@ -85,11 +86,11 @@ function isHost(pattern: string, host: string): boolean {
   return pattern.startsWith('*.') ? host.endsWith(pattern.slice(1)) : host === pattern
 }
 
-/** `::ffff:10.0.0.1` in any spelling is 10.0.0.1, whatever family the socket is of. */
+/** Converts an IPv4-mapped address such as `::ffff:10.0.0.1`, in any notation, to IPv4. */
 function withoutMapping(address: string): string {
   if (isIP(address) !== 6) return address
   const bare = address.split('%')[0] ?? address
-  // The URL parser is the one place in the platform that writes every IPv6 address in one way.
+  // The URL parser is the only built-in way to canonicalize an IPv6 address.
   const canonical = new URL(`http://[${bare}]/`).hostname.slice(1, -1)
   const mapped = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/.exec(canonical)
   if (mapped === null) return canonical

@@ -4,10 +4,10 @@ import { proxyFor } from '../../core/outbound/proxyFor'
 import { type AddressCheck, compilePolicy, type TargetPolicy } from './addressRules'
 import { checkedAddresses, checkProxiedTarget, type Resolve, TargetRefusal } from './checkedTarget'
 
-/** A page waits for this check. A slow or failed lookup is reported by the first delivery instead. */
+/** An API request waits for this check. A slow or failed lookup is reported by the first delivery instead. */
 const lookupTimeoutMs = 1_000
 
-/** Why the policy would block deliveries to this target, or null. Nothing is sent to the target. */
+/** Returns why the policy would block deliveries to this target, or null. Nothing is sent to the target. */
 export async function blockedTarget(
   target: ChannelTarget,
   policy: TargetPolicy,

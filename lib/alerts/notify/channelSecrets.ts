@@ -1,20 +1,20 @@
 import { type ChannelTarget, fieldsOf } from '../../contract'
 import type { Secrets } from './sealedSecrets'
 
-/** Which fields of a target are secret, what of them is shown, and how the two halves become one again. */
+/** Splits a channel's target into public fields and secrets, and merges them again. */
 
 type Kind = ChannelTarget['kind']
 
-/** The first one is what `secretSet` tells of. */
+/** Lists the secret fields of a kind. The API's `secretSet` refers to the first one. */
 const secretNames = (kind: Kind) => fieldsOf(kind).flatMap(({ name, secret }) => (secret === undefined ? [] : [name]))
 
 export interface SplitTarget {
-  /** What may be stored and shown. */
+  /** The fields that may be stored in plain text and returned by the API. */
   readonly shown: Readonly<Record<string, unknown>> & { readonly kind: Kind }
   readonly secrets: Secrets
 }
 
-/** A URL's query often is a token: it is shown as `?…` and kept with the secrets. */
+/** A URL query often contains a token, so it is stored with the secrets and displayed as `?…`. */
 export function splitTarget(target: ChannelTarget): SplitTarget {
   const names = secretNames(target.kind)
   const shown: Record<string, unknown> = {}
@@ -34,14 +34,14 @@ export function isSecretSet(kind: Kind, secrets: Secrets): boolean {
   return Object.hasOwn(secrets, secretNames(kind)[0] ?? '')
 }
 
-/** The halves as one, to be checked by the contract's schema. */
+/** Merges the public fields and the secrets. The caller must validate the result. */
 export function joinTarget(shown: object, secrets: Secrets): object {
   return { ...shown, ...secrets }
 }
 
 /**
- * A target as a person changed it, with the stored secrets that it leaves out. `moved` names a secret that would go to
- * another receiver than the one it was given for.
+ * Fills in the stored secrets that an edited target omits. `moved` names a secret that would then be sent to a
+ * different receiver than the one it was entered for.
  */
 export function keepSecrets(
   changed: ChannelTarget,
@@ -72,7 +72,7 @@ function receiverOf(target: ReadonlyMap<string, unknown>): string {
   return `${target.get('host') ?? 'default'}:${target.get('port') ?? ''}`
 }
 
-/** What no answer of a receiver may show again: it may quote what it was sent. */
+/** Lists the strings to redact from a receiver's response, which may echo the request. */
 export function secretsIn(target: ChannelTarget): string[] {
   const held = secretNames(target.kind).map((name) => Reflect.get(target, name))
   const url = 'url' in target && target.url !== undefined ? new URL(target.url) : null
@@ -80,5 +80,5 @@ export function secretsIn(target: ChannelTarget): string[] {
   return [...held, ...parts].filter((text) => typeof text === 'string' && text.length >= secretLength)
 }
 
-/** Shorter ones would blank out ordinary words. */
+/** Redacting shorter strings would remove ordinary words. */
 const secretLength = 4

@@ -7,13 +7,12 @@ import type { OpenChannel } from './openChannel'
 import { longestRestMs, notSent, type SendOutcome } from './sendOutcome'
 
 /**
- * Sends what waits for one channel, and knows nothing of other channels: a dead one delays nobody. Messages of a group
- * keep their order; those of different groups go side by side. While the channel is in trouble one message at a time
- * tries it, later and later, the least tried first: so one that its receiver cannot take holds up no other group. Once
- * others went out since it failed, the fault is its own, and it waits by itself.
+ * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
+ * Messages of one group are sent in order, and different groups are sent concurrently.
  *
- * Its own group waits for it, but not for long: once it has failed often, and the fault is its own or may be, the next one
- * is tried. When that goes out the older one is given up, since it would tell what is over.
+ * While the channel fails, the worker sends one message at a time with backoff, fewest attempts first. A message that
+ * keeps failing while others succeed gets its own backoff. After repeated failures that may be specific to a message,
+ * the next message of its group is tried. If that one succeeds, the older one is dropped as outdated.
  */
 export interface WorkerParts {
   readonly reader: Pick<RecordReader, 'channelHealth'>
@@ -22,36 +21,35 @@ export interface WorkerParts {
   readonly clock: Clock
   readonly random: () => number
   readonly externalUrl: string
-  /** False while another process evaluates and sends. */
+  /** Returns false while another process is the coordinator. */
   readonly owns: () => boolean
   readonly log: Log
 }
 
-/** Messages under way to one channel at the same time. */
 const sideBySide = 4
 const firstRetryMs = 1_000
 const retryLimitMs = 15_000
-/** Of a message that alone is not taken. */
+/** The maximum backoff of a message that fails while the channel works. */
 const asideLimitMs = 10 * 60_000
-/** Messages that are looked at: one or two of each group. */
+/** How many waiting messages are read at once. The query returns at most two per group. */
 const waitingRead = 200
-/** So often a message fails before the next of its group may go past it. */
+/** After this many failures, the next message of the group may overtake a message. */
 const triesInOrder = 5
-/** Answers that may be about this one message. Others tell of the receiver, or of the way to it. */
+/** Statuses that may be caused by one message. Other statuses indicate a problem with the receiver or the network. */
 const aboutMessage: ReadonlySet<number | null> = new Set([403, 500])
-/** A message that could not be sent for so long is kept as failed: whoever is told now is told of the past. */
+/** A message that is still undelivered after this time is outdated, and is marked as failed. */
 export const giveUpAfterMs = 24 * 3_600_000
-/** While nothing is due: how often to look whether a person has let the channel be tried again. */
+/** How often an idle worker checks whether a user has reset the channel's backoff. */
 const lookMs = 1_000
 
 interface Failed {
   readonly atMs: number
-  /** When it may be tried again. */
+  /** The earliest time of the next attempt. */
   readonly nextMs: number
   readonly isItsOwn: boolean
 }
 
-/** A message whose turn it is, and the one of its group that may go past it. */
+/** A message that is due, and the next message of its group, which may overtake it. */
 interface Turn {
   readonly row: NotificationRow
   readonly next: NotificationRow | undefined
@@ -64,7 +62,7 @@ export class ChannelWorker {
   #wake: () => void = () => {}
   #kicked = false
   #lastSentMs = Number.NEGATIVE_INFINITY
-  /** Messages that failed, by id. */
+  /** The failed messages by ID. */
   readonly #failed = new Map<number, Failed>()
   readonly #running: Promise<void>
 
@@ -78,14 +76,14 @@ export class ChannelWorker {
     return this.#channel
   }
 
-  /** There may be something to send, or the channel has changed. */
+  /** Wakes the worker after a message was queued or the channel changed. */
   kick(channel: OpenChannel): void {
     this.#channel = channel
     this.#kicked = true
     this.#wake()
   }
 
-  /** Resolves when the last try under way has ended. Idempotent. */
+  /** Resolves when the attempts in progress have finished. Idempotent. */
   async stop(): Promise<void> {
     this.#stop.abort()
     this.#wake()
@@ -100,7 +98,7 @@ export class ChannelWorker {
       try {
         waitMs = await this.#round()
       } catch (error) {
-        // The database is busy or gone for a moment; what waits stays there.
+        // The database is busy or unavailable. The messages stay in the outbox.
         this.#parts.log(
           `Notifications to ${this.#channel.name} are delayed: ${error instanceof Error ? error.message : error}`,
           'warn',
@@ -118,14 +116,14 @@ export class ChannelWorker {
     this.#wake = () => {}
   }
 
-  /** Sends once. Answers how long to rest; null: there may be more at once. */
+  /** Sends one batch. Returns how long to sleep, or null to continue immediately. */
   async #round(): Promise<number | null> {
     const { reader, writer, clock, owns } = this.#parts
     if (!owns()) return lookMs
     const health = (await reader.channelHealth()).find(({ channelId }) => channelId === this.#channel.id)
     const failures = health?.failures ?? 0
     const restMs = (health?.nextTryMs ?? 0) - clock.nowMs()
-    // Longer than any rest that is ever taken: the clock was set back.
+    // A wait longer than `maxRetryDelayMs` means that the clock was set back, so it is ignored.
     if (restMs > 0 && restMs <= longestRestMs) return Math.min(restMs, lookMs)
     const waiting = await writer.waiting(this.#channel.id, waitingRead)
     const ids = new Set(waiting.map(({ id }) => id))
@@ -139,7 +137,7 @@ export class ChannelWorker {
     return null
   }
 
-  /** `waiting`: of one group, the oldest first. Null: it rests. */
+  /** Picks the message to send from one group, given oldest first. Returns null if none is due. */
   #turnOf([oldest, next]: readonly NotificationRow[]): Turn | null {
     if (oldest === undefined) return null
     const isDue = ({ id }: NotificationRow) => (this.#failed.get(id)?.nextMs ?? 0) <= this.#parts.clock.nowMs()
@@ -151,7 +149,7 @@ export class ChannelWorker {
   async #take({ row, next }: Turn, failures: number): Promise<void> {
     const outcome = await this.#try(row, failures)
     if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !aboutMessage.has(outcome.status)) return
-    // At once, so that a receiver that comes back in between is not taken for one that refuses the first.
+    // The next message is tried immediately, so that a receiver that recovers in between does not cause a drop.
     if (next !== undefined && row.attempts + 1 >= triesInOrder) await this.#try(next, failures)
   }
 
@@ -166,7 +164,7 @@ export class ChannelWorker {
       return outcome
     }
     const before = this.#failed.get(row.id)
-    // Others went out since it failed: the channel is well, and this one waits alone.
+    // If other messages were sent since this one last failed, the channel works and only this message backs off.
     const isItsOwn = before !== undefined && this.#lastSentMs > before.atMs
     const giveUp = outcome.refused || atMs - row.createdMs >= giveUpAfterMs
     const error = outcome.detail
@@ -188,7 +186,7 @@ export class ChannelWorker {
     return deliver(this.#channel, { key: row.key, notification: told.data, externalUrl })
   }
 
-  /** Exponential, with half of it left to chance, so that many do not return in step. */
+  /** Exponential backoff with 50% jitter, so that retries do not synchronize. */
   #backoffMs(failures: number): number {
     const ceilingMs = Math.min(retryLimitMs, firstRetryMs * 2 ** Math.min(failures - 1, 20))
     return Math.round(ceilingMs / 2 + this.#parts.random() * (ceilingMs / 2))

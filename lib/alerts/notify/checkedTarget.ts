@@ -11,12 +11,12 @@ export type Resolve = (host: string) => Promise<readonly ResolvedAddress[]>
 
 export const systemResolve: Resolve = (host) => lookup(host, { all: true, verbatim: true })
 
-/** The host cannot be used; the message is a sentence for the person who wrote the channel. */
+/** The host is not allowed or has no address. The message is shown to the user. */
 export class TargetRefusal extends Error {}
 
 /**
- * Resolves the host once and checks every address that it has; the connection is then pinned to these, so that a name
- * which resolves differently a moment later leads nowhere else. Throws TargetRefusal, or what the resolver threw.
+ * Resolves the host once and checks all of its addresses. The caller pins the connection to them, which prevents DNS
+ * rebinding. Throws BlockedTargetError or the resolver's error.
  */
 export async function checkedAddresses(
   host: string,
@@ -37,7 +37,7 @@ export async function checkedAddresses(
   return addresses
 }
 
-/** Public services, which need no lookup. Networks with a proxy often cannot resolve external names. */
+/** Known public services need no lookup. Networks with a proxy often cannot resolve external names. */
 const isHostedService = compilePolicy({
   allowPrivate: false,
   allow: [
@@ -58,7 +58,7 @@ const isHostedService = compilePolicy({
 
 /**
  * Applies the address rules to a target behind a proxy. The proxy resolves the name again, so the connection cannot be
- * pinned. With HTTPS, the certificate check detects a name that leads elsewhere by then. Throws TargetRefusal.
+ * pinned. With HTTPS, certificate verification detects a rebound name. Throws BlockedTargetError.
  */
 export async function checkProxiedTarget(target: URL, check: AddressCheck, resolve: Resolve): Promise<void> {
   const host = bareHost(target.hostname)
@@ -74,7 +74,7 @@ export async function checkProxiedTarget(target: URL, check: AddressCheck, resol
   if (!isTls && isIP(host) === 0) throw refusal('does not use HTTPS')
 }
 
-/** A resolver for one connection that knows the checked addresses only. */
+/** Returns a lookup function that resolves only to the checked addresses. */
 export function pinned(addresses: readonly ResolvedAddress[]): LookupFunction {
   return (_host, options, answer) => {
     const family = options.family === 'IPv4' ? 4 : options.family === 'IPv6' ? 6 : (options.family ?? 0)

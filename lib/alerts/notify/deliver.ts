@@ -15,10 +15,10 @@ import { sendTelegram } from './senders/telegram'
 import { sendWebhook } from './senders/webhook'
 import type { SendOutcome } from './sendOutcome'
 
-/** The whole exchange with a receiver. A slower one may get a message twice, with the same key. */
+/** The timeout of a whole request. A slower receiver may get a message twice, with the same idempotency key. */
 export const sendTimeoutMs = 10_000
 
-/** One try at one message through one channel. Never throws; the outcome is free of the channel's secrets. */
+/** Makes one delivery attempt. It never throws, and the outcome contains none of the channel's secrets. */
 export type Deliver = (channel: OpenChannel, delivery: Delivery) => Promise<SendOutcome>
 
 export function createDeliver(network: Network): Deliver {
@@ -26,7 +26,7 @@ export function createDeliver(network: Network): Deliver {
     traced(`notify ${channel.target.kind}`, { kind: 'client' }, async (span) => {
       const outcome = await send(channel, delivery, network)
       span.add({ 'etcdscope.sent': outcome.ok })
-      // A receiver may answer with what it was sent.
+      // A receiver may echo the request in its response.
       return { ...outcome, detail: without(secretsIn(channel.target), outcome.detail) }
     })
 }
@@ -49,7 +49,7 @@ function send<K extends ChannelKind>(
   delivery: Delivery,
   network: Network,
 ): Promise<SendOutcome> {
-  // The row of a kind takes targets of that kind: TypeScript does not carry this through the table.
+  // TypeScript cannot infer that the sender of a kind accepts the targets of that kind.
   const sender = senders[channel.target.kind] as Sender<K>
   return sender(channel as ChannelOf<K>, delivery, network)
 }

@@ -39,7 +39,7 @@ export class DirectAlerts {
 
   constructor(private readonly options: Options) {}
 
-  /** Call it regularly with all alerts that fire. A failed delivery is retried with the next call. */
+  /** Call it regularly with all firing alerts. A failed delivery is retried in the next call. */
   async update(firing: readonly DirectAlert[], channels: readonly OpenChannel[], nowMs: number): Promise<void> {
     for (const open of this.#open.values()) {
       if (!firing.some(({ rule }) => rule === open.alert.rule)) open.endsMs ??= nowMs

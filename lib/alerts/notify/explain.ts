@@ -25,7 +25,7 @@ const rankedChangesLimit = 10
 
 export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
-/** One line of evidence that fits the rule's topic, or null. A database alert never mentions a leader change. */
+/** Returns one line of evidence on the rule's topic, or null. A database alert never mentions a leader change. */
 export async function explain(subject: Subject): Promise<string | null> {
   const { cluster, rule } = subject
   switch (topicOf(rule.measure)) {

@@ -4,7 +4,7 @@ import { joinTarget } from './channelSecrets'
 import type { OpenChannel } from './openChannel'
 import { openSecrets, type SecretKeys } from './sealedSecrets'
 
-/** Every channel with its secrets: those of people and those of the settings file. */
+/** Loads all channels with their secrets, from the database and from the configuration file. */
 export async function loadChannels(
   reader: Pick<NotifyReader, 'channels'>,
   keys: SecretKeys,
@@ -15,7 +15,10 @@ export async function loadChannels(
   return [...ofPeople, ...ofSettings]
 }
 
-/** A channel whose secrets cannot be opened stays, and says so at every try: dropping it would lose what waits. */
+/**
+ * Decrypts a stored channel. If that fails, the channel is kept with an error, so that its queued messages are not
+ * lost.
+ */
 export function openRow(row: ChannelRow, keys: SecretKeys): OpenChannel {
   const written: object = typeof row.document === 'object' && row.document !== null ? row.document : {}
   const shown: unknown = 'target' in written ? written.target : null
@@ -26,14 +29,14 @@ export function openRow(row: ChannelRow, keys: SecretKeys): OpenChannel {
   return {
     ...(channelInput.safeParse({ ...written, name: row.name, target: unreadable }).data ??
       channelInput.parse({ name: row.name, target: unreadable })),
-    // What is shown of it stays what a person wrote.
+    // The UI still shows the fields that the user entered.
     target: channelTarget.safeParse(target).data ?? unreadable,
     id: row.id,
     fault: unreadableSecrets,
   }
 }
 
-/** Nothing is lost: once the key is back, they open again. */
+/** No data is lost. The secrets can be decrypted again once the key is restored. */
 export const unreadableSecrets =
   'The channel secrets were encrypted with another key. Set ETCDSCOPE_SECRET_KEY to that key, or enter the secrets again.'
 

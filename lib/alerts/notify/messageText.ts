@@ -2,21 +2,21 @@ import { fillTemplate, valueText } from '../rules/template'
 import { commonOf, detailLines, isoOf, type NotifiedAlert } from './notification'
 import { alertUrl, type Delivery, type OpenChannel, runbookUrlOf } from './openChannel'
 
-/** A message in words, for receivers that show text. */
+/** A notification as plain text, for receivers that display text. */
 export interface MessageText {
-  /** One line. */
+  /** A single line. */
   readonly title: string
-  /** One part an alert. */
+  /** One text per alert. */
   readonly parts: readonly string[]
-  /** Alerts that are counted in the title and left out of the parts. */
+  /** The number of alerts that the title counts but `parts` omits. */
   readonly leftOut: number
 }
 
-/** More alerts than this make no message clearer; the rest are counted. */
+/** A message lists at most this many alerts, and only counts the rest. */
 const partsLimit = 20
 const titleLimit = 250
 
-/** Places of a channel's template beside `labels.NAME`. */
+/** The placeholders of a channel template, in addition to `labels.NAME`. */
 export const templateNames = [
   'value',
   'threshold',
@@ -43,7 +43,7 @@ export function messageText(channel: OpenChannel, { notification, externalUrl }:
   const filled = (text: string, alert: NotifiedAlert) =>
     fillTemplate(text, { plain: plainOf(alert, alerts.length, externalUrl), labels: alert.labels })
   const words = title === undefined || first === undefined ? `[${state}] ${subjectOf(alerts)}` : filled(title, first)
-  // Line breaks would end the header of an e-mail, and turned text would read as something else.
+  // Line breaks would end an e-mail header, and bidirectional control characters could disguise the text.
   const line = words
     .replace(/[\p{Cc}\s\u202a-\u202e\u2066-\u2069]+/gu, ' ')
     .trim()

@@ -4,8 +4,8 @@ import type { AcknowledgeableAlert } from '../../store'
 import { runbookOf } from '../builtin'
 
 /**
- * What is told, free of any channel's format: the outbox keeps it, each sender writes it in its receiver's way. Alerts
- * are as they were when it was decided.
+ * The format-independent content of a notification. The outbox stores it, and each sender converts it for its receiver.
+ * The alerts are snapshots from the time when it was queued.
  */
 const labels = z.record(z.string(), z.string())
 
@@ -16,7 +16,7 @@ export const notifiedAlert = z.object({
   cluster: z.string(),
   severity,
   firing: z.boolean(),
-  /** With alertname, severity and cluster. */
+  /** Includes alertname, severity and cluster. */
   labels,
   annotations: labels,
   summary: z.string(),
@@ -38,8 +38,11 @@ export const notifiedAlert = z.object({
 export type NotifiedAlert = z.infer<typeof notifiedAlert>
 
 /**
- * firing: alerts that were not told before, and maybe others that ended. resolved: nothing fires any more. changed:
- * some ended, others still fire. repeat: nothing new. acknowledged: somebody took all of them on.
+ * - `firing`: at least one alert is new. Others may have ended.
+ * - `changed`: some alerts ended, and others are still firing.
+ * - `repeat`: nothing has changed.
+ * - `resolved`: no alert is firing any more.
+ * - `acknowledged`: all firing alerts were acknowledged.
  */
 export const notificationReason = z.enum(['firing', 'changed', 'repeat', 'resolved', 'acknowledged', 'test'])
 export type NotificationReason = z.infer<typeof notificationReason>
@@ -48,16 +51,16 @@ export const notification = z.object({
   reason: notificationReason,
   groupKey: z.string(),
   groupLabels: labels,
-  /** Something that the channel knows of fires, be it in this message or held back at the moment. */
+  /** True if an alert that was sent to the channel is still firing, even if it is currently muted. */
   stillFiring: z.boolean(),
-  /** Of all that still fires, held back or not. */
+  /** The severities of all such alerts. */
   firingSeverities: z.array(severity).default([]),
-  /** All that fire, and those that ended since the last message. */
+  /** The firing alerts and those that ended since the last message. */
   alerts: z.array(notifiedAlert).min(1),
 })
 export type Notification = z.infer<typeof notification>
 
-/** Labels by which silences and channels match. */
+/** Returns the labels that silences and channel filters match against. */
 export function labelsOf(alert: AcknowledgeableAlert): Record<string, string> {
   return { ...alert.labels, alertname: alert.rule, severity: alert.severity, cluster: alert.cluster.name }
 }
@@ -108,7 +111,7 @@ export function annotationsOf(alert: NotifiedAlert): Record<string, string> {
   }
 }
 
-/** Labels that all alerts have with the same value. */
+/** Returns the labels that have the same value in all sets. */
 export function commonOf(sets: readonly Readonly<Record<string, string>>[]): Record<string, string> {
   const [first = {}, ...others] = sets
   return Object.fromEntries(Object.entries(first).filter(([name, value]) => others.every((set) => set[name] === value)))

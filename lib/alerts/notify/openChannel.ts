@@ -5,10 +5,10 @@ import type { Notification, NotifiedAlert } from './notification'
 import type { Network } from './postJson'
 import type { SendOutcome } from './sendOutcome'
 
-/** A channel with its secrets, as it is held in memory and never written. */
+/** A channel with its secrets in plain text. It exists only in memory. */
 export interface OpenChannel extends ChannelInput {
   readonly id: string
-  /** Why nothing can be sent through it, in one sentence; null: it can. */
+  /** The reason why the channel cannot send, or null if it can. */
   readonly fault: string | null
 }
 
@@ -16,22 +16,22 @@ export type ChannelOf<K extends ChannelTarget['kind']> = OpenChannel & {
   readonly target: Extract<ChannelTarget, { kind: K }>
 }
 
-/** One message on its way: the same key at every try. */
+/** A message to deliver. Its idempotency key is the same for every attempt. */
 export interface Delivery {
   readonly key: string
   readonly notification: Notification
-  /** Where etcdscope is opened, without a slash at the end. */
+  /** The public URL of etcdscope, without a trailing slash. */
   readonly externalUrl: string
 }
 
-/** Writes the message in the receiver's format and sends it. Never throws. */
+/** Converts the message to the receiver's format and sends it. Never throws. */
 export type Sender<K extends ChannelTarget['kind']> = (
   channel: ChannelOf<K>,
   delivery: Delivery,
   network: Network,
 ) => Promise<SendOutcome>
 
-/** Where this alert is looked at, also after its end. */
+/** The URL of the alert's page, which stays valid after the alert ends. */
 export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluster' | 'id' | 'isStored'>): string =>
   externalHref(externalUrl, alert.isStored === false ? '/' : alertHref(alert))
 

@@ -2,33 +2,34 @@ import { z } from 'zod'
 import { type Notification, type NotificationReason, notifiedAlert } from './notification'
 
 /**
- * What a channel must be told of one group now. Pure, and level-triggered: it compares what is with what was told, so
- * whatever was held back, lost its moment or happened during a restart is told as soon as nothing holds it.
+ * Decides what to send to a channel for one alert group. It is pure and level-triggered: it compares the current alerts
+ * with what was last sent. Changes that were muted, delayed or made during a restart are therefore sent as soon as
+ * possible.
  */
 
 const member = z.object({
   alert: notifiedAlert,
-  /** The channel knows that it fires. */
+  /** True if the channel was notified of this alert. */
   told: z.boolean(),
-  /** The channel knows that somebody took it on. */
+  /** True if the channel was notified of the acknowledgement. */
   toldAcknowledged: z.boolean(),
-  /** The channel was told that it has ended, and is told again for a while. */
+  /** True if the channel was notified of the resolution. A keep-alive receiver gets it again for a while. */
   endTold: z.boolean().default(false),
-  /** Id of the graver alert of the same series. */
+  /** The ID of the more severe alert of the same series that inhibits this one. */
   supersededBy: z.string().nullable(),
 })
 export type GroupMember = z.infer<typeof member>
 
 export const groupDocument = z.object({
   members: z.array(member),
-  /** Since when there is something to tell; null: nothing. */
+  /** When the group first had unsent changes, or null if it has none. */
   newsSinceMs: z.number().nullable(),
-  /** When the last message was decided. */
+  /** When the last message was queued. */
   lastMs: z.number().nullable(),
 })
 export type GroupDocument = z.infer<typeof groupDocument>
 
-/** Why an alert is held back, and when to look again; null: when it or the settings change. */
+/** Why an alert is muted, and when to check again. */
 export interface Hold {
   readonly by: 'silence' | 'quiet hours' | 'graver alert'
   readonly untilMs: number
@@ -39,32 +40,32 @@ export interface GroupRules {
   readonly groupIntervalMs: number
   readonly repeatIntervalMs: number
   readonly sendResolved: boolean
-  /** The receiver forgets what it is not told again: repeats go on for what is held back or acknowledged. */
+  /** The receiver expires alerts that are not resent, so repeats continue for muted and acknowledged alerts. */
   readonly keepAlive: boolean
-  /** The receiver is told when all that fires was acknowledged. */
+  /** The receiver is notified when all firing alerts are acknowledged. */
   readonly tellsAcknowledged: boolean
 }
 
 export interface GroupSurroundings {
   readonly nowMs: number
   readonly holdOf: (member: GroupMember) => Hold | null
-  /** A message of this group still waits: a repeat would say nothing new. */
+  /** True if a message of this group is still in the outbox, which makes a repeat redundant. */
   readonly waiting: boolean
-  /** The outbox of the channel is full: nothing is added, and what happens meanwhile is told together later. */
+  /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
   readonly full: boolean
 }
 
 export interface GroupPlan {
-  /** Null: there is nothing left to remember. */
+  /** Null if the group can be deleted. */
   readonly group: GroupDocument | null
-  /** When to look again; null: when one of its alerts moves. */
+  /** When to plan the group again. If null, it is planned when one of its alerts changes. */
   readonly dueMs: number | null
   readonly message: Pick<Notification, 'reason' | 'alerts' | 'stillFiring' | 'firingSeverities'> | null
 }
 
 const gravity = { info: 0, warning: 1, critical: 2 }
 const endedToldMs = 15 * 60_000
-/** How soon to look again when the outbox is in the way. */
+/** How soon to plan again when the outbox prevents a message. */
 const busyMs = 5_000
 
 export function planGroup(stored: GroupDocument, rules: GroupRules, around: GroupSurroundings): GroupPlan {
@@ -76,13 +77,13 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, around: Grou
     if (hold !== null) held.set(one, hold)
     if (one.alert.firing) return true
     if (one.told) return rules.sendResolved
-    // It came and went: told after quiet hours, but not after a silence, and not when a graver one was told instead.
+    // The alert ended before it was sent. It is still sent after quiet hours, but not if it was silenced or inhibited.
     return hold === null || hold.by === 'quiet hours'
   })
   const open = members.filter((one) => !held.has(one))
   const news = open.filter((one) => (one.alert.firing ? !one.told : !one.endTold))
   const newsSinceMs = news.length === 0 ? null : (group.newsSinceMs ?? nowMs)
-  // Who knows of a mild alert is not to learn of a grave one at the end of an interval.
+  // An escalation to a higher severity does not wait for the group interval.
   const lastMs = isGraver(news, members) ? null : group.lastMs
   const flushMs = flushTime(newsSinceMs, lastMs, rules)
   const next = { ...group, members, newsSinceMs }
@@ -98,7 +99,7 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, around: Grou
   return wait(next, [flushMs, repeatMs, acknowledged ? nowMs : null], held, rules, nowMs)
 }
 
-/** A clock that was set back must not hold messages until it is again what it was. */
+/** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
 function notAhead(group: GroupDocument, nowMs: number): GroupDocument {
   const limited = (ms: number | null) => (ms === null ? null : Math.min(ms, nowMs))
   return { ...group, newsSinceMs: limited(group.newsSinceMs), lastMs: limited(group.lastMs) }
@@ -110,7 +111,7 @@ function flushTime(newsSinceMs: number | null, lastMs: number | null, rules: Gro
   return Math.max(newsSinceMs, lastMs + rules.groupIntervalMs)
 }
 
-/** Than all that the channel still believes to fire: one that ended and begins again is nothing new. */
+/** Tests whether a new alert is more severe than all that the channel considers firing. A recurrence is not. */
 function isGraver(news: readonly GroupMember[], members: readonly GroupMember[]): boolean {
   const grave = ({ alert }: GroupMember) => gravity[alert.severity]
   const believed = members.filter((one) => one.told && !one.endTold).map(grave)
@@ -144,7 +145,7 @@ function tell(
   nowMs: number,
 ): GroupPlan {
   const kept = (one: GroupMember) => rules.keepAlive && one.told && one.alert.firing
-  // It may have been away when the end came: as Prometheus, it is told again for a while.
+  // Like Prometheus, resends a resolution for a while, in case the receiver was down.
   const endsAgain = ({ alert }: GroupMember) =>
     rules.keepAlive && !alert.firing && nowMs - (alert.endsMs ?? 0) < endedToldMs
   const about = group.members.filter((one) => !held.has(one) || kept(one))
@@ -161,7 +162,7 @@ function tell(
           },
     )
   const next = { ...group, members: left, newsSinceMs: null, lastMs: nowMs }
-  // Held ones are other objects than before only when they were told, so the holds still fit.
+  // Muted members were not copied above, so they are still keys of `muted`.
   const open = left.filter((one) => !held.has(one))
   const planned = wait(next, [repeatTime(next, open, rules)], held, rules, nowMs)
   const still = left.filter((one) => one.told && one.alert.firing)
@@ -171,7 +172,7 @@ function tell(
       reason,
       stillFiring: still.length > 0,
       firingSeverities: [...new Set(still.map(({ alert }) => alert.severity))],
-      // What fires first, the gravest before others.
+      // Firing alerts come first, then higher severities.
       alerts: about.map((one) => one.alert).toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
     },
   }
@@ -193,7 +194,7 @@ function wait(
   const due = [
     ...moments.filter((moment) => moment !== null).map((moment) => (moment <= nowMs ? nowMs + busyMs : moment)),
     ...[...held.values()].map((hold) => hold.untilMs),
-    // An empty group is remembered for as long as its interval would hold the next message back.
+    // An empty group is kept until its group interval has passed, because the interval still delays the next message.
     ...(group.members.length === 0 ? [forgetMs] : []),
   ]
   return { group, dueMs: due.length === 0 ? null : Math.min(...due), message: null }

@@ -11,9 +11,9 @@ import { compileSilences, type Silencing } from './silencing'
 import type { WithContext } from './withContext'
 
 /**
- * From steps of alerts to messages in the outbox. Each step is taken once: the cursor, what channels were told and the
- * outbox move in one transaction. When a silence or channel changes, and at each start, what fires is compared with
- * what every channel was told, so that a new channel hears of it too.
+ * Turns alert transitions into outbox messages. Each transition is processed once, because the cursor, the group state
+ * and the outbox commit in one transaction. At startup and after a silence or channel changes, the planner also
+ * reconciles all firing alerts with each channel's state, so that a new channel receives them.
  */
 
 export interface PlannerParts {
@@ -22,25 +22,25 @@ export interface PlannerParts {
     'alerts' | 'alert' | 'alertStepsAfter' | 'silences' | 'notifyState' | 'outboxCounts'
   >
   readonly writer: NotifyWriter
-  /** The channels as they are now, secrets included, in order of their names. */
+  /** Loads the current channels with their secrets, sorted by name. */
   readonly loadChannels: () => Promise<readonly OpenChannel[]>
-  /** A key that no other message ever has. */
+  /** Generates a unique idempotency key. */
   readonly newKey: () => string
   readonly contextAt: (nowMs: number) => WithContext
 }
 
 export interface Planned {
-  /** The steps were more than one round takes: plan again at once. */
+  /** True if more transitions are waiting, so the caller should plan again immediately. */
   readonly more: boolean
   readonly dueMs: number | null
-  /** Channels that have something new in the outbox. */
+  /** The channels that have new messages in the outbox. */
   readonly channelIds: ReadonlySet<string>
 }
 
 const stepsAtOnce = 500
-/** A channel that takes nothing keeps this many; what happens beyond is gathered into the next messages. */
+/** The maximum number of waiting messages per channel. Further changes are merged into later messages. */
 export const outboxLimit = 500
-/** Whether a graver alert still fires is not announced: look. */
+/** How often an inhibited alert is checked again, because the end of an inhibition causes no transition. */
 const supersededMs = 15_000
 
 interface Route {
@@ -60,19 +60,19 @@ export class Planner {
   #revision: number | null = null
   #routes: readonly Route[] = []
   #silencing: Silencing = compileSilences([])
-  /** The group that an alert is in, by channel: it stays there, also when a rule or channel now groups otherwise. */
+  /** The group key of each alert, per channel. An alert stays in its group even if the grouping is reconfigured. */
   readonly #places = new Map<string, string>()
 
   constructor(parts: PlannerParts) {
     this.#parts = parts
   }
 
-  /** Those that are sent to. After a change of settings these are new objects. */
+  /** The enabled channels. They are new objects after every configuration change. */
   get channels(): readonly OpenChannel[] {
     return this.#routes.map((route) => route.channel)
   }
 
-  /** Rejects with NOT_OWNER when another process plans. */
+  /** Rejects with NOT_OWNER if another process is the coordinator. */
   async plan(nowMs: number, ownership: Ownership): Promise<Planned> {
     const { reader, writer } = this.#parts
     const { cursor, revision: before } = await reader.notifyState()
@@ -80,7 +80,7 @@ export class Planner {
     if (steps.length === 0 && before === this.#revision && this.#routes.length === 0) {
       return { more: false, dueMs: null, channelIds: new Set() }
     }
-    // Behind the steps: a silence that was there before an alert is known before the alert is told.
+    // The revision is read after the transitions, so that a silence created before an alert always applies to it.
     const { revision } = await reader.notifyState()
     const touched = new Map<string, Touched>()
     if (revision !== this.#revision) {
@@ -93,7 +93,7 @@ export class Planner {
     await this.#addDue(touched, nowMs)
     const through = steps.at(-1)?.seq ?? cursor
     const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
-    // Only now: a round that failed compares again.
+    // The revision is saved last, so that a failed cycle reconciles again.
     this.#revision = revision
     return {
       more: steps.length === stepsAtOnce,
@@ -116,7 +116,7 @@ export class Planner {
       .map((channel) => ({ channel, rules: rulesOf(channel), matches: compileMatchers(channel.matchers) }))
   }
 
-  /** What fires against what each channel was told. */
+  /** Reconciles the firing alerts with the stored groups of every channel. */
   async #compare(touched: Map<string, Touched>): Promise<void> {
     const firing = await firingAlerts(this.#parts.reader)
     const ids = new Set(firing.map((alert) => alert.id))
@@ -127,7 +127,7 @@ export class Planner {
           this.#places.set(`${route.channel.id}\n${alert.id}`, row.groupKey)
           if (ids.has(alert.id)) continue
           const ended = await this.#parts.reader.alert(alert.id)
-          // An alert that the record no longer holds ended long ago.
+          // An alert that is no longer in the database ended long ago.
           if (ended !== null) await this.#take(touched, ended)
           else merge(group, { ...alert, firing: false, endsMs: alert.endsMs ?? alert.startsMs }, null)
         }
@@ -136,7 +136,7 @@ export class Planner {
     for (const alert of firing) await this.#take(touched, alert)
   }
 
-  /** Puts an alert as it is now into its group of every channel that it concerns. */
+  /** Updates the alert in its group for every channel that it is routed to. */
   async #take(touched: Map<string, Touched>, alert: AcknowledgeableAlert): Promise<void> {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
@@ -145,7 +145,7 @@ export class Planner {
       const known = await this.#group(touched, route, groupKey)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       const wanted = rank[alert.severity] >= rank[route.channel.minSeverity] && route.matches(labels)
-      // What a channel was told goes on even when its filters have changed: else nobody would hear of the end.
+      // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
       if (!member && !wanted) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${groupKey}`, known)
@@ -167,7 +167,7 @@ export class Planner {
     return group
   }
 
-  /** Groups whose moment has come, their alerts as they are now. */
+  /** Adds the groups that are due, and refreshes their alerts. */
   async #addDue(touched: Map<string, Touched>, nowMs: number): Promise<void> {
     for (const row of await this.#parts.writer.dueGroups(this.#channelIds(), nowMs)) {
       const route = this.#routes.find(({ channel }) => channel.id === row.channelId)
@@ -246,12 +246,12 @@ export class Planner {
 const rank = { info: 0, warning: 1, critical: 2 }
 const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
 
-/** What another build wrote in a way of its own is forgotten: better told twice than never again. */
+/** An unreadable document from another version is discarded. A duplicate notification is better than a lost one. */
 function documentOf(row: NotifyGroupRow): GroupDocument {
   return groupDocument.safeParse(row.document).data ?? emptyGroup
 }
 
-/** An alert that has ended stays ended: a step that is read late must not bring it back. */
+/** Adds or updates a group member. An ended alert stays ended, so that a late transition cannot revive it. */
 function merge(group: Touched, alert: GroupMember['alert'], supersededBy: string | null): void {
   const { members } = group.document
   const known = members.find((one) => one.alert.id === alert.id)
@@ -268,7 +268,7 @@ function merge(group: Touched, alert: GroupMember['alert'], supersededBy: string
   }
 }
 
-/** Alertmanager groups, waits and repeats itself: it must only hear of everything at once, and again and again. */
+/** Alertmanager does its own grouping and repeating, so it gets every change immediately and is refreshed regularly. */
 function rulesOf(channel: OpenChannel): GroupRules {
   const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
   if (target.kind === 'alertmanager') {

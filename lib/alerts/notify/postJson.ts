@@ -7,13 +7,13 @@ import type { AddressCheck } from './addressRules'
 import { checkedAddresses, checkProxiedTarget, pinned, type Resolve, TargetRefusal } from './checkedTarget'
 import { connectionFault, longestRestMs, notSent, type SendOutcome, sent } from './sendOutcome'
 
-/** What every sender needs of the world. */
+/** The network dependencies of a sender. */
 export interface Network {
   readonly check: AddressCheck
   readonly resolve: Resolve
-  /** PEM of an authority that is trusted beside the public ones. */
+  /** The PEM of a CA that is trusted in addition to the public ones. */
   readonly ca: string | null
-  /** The whole exchange, name to answer. */
+  /** The timeout of the whole request, from DNS lookup to response. */
   readonly timeoutMs: number
   /** Epoch milliseconds, for signatures. */
   nowMs(): number
@@ -25,11 +25,11 @@ export interface PostRequest {
   readonly body: string
 }
 
-/** More of an answer is not read: what a receiver says stands in the first lines. */
+/** The rest of a response is not read, because only its start is quoted. */
 const answerBytesLimit = 64 * 1024
 const quotedCharacters = 200
 
-/** The message itself is at fault: the same bytes get the same answer. Anything else may be mended on the other side. */
+/** Statuses that reject the message itself, so a retry cannot succeed. Other errors may be fixed at the receiver. */
 const refusedStatuses = new Set([400, 413, 414, 422])
 
 /**
@@ -75,7 +75,7 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
   }
 }
 
-/** Options of TLS: Node forgets the public authorities when it is given one. */
+/** Returns TLS options that add a CA. Node's `ca` option replaces the public CAs, so they are listed too. */
 export function trusting(ca: string | null): { ca?: string[] } {
   return ca === null ? {} : { ca: [...rootCertificates, ca] }
 }
@@ -109,7 +109,7 @@ function outcomeOf(answer: IncomingMessage, text: string, host: string, nowMs: n
   })
 }
 
-/** Seconds, or the time from which on it may be tried. */
+/** Parses a Retry-After header, which is a number of seconds or a date. */
 function retryAfterMs(written: string | undefined, nowMs: number): number | null {
   if (written === undefined) return null
   const ms = /^\d{1,9}$/.test(written) ? Number(written) * 1_000 : Date.parse(written) - nowMs
@@ -121,7 +121,7 @@ const tooMany = z.object({
   parameters: z.object({ retry_after: z.number().optional() }).optional(),
 })
 
-/** Discord and Telegram say it there, in seconds. */
+/** Discord and Telegram put the retry delay in the response body, in seconds. */
 function askedInBody(status: number, text: string): number | null {
   if (status !== 429) return null
   try {
@@ -129,6 +129,6 @@ function askedInBody(status: number, text: string): number | null {
     const seconds = retry_after ?? parameters?.retry_after
     return seconds === undefined ? null : Math.min(Math.max(0, seconds * 1_000), longestRestMs)
   } catch {
-    return null // no JSON, or none of theirs
+    return null // The body has another format.
   }
 }

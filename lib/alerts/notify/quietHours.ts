@@ -1,20 +1,19 @@
 import type { ChannelInput, Severity } from '../../contract'
 
 /**
- * Quiet hours are wall-clock hours of a time zone. A moment is looked at as the clock on the wall shows it, so the
- * days on which clocks change need no rule of their own: an hour that is skipped is not waited for, and one that comes
- * twice is quiet twice.
+ * Quiet hours are compared with the wall-clock time of their time zone, so daylight saving time needs no special case.
+ * A skipped hour is not waited for, and a repeated hour is quiet both times.
  */
 type Hours = ChannelInput['quietHours'][number]
 
-/** Hours begin and end with a minute: whoever waits for their end looks again when the next one begins. */
+/** Quiet hours have a resolution of one minute, so a muted alert is checked again at the next full minute. */
 export const quietStepMs = 60_000
 
 export function isQuiet(hours: readonly Hours[], severity: Severity, nowMs: number): boolean {
   return hours.some((one) => !(one.exceptCritical && severity === 'critical') && covers(one, nowMs))
 }
 
-/** Hours that pass midnight belong to the day on which they begin. Equal ends mean a whole day. */
+/** A range that passes midnight belongs to the day on which it starts. If `from` equals `to`, it lasts 24 hours. */
 function covers({ days, from, to, timeZone }: Hours, nowMs: number): boolean {
   const { day, minute } = wallClock(timeZone, nowMs)
   const begin = minutesOf(from)

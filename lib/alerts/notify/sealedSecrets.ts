@@ -2,12 +2,12 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { z } from 'zod'
 
 /**
- * Secrets of channels at rest: AES-256-GCM with a key that never lies in the database. The id of the channel is
- * authenticated with them, so that sealed secrets moved to another row open nothing.
+ * Channel secrets are encrypted at rest with AES-256-GCM, using a key that is never stored in the database. The channel
+ * ID is authenticated data, so secrets that are copied to another row cannot be decrypted.
  */
 export type Secrets = Readonly<Record<string, string>>
 
-/** The first seals, each may open. */
+/** The first key encrypts. All keys are tried for decryption. */
 export type SecretKeys = readonly [Uint8Array, ...Uint8Array[]]
 
 const format = 1
@@ -23,7 +23,7 @@ export function sealSecrets([key]: SecretKeys, channelId: string, open: Secrets)
   return Buffer.concat([Buffer.of(format), iv, cipher.getAuthTag(), sealed])
 }
 
-/** Null when they were sealed with none of these keys, for another channel, or were altered. */
+/** Returns null if no key matches, or if the secrets belong to another channel or were altered. */
 export function openSecrets(keys: readonly Uint8Array[], channelId: string, sealed: Uint8Array): Secrets | null {
   for (const key of keys) {
     const open = openWith(key, channelId, sealed)
@@ -42,6 +42,6 @@ function openWith(key: Uint8Array, channelId: string, sealed: Uint8Array): Secre
     const open = Buffer.concat([decipher.update(bytes.subarray(1 + ivBytes + tagBytes)), decipher.final()])
     return secrets.parse(JSON.parse(open.toString('utf8')))
   } catch {
-    return null // the one answer to every kind of wrong bytes
+    return null // All kinds of invalid input are treated alike.
   }
 }

@@ -1,19 +1,19 @@
 import { ProxyFailure } from '../../core/outbound/proxyFor'
 
-/** What became of one try. `detail` is one sentence for people; it holds no secret and no address of a secret URL. */
+/** The result of one delivery attempt. `detail` is shown to users, and contains no secret or secret URL. */
 export type SendOutcome =
   | { readonly ok: true; readonly status: number | null; readonly detail: string }
   | {
       readonly ok: false
       readonly status: number | null
       readonly detail: string
-      /** True: the receiver will never take this message. False: the channel is in trouble, it may go later. */
+      /** True if the receiver rejected the message permanently. False if a retry may succeed. */
       readonly refused: boolean
-      /** The receiver asked to be left alone for so long. */
+      /** The delay that the receiver requested before the next attempt. */
       readonly retryAfterMs: number | null
     }
 
-/** No channel rests longer than this, whatever its receiver asks for. */
+/** Caps the retry delay that a receiver can request. */
 export const longestRestMs = 600_000
 
 export function sent(status: number | null, detail: string): SendOutcome {
@@ -46,7 +46,7 @@ const reasons: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate does not match the hostname',
 }
 
-/** Why a connection failed, as the end of a sentence. Messages of the platform may quote what was sent. */
+/** Describes a connection error as a clause. It avoids Node's messages, because they may quote the request. */
 export function connectionFault(error: unknown): string {
   if (error instanceof ProxyFailure) return error.message
   const inner = error instanceof AggregateError ? error.errors[0] : error

@@ -1,9 +1,9 @@
 import type { SilenceRow } from '../../store'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 
-/** Which silence holds an alert back, by its labels with alertname, severity and cluster. */
+/** Finds the silence that matches an alert's labels, including alertname, severity and cluster. */
 export interface Silencing {
-  /** The one that ends last; null when none is active. */
+  /** Returns the matching active silence that ends last, or null. */
   of(labels: Readonly<Record<string, string>>, nowMs: number): SilenceRow | null
 }
 

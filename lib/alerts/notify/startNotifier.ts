@@ -16,9 +16,9 @@ export interface NotifierOptions {
   readonly deliver: Deliver
   /** Defaults to reading health and causes from the database. */
   readonly contextAt?: PlannerParts['contextAt']
-  /** The lease of evaluation; null while this process does not hold it. */
+  /** Returns the coordinator lease, or null while this process does not hold it. */
   readonly ownership: () => Ownership | null
-  /** Where etcdscope is opened, without a slash at the end. */
+  /** The public URL of etcdscope, without a trailing slash. */
   readonly externalUrl: string
   readonly clock: Clock
   readonly random: () => number
@@ -27,22 +27,22 @@ export interface NotifierOptions {
 }
 
 export interface Notifier {
-  /** Alerts have moved: look now. */
+  /** Plans immediately. Call it after alert transitions were stored. */
   wake(): void
-  /** Call it when `loadChannels` returns something else without a change in the database. */
+  /** Call it when the result of `loadChannels` has changed without a change in the database. */
   reloadChannels(): void
-  /** Waits for tries under way. Idempotent. */
+  /** Waits for the delivery attempts in progress. Idempotent. */
   stop(): Promise<void>
 }
 
-/** People change silences and channels in another process: this is how late they are heard. */
+/** Users edit silences and channels in another process, so the notifier polls for changes. */
 const lookMs = 1_000
 const cleanEachMs = 3_600_000
 const sentKeptMs = 7 * 86_400_000
 const repeatsKeptMs = 3_600_000
 const silencesKeptMs = 30 * 86_400_000
 
-/** Plans messages, and keeps one worker a channel that sends them. */
+/** Runs the planner, and one worker per channel that sends its messages. */
 export function startNotifier(options: NotifierOptions): Notifier {
   const { writer, clock, ownership, log } = options
   const troubles = new Troubles(log)
@@ -78,7 +78,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const [id, worker] of workers) {
       if (channels.some((channel) => channel.id === id)) continue
       workers.delete(id)
-      // Its last try may take a while; other channels do not wait for it.
+      // Its last attempt may be slow, and must not delay other channels.
       void worker.stop()
     }
     for (const channel of channels) {

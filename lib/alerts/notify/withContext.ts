@@ -16,13 +16,13 @@ const problemsLimit = 3
 const readTimeoutMs = 15_000
 
 /**
- * Adds the cluster's health and the likely cause to the alerts of one planning round. Both are read when a notification
- * is queued, so a repeat or a resolution describes its own time. A part that cannot be read in time is omitted,
+ * Adds the cluster's health and the likely cause to the alerts of one planning cycle. Both are read when a notification
+ * is queued, so they are current for a repeat or a resolution too. A part that cannot be read in time is omitted,
  * because a notification without context is better than none.
  */
 export function contextAt(reader: RecordReader, nowMs: number, troubles: Troubles): WithContext {
   const scope = { reader, nowMs, version: '' }
-  // A round can contain hundreds of alerts of the same rule and cluster.
+  // A cycle can contain hundreds of alerts of the same rule and cluster.
   const clusters = bestEffort<Cluster>(troubles, 'cannot add cluster health to a notification')
   const explanations = bestEffort<string | null>(troubles, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
@@ -45,7 +45,7 @@ export function contextAt(reader: RecordReader, nowMs: number, troubles: Trouble
   }
 }
 
-/** The line carries its time, because a receiver that was down gets the notification later. */
+/** The line includes its time, because a receiver that was down gets the notification later. */
 function healthLine(cluster: Cluster, nowMs: number): string {
   const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
   return `Current health (${utcTime(nowMs)}): ${findings.map(healthSentence).join('. ')}.`

@@ -6,8 +6,8 @@ import { unknownPlace } from './template'
 import { windowedStates } from './words'
 
 /**
- * What the schema of a rule cannot say: whether it can mean anything. Throws BAD_REQUEST whose subject is the field at
- * fault, as a path into the rule.
+ * Performs the semantic checks that the schema cannot express. Throws BAD_REQUEST with the path of the invalid field as
+ * its subject.
  */
 export function checkRule(rule: AlertRuleInput, recorded: ReadonlySet<string> = new Set()): void {
   checkThresholds(rule)
@@ -58,7 +58,7 @@ function checkThresholds({ thresholds, comparison }: AlertRuleInput): void {
   }
 }
 
-/** What annotations may name beside labels. */
+/** The placeholders that annotations may use, in addition to labels. */
 export const templateNames = ['value', 'threshold', 'window', 'cluster', 'severity', 'rule'] as const
 
 function checkTexts({ annotations }: AlertRuleInput): void {

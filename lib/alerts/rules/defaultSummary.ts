@@ -4,7 +4,7 @@ import type { AlertState } from '../evaluation/ruleState'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'
 
-/** For a rule without a summary of its own: "prod: 4 leader changes in the last hour (threshold 3)". */
+/** Builds the summary of a rule that has none: "prod: 4 leader changes in the last hour (threshold 3)". */
 export function defaultSummary(
   { name, measure }: AlertRuleInput,
   cluster: string,
@@ -22,7 +22,7 @@ export function defaultSummary(
   const event = countedEvent(measure)
   const finding =
     event === null ? `${name}: ${valueText(value, unit)}` : `${plural(value, event)} in the last ${windowText(measure)}`
-  // Only the rule's name says which keys were counted.
+  // The name is included because nothing else identifies the keys that were counted.
   const subject = measure.kind === 'changes' ? `${name}: ` : ''
   return `${cluster}: ${subject}${finding}${where} (threshold ${valueText(threshold, unit)})`
 }

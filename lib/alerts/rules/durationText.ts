@@ -6,7 +6,7 @@ const units = [
   ['ms', 1],
 ] as const
 
-/** As PromQL writes durations: `1h30m`, `0s`. */
+/** Formats a duration in PromQL notation: `1h30m`, `0s`. */
 export function durationText(ms: number): string {
   let rest = ms
   let text = ''

@@ -2,26 +2,25 @@ import { type AlertRuleInput, alertRuleInput } from '../../contract'
 import type { AlertRuleRow } from '../../store/alerts'
 
 /**
- * Which rules there are: the built-in ones, as edited here or as the settings file replaces them, those of the
- * settings file, and those of people. One name, one rule: the settings file goes before people, people's edits before
- * the originals.
+ * A rule after merging the built-in, configured and user-created rules. Only one rule of each name is used. The
+ * configuration file has the highest precedence, then edits of built-in rules, then the built-in defaults.
  */
 
 export interface EffectiveRule {
   readonly id: string
   readonly source: 'builtin' | 'database' | 'settings'
-  /** A built-in rule that was edited here. */
+  /** True for a built-in rule that a user has edited. */
   readonly modified: boolean
   readonly rule: AlertRuleInput
   readonly updatedMs: number | null
-  /** Why it is not used, in one sentence; null: it is. */
+  /** The reason why the rule is not evaluated, or null if it is used. */
   readonly unused: string | null
 }
 
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
 
-/** By name. What an earlier or later version stored and this one cannot read is left out, with its original in force. */
+/** Returns the rules sorted by name. Unreadable rows from other versions are skipped, so a built-in default applies. */
 export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readonly AlertRuleRow[]): EffectiveRule[] {
   const read = rows.flatMap((row) => {
     const parsed = alertRuleInput.safeParse(row.document)
@@ -38,7 +37,7 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
         id,
         source: 'builtin',
         modified: edit !== undefined,
-        // The name is how both worlds know it.
+        // A built-in rule is identified by its name, so an edit cannot change it.
         rule: edit === undefined ? original : { ...edit.rule, name: original.name },
         updatedMs: edit?.row.updatedMs ?? null,
         unused: null,

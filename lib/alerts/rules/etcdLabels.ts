@@ -1,8 +1,8 @@
 import type { AlertExpression } from '../../contract'
 
 /**
- * The record keeps members and peers under names of its own, the same for all metrics; Prometheus has the labels as
- * etcd wrote them, and the target's address for a member.
+ * Maps etcdscope's label names to those in Prometheus. etcdscope uses the same member and peer labels for all metrics.
+ * Prometheus keeps etcd's original labels, and identifies a member by `instance`.
  */
 export function etcdLabelsOf(metrics: readonly string[], labels: readonly string[]): string[] {
   const named = labels.flatMap((label) => {
@@ -14,11 +14,11 @@ export function etcdLabelsOf(metrics: readonly string[], labels: readonly string
   return [...new Set(named)]
 }
 
-/** Connections are counted by both of their ends, the rest of the network by the far one. */
+/** Connection metrics have the labels `Local` and `Remote`. Other network metrics only have `To`. */
 const withBothEnds = /^etcd_network_(active|disconnected|known)_peers/
 const farEndOf = (metric: string) => (withBothEnds.test(metric) ? 'Remote' : 'To')
 
-/** Of `without`: the near end of a connection is the member itself, and the record has it as no label of its own. */
+/** Maps the labels of a `without` clause. It adds `Local`, which etcdscope does not store because it is the member. */
 export function etcdLabelsWithout(metrics: readonly string[], labels: readonly string[]): string[] {
   const near = metrics.some((metric) => withBothEnds.test(metric)) ? ['Local'] : []
   return [...etcdLabelsOf(metrics, labels), ...near]
@@ -30,7 +30,7 @@ export function metricsIn(node: AlertExpression): string[] {
   return 'left' in node ? [...metricsIn(node.left), ...metricsIn(node.right)] : []
 }
 
-/** Both sides have a value for each peer, and etcd calls the peers otherwise on either: PromQL finds no pair. */
+/** Returns true if both operands are per peer but use different peer labels, so PromQL would match no series. */
 export function peersDiffer(node: Extract<AlertExpression, { left: AlertExpression }>): boolean {
   if (node.on !== undefined && !node.on.includes('to')) return false
   const [left, right] = [peerLabelsIn(node.left), peerLabelsIn(node.right)]
@@ -39,7 +39,7 @@ export function peersDiffer(node: Extract<AlertExpression, { left: AlertExpressi
 
 const byPeer = /^etcd_network_(active_|disconnected_|known_|peer_(sent|round_trip)|snapshot_send)/
 
-/** The labels by which what the expression gives is told apart by peer. */
+/** Returns the labels that identify the peer in the result of an expression. */
 function peerLabelsIn(node: AlertExpression): string[] {
   if ('metric' in node) {
     const isSummed = node.op === 'quantile' && node.by?.includes('to') === false

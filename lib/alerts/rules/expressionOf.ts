@@ -1,6 +1,6 @@
 import type { AlertExpression, AlertMeasure } from '../../contract'
 
-/** The one language behind the editor's three simple forms. */
+/** Converts any measure, including the editor's three simple forms, to an expression. */
 export function expressionOf(measure: AlertMeasure): AlertExpression {
   if (measure.kind === 'expression') return measure.expression
   if (measure.kind === 'changes') {
@@ -16,7 +16,7 @@ function metricExpression(measure: Extract<AlertMeasure, { kind: 'metric' }>): A
   const { metric, where, agg, windowMs, across, by } = measure
   if (agg === 'p50' || agg === 'p90' || agg === 'p99') {
     const leaf = { op: 'quantile' as const, quantile: quantiles[agg], metric, where, windowMs }
-    // Quantiles do not add up; their histograms do.
+    // Quantiles cannot be summed, so the histograms are summed instead.
     if (across === 'sum') return { ...leaf, by: by ?? [] }
     return across === 'each' ? leaf : { op: 'aggregate', fn: across, by: by ?? [], of: leaf }
   }

@@ -2,8 +2,8 @@ import type { AlertExpression, LabelMatcher } from '../../contract'
 import { compileMatchers } from './labelMatch'
 
 /**
- * A member has a name here; Prometheus knows it by the address that it scrapes, whose port may be another one, and a
- * peer by its id. So a matcher of names becomes one of hosts or of ids.
+ * etcdscope identifies a member by name. Prometheus identifies it by its scrape address, whose port may differ from the
+ * client port, and a peer by its ID. Exported rules therefore match hosts or IDs instead of names.
  */
 export interface KnownMember {
   readonly id: string
@@ -11,10 +11,10 @@ export interface KnownMember {
   readonly clientUrls: readonly string[]
 }
 
-/** Names that no member has, or none of whose addresses is known. */
+/** A matcher selects no known member, or only members without a known address. */
 export class UnknownMember extends Error {}
 
-/** Throws {@link UnknownMember} when a matcher names none that is known. */
+/** Rewrites member and peer matchers for Prometheus. Throws {@link UnknownMember} if one selects no known member. */
 export function withInstances(node: AlertExpression, members: readonly KnownMember[]): AlertExpression {
   const where =
     'where' in node && node.op !== 'changes' ? { where: node.where.map((one) => matcher(one, members)) } : {}
@@ -29,13 +29,13 @@ export function withInstances(node: AlertExpression, members: readonly KnownMemb
 function matcher(written: LabelMatcher, members: readonly KnownMember[]): LabelMatcher {
   const isPeer = written.name === 'to' || written.name === 'from'
   if (!isPeer && written.name !== 'member' && written.name !== 'member_id') return written
-  // Whether there is such a label at all.
+  // An empty value only tests whether the label exists.
   if (written.value === '') return written
   const isNegative = written.op.startsWith('!')
   const matches = compileMatchers([written])
   const labelsOf = ({ id, name }: KnownMember) =>
     isPeer ? { [written.name]: name === '' ? id : name } : { member: name, member_id: id }
-  // Of `!=` the others are named: a member that comes later is then not left out.
+  // A negative matcher lists the excluded members, so that a member that joins later is included.
   const meant = members.filter((one) => matches(labelsOf(one)) !== isNegative)
   const patterns = isPeer ? meant.map(({ id }) => id) : placesOf(meant, members)
   if (patterns.length === 0) {
@@ -45,7 +45,7 @@ function matcher(written: LabelMatcher, members: readonly KnownMember[]): LabelM
   return { name: isPeer ? written.name : 'instance', op: isNegative ? '!~' : '=~', value }
 }
 
-/** On a host of its own a member may be scraped at any port; beside others only the port tells them apart. */
+/** Builds `instance` patterns. A member that has its own host matches on any port. A shared host needs the port. */
 function placesOf(meant: readonly KnownMember[], members: readonly KnownMember[]): string[] {
   const others = members.filter((one) => !meant.includes(one)).flatMap(({ clientUrls }) => clientUrls.map(hostOf))
   return meant.flatMap(({ clientUrls }) =>

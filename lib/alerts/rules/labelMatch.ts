@@ -2,12 +2,12 @@ import type { LabelMatcher } from '../../contract'
 import { compileLinearRegex, type LinearRegex } from '../../core/linearRegex'
 
 /**
- * Label matchers as in Prometheus: a missing label is an empty one, and a regular expression matches the whole value.
- * Expressions are checked when they are written; one that is refused here all the same matches nothing.
+ * Matches labels as Prometheus does: a missing label is empty, and a regular expression must match the whole value.
+ * Expressions are validated when they are saved. One that still fails to compile matches nothing.
  */
 export type LabelMatch = (labels: Readonly<Record<string, string>>) => boolean
 
-/** All matchers must match; none matches everything. Compile once, use for many labels. */
+/** Compiles matchers for repeated use. All of them must match, so an empty list matches everything. */
 export function compileMatchers(matchers: readonly LabelMatcher[]): LabelMatch {
   const tests = matchers.map(compileMatcher)
   return (labels) => tests.every((test) => test(labels))

@@ -7,8 +7,8 @@ import { metricEquivalents } from './metricEquivalents'
 import { wordsOf } from './words'
 
 /**
- * A rule's measure in PromQL, where PromQL can say it, else in words. Members and peers have the labels that Prometheus
- * knows them by, and `job` takes the place of the one cluster that a rule is evaluated on here.
+ * A rule's measure as PromQL, or as an English description if PromQL cannot express it. Members and peers use their
+ * Prometheus labels, and the `job` label replaces the cluster.
  */
 
 export interface Printed {
@@ -27,7 +27,7 @@ export function printExpression(expression: AlertExpression): Printed {
     : { text: wordsOf(expression), promql: false }
 }
 
-/** Changes and most states are of the record, which Prometheus has not; nor our own measurements. */
+/** Prometheus has no key changes and no `etcdscope_` metrics, and it can only approximate a few states. */
 function isExpressible(node: AlertExpression): boolean {
   switch (node.op) {
     case 'number':
@@ -47,7 +47,7 @@ function isExpressible(node: AlertExpression): boolean {
   }
 }
 
-/** As etcd's own rules select it, without our own job. */
+/** The job selector of etcd's monitoring mixin, excluding etcdscope's own job. */
 const job = 'job=~".*etcd.*", job!~".*etcdscope.*"'
 
 function print(node: AlertExpression): string {
@@ -111,7 +111,7 @@ const functions: Readonly<Record<string, string>> = {
 }
 
 function windowed({ fn, metric, where, windowMs, aheadMs }: Extract<AlertExpression, { op: 'window' }>): string {
-  // Of a histogram the record counts observations, as its _count does.
+  // etcdscope evaluates a histogram as its number of observations, which is `_count` in Prometheus.
   const name = metricCatalogue.get(metric)?.kind === 'histogram' ? `${metric}_count` : metric
   const ahead = fn === 'predict-linear' ? `, ${(aheadMs ?? 0) / 1000}` : ''
   return `${functions[fn]}(${selector(name, where)}[${durationText(windowMs)}]${ahead})`

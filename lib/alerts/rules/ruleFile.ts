@@ -10,8 +10,8 @@ import { valueText } from './template'
 import { unitOf } from './unitOf'
 
 /**
- * Rules as a Prometheus rule file: those that PromQL can say, one alert a severity. The others stand in a comment at
- * its head with the reason, so that nobody believes the file to be complete.
+ * Exports the rules that PromQL can express as a Prometheus rule file, with one alert per severity. A header comment
+ * lists the other rules and the reason, so that the file is not mistaken for a complete export.
  */
 export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly KnownMember[]): string {
   const exported: unknown[] = []
@@ -45,7 +45,7 @@ function printed(rule: AlertRuleInput, members: readonly KnownMember[]): Printed
   }
 }
 
-/** YAML has no control characters, in comments neither. */
+/** YAML forbids control characters, even in comments. */
 const comment = (line: string) => `#   ${line.replace(/[\s\p{C}]+/gu, ' ')}`
 
 function alertOf(rule: AlertRuleInput, measure: string, threshold: AlertRuleInput['thresholds'][number]) {
@@ -68,21 +68,21 @@ function alertOf(rule: AlertRuleInput, measure: string, threshold: AlertRuleInpu
   }
 }
 
-/** Prometheus takes no file in which a rule says its metric's name as a label. */
+/** Prometheus rejects a rule file that sets the `__name__` label. */
 const ownLabels = ({ labels }: AlertRuleInput) => Object.entries(labels).filter(([name]) => name !== '__name__')
 
-/** Prometheus fills labels and annotations as Go templates: this prints the braces. */
+/** Escapes braces, because Prometheus evaluates labels and annotations as Go templates. */
 function notTemplate(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}')
 }
 
-/** What people take over from rules of Prometheus; of it nothing asks or runs anything. */
+/** Template actions that users commonly copy from Prometheus rules. They run no queries, so they are kept. */
 const harmless = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
 
-/** Parts of one as they are: `humanize` would call half a call a second `500m`. */
+/** Prints values below 1 as decimals, because `humanize` would print 0.5 as `500m`. */
 const orPart = (whole: string) => `{{ if lt $value 1.0 }}{{ printf "%.3g" $value }}{{ else }}${whole}{{ end }}`
 const count = orPart('{{ printf "%.0f" $value }}')
-/** By its unit, as near to the words of our own messages as Prometheus' functions come. */
+/** The template for `{{ value }}` by unit. It is as close to etcdscope's formatting as Prometheus allows. */
 const valueIn: Readonly<Record<string, string>> = {
   ratio: '{{ $value | humanizePercentage }}',
   seconds: '{{ $value | humanizeDuration }}',
@@ -91,7 +91,7 @@ const valueIn: Readonly<Record<string, string>> = {
   '1/s': `${orPart('{{ $value | humanize }}')}/s`,
 }
 
-/** Our places in the words of Prometheus' templates. Whatever else looks like one is text here, and stays it there. */
+/** Translates etcdscope's placeholders to a Go template. Other text that looks like a template is escaped. */
 function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInput['thresholds'][number]): string {
   const expression = expressionOf(rule.measure)
   const unit = unitOf(expression)
@@ -105,7 +105,8 @@ function goTemplate(text: string, rule: AlertRuleInput, threshold: AlertRuleInpu
   }
   const labelPlace = (label: string) => {
     const own = Object.hasOwn(rule.labels, label) ? rule.labels[label] : undefined
-    // There it is put onto the alert only after its texts are filled. Each brace, as one more may follow.
+    // Prometheus adds rule labels after templating, so the value is inlined. Single braces are escaped too, because
+    // another one may follow.
     if (own !== undefined) return own.replace(/\{+/g, '{{ "$&" }}')
     return `{{ $labels.${etcdLabelsOf(metricsIn(expression), [label])[0] ?? label} }}`
   }

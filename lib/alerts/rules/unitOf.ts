@@ -1,6 +1,6 @@
 import { type AlertExpression, type AlertStateName, describeMetric, metricCatalogue } from '../../contract'
 
-/** The unit of what an expression gives, as the metric catalogue names units; of products and quotients it is derived. */
+/** The unit of each state, using the unit names of the metric catalogue. */
 
 const stateUnits: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'count',
@@ -53,7 +53,7 @@ export function unitOf(node: AlertExpression): string {
     case 'window':
       return windowUnit(node)
     case 'aggregate':
-      // Flags that are added up are a number of them.
+      // A sum of 0/1 flags is a count.
       return node.fn === 'count' || (node.fn === 'sum' && unitOf(node.of) === 'ratio') ? 'count' : unitOf(node.of)
     case 'compare':
       return node.bool ? 'ratio' : unitOf(node.left.op === 'number' ? node.right : node.left)

@@ -3,14 +3,13 @@ import { alertUrl, type ChannelOf, runbookUrlOf, type Sender } from '../openChan
 import { postJson } from '../postJson'
 import { type SendOutcome, sent } from '../sendOutcome'
 
-/** While it fires an alert is sent again this often … */
+/** A firing alert is resent this often. */
 export const resendMs = 60_000
-/** … and said to end after this, as Prometheus does: two sendings may be lost, and a dead etcdscope is noticed. */
+/** A sent alert expires after this time, as with Prometheus. It survives two lost resends, but not a dead etcdscope. */
 const holdsMs = 4 * resendMs
-/** One request carries at most so many alerts. */
 const alertsARequest = 100
 
-/** POST /api/v2/alerts: routing, grouping and quiet times are Alertmanager's own there. */
+/** Posts to /api/v2/alerts. Alertmanager does its own routing, grouping and muting. */
 export const sendAlertmanager: Sender<'alertmanager'> = async (
   channel,
   { notification, key, externalUrl },
@@ -45,7 +44,7 @@ function authorization({ bearerToken, user, password = '' }: ChannelOf<'alertman
   return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
 }
 
-/** The base URL of an Alertmanager, or the whole path as a person may have copied it. */
+/** Accepts either the base URL of an Alertmanager or the full API URL. */
 function alertsUrl(written: string): string {
   const url = new URL(written)
   const path = url.pathname.replace(/\/+$/, '')
@@ -67,7 +66,7 @@ function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
   }
 }
 
-/** Alertmanager refuses empty label values; an empty label and a missing one mean the same. */
+/** Alertmanager rejects empty label values. An empty label is equivalent to a missing one. */
 function nonEmpty(labels: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(labels).filter(([, value]) => value !== ''))
 }

@@ -3,13 +3,13 @@ import { alertUrl, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 import { notSent } from '../sendOutcome'
 
-/** Discord takes ten embeds with 6,000 characters in all. */
+/** Discord accepts at most ten embeds and 6,000 characters in total. */
 const embedsLimit = 10
 const charactersLimit = 5_500
 const titleLimit = 256
 const colours = { info: 0x1565c0, warning: 0xb26a00, critical: 0xb3261e, resolved: 0x2e7d32 }
 
-/** An incoming webhook: one line, and one embed an alert. Nothing in it can call people or make a link of its own. */
+/** Posts a title and one embed per alert to an incoming webhook. Alert text cannot create mentions or links. */
 export const sendDiscord: Sender<'discord'> = async (channel, delivery, network) => {
   const { url } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
@@ -26,7 +26,7 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
       title: name,
       ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
       color: colours[alert.firing ? alert.severity : 'resolved'],
-      // As code, so that a label stays text.
+      // A code block prevents labels from being rendered as Markdown.
       description: `\`\`\`\n${part.replaceAll('`', '´').slice(0, room - name.length - 8)}\n\`\`\``,
     }
   })

@@ -3,19 +3,19 @@ import type { Severity } from '@/lib/contract'
 import type { Notification } from '../notification'
 
 /**
- * Services that keep incidents. What fires of a group is one incident of its gravest severity: an acknowledged one pages
- * nobody again, so a graver alert is an incident of its own, and the milder one ends.
+ * A request to an incident service. A group's firing alerts form one incident with their highest severity. An
+ * acknowledged incident does not page again, so an escalation opens a new incident and resolves the previous one.
  */
 export interface IncidentStep {
   readonly action: 'trigger' | 'acknowledge' | 'resolve'
   readonly severity: Severity
-  /** The same for a group and a severity, at most 50 characters. */
+  /** The deduplication key of a group and severity. It has at most 50 characters. */
   readonly key: string
 }
 
 const severities = ['critical', 'warning', 'info'] as const
 
-/** In the order in which they are sent: nobody is left without an incident between two of them. */
+/** Lists the requests in sending order. The trigger precedes the resolves, so that an incident is always open. */
 export function incidentSteps(notification: Notification): IncidentStep[] {
   const { reason, groupKey } = notification
   const step = (action: IncidentStep['action'], severity: Severity) => ({
@@ -30,7 +30,7 @@ export function incidentSteps(notification: Notification): IncidentStep[] {
   return [step('trigger', present), ...others.map((severity) => step('resolve', severity))]
 }
 
-/** Of all that the receiver knows to fire, held back at the moment or not; null: nothing does. */
+/** Returns the highest severity that is firing at the receiver, including muted alerts, or null if none is. */
 function gravestOf({ stillFiring, firingSeverities, alerts }: Notification): Severity | null {
   if (!stillFiring) return null
   const told = alerts.filter((alert) => alert.firing).map((alert) => alert.severity)
@@ -39,7 +39,7 @@ function gravestOf({ stillFiring, firingSeverities, alerts }: Notification): Sev
 }
 
 function keyOf(groupKey: string, severity: Severity): string {
-  // The gravest has the key that all had before they were told apart.
+  // The critical key has no severity suffix, for compatibility with incidents that earlier versions opened.
   const of = severity === 'critical' ? groupKey : `${groupKey}\n${severity}`
   return `etcdscope-${createHash('sha256').update(of).digest('hex').slice(0, 40)}`
 }

@@ -3,11 +3,11 @@ import { alertUrl, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 
 const serverUrl = 'https://ntfy.sh'
-/** Longer messages become an attachment. */
+/** ntfy turns a longer message into an attachment. */
 const messageBytes = 4_000
 const priorities = { critical: 5, warning: 4, info: 3 } as const
 
-/** Published as JSON; a touch opens the alert. */
+/** Publishes as JSON. Tapping the notification opens the alert. */
 export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
   const { topic, token, url = serverUrl } = channel.target
   const { title, parts, leftOut } = messageText(channel, delivery)
@@ -35,7 +35,7 @@ export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
 function withinBytes(text: string, limit: number): string {
   const bytes = Buffer.from(text)
   if (bytes.length <= limit) return text
-  // A character that the cut went through comes out as a replacement.
+  // Removes the replacement character that results from cutting inside a multi-byte character.
   return `${bytes
     .subarray(0, limit)
     .toString('utf8')

@@ -9,7 +9,7 @@ const messageLimit = 130
 const descriptionLimit = 15_000
 const priorities = { critical: 'P1', warning: 'P3', info: 'P5' } as const
 
-/** Alert API v2: the alias is what open alerts are found by. */
+/** Uses the Alert API v2, which identifies open alerts by their alias. */
 export const sendOpsgenie: Sender<'opsgenie'> = async (channel, delivery, network) => {
   const { apiKey, url = apiUrl } = channel.target
   if (apiKey === undefined) return notSent('The API key is not set.')

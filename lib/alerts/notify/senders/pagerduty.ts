@@ -7,11 +7,11 @@ import { type IncidentStep, incidentSteps } from './incident'
 
 const eventsUrl = 'https://events.pagerduty.com/v2/enqueue'
 const summaryLimit = 1_024
-/** PagerDuty takes 512 KB. */
+/** PagerDuty accepts at most 512 KB. */
 const bodyLimit = 500_000
 const listedAlerts = 50
 
-/** Events v2. */
+/** Uses the Events API v2. */
 export const sendPagerduty: Sender<'pagerduty'> = async (channel, delivery, network) => {
   const { routingKey, url } = channel.target
   if (routingKey === undefined) return notSent('The routing key is not set.')
@@ -28,7 +28,7 @@ export const sendPagerduty: Sender<'pagerduty'> = async (channel, delivery, netw
   return outcome
 }
 
-/** With as many of the alerts as fit. */
+/** Builds a trigger event. It halves the number of listed alerts until the body fits the size limit. */
 function triggerBody(
   event: object,
   { severity }: IncidentStep,

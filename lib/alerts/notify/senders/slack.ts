@@ -6,7 +6,7 @@ import { notSent } from '../sendOutcome'
 
 const partCharacters = 2_800
 
-/** An incoming webhook: one line of text and one coloured attachment an alert. */
+/** Posts a title and one coloured attachment per alert to an incoming webhook. */
 export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => {
   const { url, channel: room } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
@@ -33,7 +33,7 @@ export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => 
   )
 }
 
-/** Slack's three characters; without this a label such as `<!channel>` would call everybody. */
+/** Escapes Slack's control characters. Otherwise a label such as `<!channel>` would notify everyone. */
 function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }

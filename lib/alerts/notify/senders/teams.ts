@@ -3,7 +3,7 @@ import { alertUrl, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 import { notSent } from '../sendOutcome'
 
-/** Teams takes 28 KB. */
+/** Teams accepts at most 28 KB. */
 const bodyLimit = 27_000
 const colours = { info: 'accent', warning: 'warning', critical: 'attention', resolved: 'good' } as const
 
@@ -14,7 +14,7 @@ interface Line {
   readonly size?: string
 }
 
-/** A workflow that begins with a webhook request: an Adaptive Card. Runs of text, since only they know no Markdown. */
+/** Posts an Adaptive Card to a workflow webhook. It uses TextRun elements, because only they do not render Markdown. */
 export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => {
   const { url } = channel.target
   if (url === undefined) return notSent('The workflow URL is not set.')

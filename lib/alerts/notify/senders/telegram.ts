@@ -6,7 +6,7 @@ import { notSent } from '../sendOutcome'
 const apiUrl = 'https://api.telegram.org'
 const textLimit = 4_096
 
-/** Bot API, sendMessage: plain text, without a preview of the links in it. */
+/** Sends plain text through the Bot API's sendMessage, without link previews. */
 export const sendTelegram: Sender<'telegram'> = async (channel, delivery, network) => {
   const { botToken, chat, topic, url = apiUrl } = channel.target
   if (botToken === undefined) return notSent('The bot token is not set.')

@@ -4,15 +4,15 @@ import { annotationsOf, commonOf, isoOf } from '../notification'
 import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../openChannel'
 import { postJson } from '../postJson'
 
-/** A message of more alerts is cut; `truncatedAlerts` says by how many. */
+/** Further alerts are omitted and counted in `truncatedAlerts`. */
 const alertsLimit = 500
-/** What Go writes for no time, and receivers of Alertmanager's webhook parse. */
+/** Go's zero time, which receivers of Alertmanager webhooks expect for an alert without an end. */
 const noEnd = '0001-01-01T00:00:00Z'
 
 /**
- * JSON in the form of Alertmanager's webhook (so that receivers written for it work) with more beside it. With a
- * secret the request is signed: X-Etcdscope-Signature is `sha256=` and the hex HMAC-SHA256 over the timestamp header,
- * a dot and the body. A receiver refuses old timestamps and keeps the keys it has seen: every try has the same one.
+ * Posts a superset of Alertmanager's webhook payload, so that existing receivers work. If the channel has a secret,
+ * X-Etcdscope-Signature is `sha256=` followed by the hex HMAC-SHA256 of the timestamp header, a dot and the body. A
+ * receiver should reject old timestamps, and deduplicate retries by their idempotency key.
  */
 export const sendWebhook: Sender<'webhook'> = (channel, delivery, network) => {
   const body = JSON.stringify(webhookBody(channel, delivery))
