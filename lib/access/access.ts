@@ -9,15 +9,17 @@ import { createProvider, type Provider } from './provider'
 import { hashOfSecret, tokenPrefix } from './secret'
 import { createSessions, type Sessions, touchEveryMs } from './sessions'
 
-/** Who asks, and how people sign in. One for the process; routes reach it through what is served (lib/query/service/serving). */
+/**
+ * Authenticates requests and signs users in. Each process has one instance, which routes get from lib/query/service.
+ */
 export interface Access {
   readonly settings: AccessSettings
   readonly store: AccessStore
   readonly sessions: Sessions
   readonly passwords: Passwords
-  /** Null: people do not sign in anywhere else. */
+  /** Null if single sign-on is not configured. */
   readonly provider: Provider | null
-  /** `path`: of the endpoint, as the contract writes it. */
+  /** Identifies the caller of a request. `path` is the endpoint's path as declared in the contract. */
   callerOf(request: Headers, path: string): Promise<Caller>
 }
 
@@ -29,7 +31,7 @@ export interface AccessOptions {
   readonly log: (line: string) => void
 }
 
-/** Where `/metrics` is open, whoever reads it sees all of it. */
+/** The caller of an unauthenticated `/metrics` request, if that is allowed. It sees all clusters. */
 const scraper: Caller = { ...everybody, role: 'viewer' }
 
 export function createAccess({ store, operator, clock, settings, log }: AccessOptions): Access {

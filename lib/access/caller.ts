@@ -1,21 +1,21 @@
 import type { Grant } from '../contract'
 
-/** Who asks, and what they may. */
+/** The identity and permissions of a request. */
 export interface Caller extends Grant {
-  /** Null: nobody had to say who they are. */
+  /** Null for an anonymous caller. */
   readonly name: string | null
   readonly via: 'open' | 'nobody' | 'session' | 'token' | 'proxy'
-  /** Of a session. */
+  /** Only set for a session. */
   readonly userId?: string
   readonly hasPassword?: boolean
-  /** Of nobody who sent something to be known by: why it does not count. */
+  /** Why the credentials of an unauthenticated caller were rejected, if it sent any. */
   readonly refusal?: string
 }
 
-/** Whoever reaches an instance that asks nobody to sign in. */
+/** The caller of every request if sign-in is disabled. */
 export const everybody: Caller = { name: null, via: 'open', role: 'admin', clusters: null, namespaces: null }
 
-/** Whoever has not signed in where it is needed: of what is open to anyone, the record is no part. */
+/** A caller that has not signed in although sign-in is required. It has access to no cluster. */
 export const nobody: Caller = { name: null, via: 'nobody', role: 'viewer', clusters: [], namespaces: [] }
 
 export function reachesCluster({ clusters }: Pick<Grant, 'clusters'>, name: string): boolean {
@@ -26,7 +26,7 @@ export function isLimited({ clusters, namespaces }: Pick<Grant, 'clusters' | 'na
   return clusters !== null || namespaces !== null
 }
 
-/** Whose name stands beside what they change. */
+/** Returns the name under which the caller's changes are logged. */
 export function actorOf({ name, via }: Caller): string | null {
   return via === 'token' ? `API token ${name}` : name
 }

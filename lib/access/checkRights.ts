@@ -3,8 +3,8 @@ import { ScopeError } from '../core/errors'
 import type { Caller } from './caller'
 
 /**
- * Rejects who may not ask this endpoint at all. What somebody may see of its answer is decided by what they are given to
- * read from (limitedReader.ts), so that a cluster of others is answered as one that does not exist.
+ * Throws if the caller may not use this endpoint. Access to individual clusters and namespaces is enforced by
+ * `limitedReader`, so that a forbidden cluster is indistinguishable from one that does not exist.
  */
 export function checkRights(endpoint: Rights & { readonly path: string }, caller: Caller): void {
   if (endpoint.needs === 'anyone') return

@@ -2,9 +2,9 @@ import { RateLimiterMemory } from 'rate-limiter-flexible'
 import { ScopeError } from '../core/errors'
 
 /**
- * Slows guesses at passwords without letting a stranger lock anybody out: what counts is how often this address tried
- * this name. Tries from elsewhere only shorten what a new address may try. A browser that the user has signed in with
- * before has a count of its own, so it gets in also from behind an address that it shares with a stranger.
+ * A password attempt. The main limit is per pair of IP address and username, so that an attacker cannot lock a user
+ * out. Attempts from other addresses only lower that limit. A browser that the user has signed in with before has its
+ * own counter, so it still works from an address that it shares with an attacker.
  */
 export interface Attempt {
   readonly name: string
@@ -14,16 +14,16 @@ export interface Attempt {
 }
 
 export interface Guesses {
-  /** Counts a try before it is made. Rejects with TOO_MANY_REQUESTS, saying when to try again. */
+  /** Counts an attempt before the password is checked. Rejects with TOO_MANY_REQUESTS and a retry delay. */
   take(attempt: Attempt): Promise<void>
-  /** It was no guess. */
+  /** Takes an attempt back after the password turned out to be correct. */
   forget(attempt: Attempt): Promise<void>
 }
 
 const spanS = 15 * 60
-/** Tries within that time. */
+/** The maximum attempts per window. */
 const triesOf = { pair: 5, browser: 10, address: 50, name: 100 } as const
-/** Left to each address while a name is being guessed at from everywhere. */
+/** The limit per address and name while that name is under a distributed attack. */
 const pairTriesUnderAttack = 2
 
 export function createGuesses(): Guesses {

@@ -61,7 +61,7 @@ function domainOf(email: string | null): string | null {
 
 /** Accepts a list, or a string with commas or semicolons. */
 function groupsOf(claim: unknown): string[] | null {
-  // Objects in the list could name any group.
+  // A list of objects has an unknown format and could name any group, so the groups count as unknown.
   if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
   const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null

@@ -1,4 +1,4 @@
-/** Who asks, and what they may see and do. What signing in needs is made once, by `access.ts`, where processes start. */
+/** Authentication and authorization. The composition root creates the sign-in services once, through `access.ts`. */
 export type { Access } from './access'
 export { actorOf, type Caller, reachesCluster } from './caller'
 export { checkRights } from './checkRights'

@@ -4,8 +4,8 @@ import type { OperatorWriter, RecordReader, SilenceRow } from '../store'
 import { isLimited, reachesCluster } from './caller'
 
 /**
- * What somebody may change who is limited: what concerns their clusters and namespaces alone. Each verb is named here, as
- * each read is in limitedReader.ts; those about all clusters are refused.
+ * Restricts writes to the clusters and namespaces of a grant. As in `limitedReader`, every method is listed explicitly.
+ * Operations that affect all clusters are denied.
  */
 export function limitedOperator(operator: OperatorWriter, reader: RecordReader, grant: Grant): OperatorWriter {
   if (!isLimited(grant)) return operator
@@ -14,7 +14,7 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
     const documents = [...(before === undefined ? [] : [before.document]), ...(document === null ? [] : [document])]
-    // A built-in rule that nobody has edited has no row, and is for all clusters.
+    // An unedited built-in rule has no row, and applies to all clusters.
     const isTheirs = documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleOf(grant, one))
     if (!isTheirs)
       throw refusal(
@@ -90,14 +90,16 @@ function isRuleOf(grant: Grant, document: unknown): boolean {
   return Array.isArray(clusters) && clusters.length > 0 && clusters.every((name) => reachesCluster(grant, String(name)))
 }
 
-/** Whether it holds back only alerts that somebody may see. */
+/** Returns true if the silence can only match alerts that the grant covers. */
 function isSilenceOf({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
   const names = (label: string, allowed: readonly string[] | null) =>
     allowed === null || matchers.some(({ name, op, value }) => name === label && op === '=' && allowed.includes(value))
   return names('cluster', clusters) && names('namespace', namespaces)
 }
 
-/** Whether somebody may read it: it may hold back alerts of theirs, and names no cluster or namespace of others. */
+/**
+ * Returns true if the silence is visible under the grant, which requires that it names no other cluster or namespace.
+ */
 export function isSilenceShown({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
   const limits = { cluster: clusters, namespace: namespaces } as const
   return matchers.every(({ name, op, value }) => {

@@ -5,11 +5,11 @@ import { isLimited, reachesCluster } from './caller'
 import { isSilenceShown } from './limitedOperator'
 
 /**
- * The record as somebody may see it: the one place that keeps clusters and namespaces apart, whatever a query asks for.
- * Each read is named here, so that a new one does not compile until somebody decides what it shows:
- * - `ofCluster`: what tells nothing of a key, such as members and metrics, or is asked by the id of one that was shown;
- * - `ofKeys`: what tells of keys of every namespace, refused to who may see only some;
- * - the others answer what is recorded as of the namespaces that somebody may see. What stands in none is hidden.
+ * Restricts reads to the clusters and namespaces of a grant. This is the only place that enforces that isolation. Every
+ * method is listed explicitly, so a new one does not compile until its visibility is decided:
+ * - `requireCluster` wraps reads that reveal no keys, such as metrics, or that take the ID of an already visible key.
+ * - `requireAllNamespaces` wraps reads that cover the keys of all namespaces.
+ * - The other reads are filtered by namespace. Cluster-scoped objects are hidden from a namespace-limited grant.
  */
 export function limitedReader(reader: RecordReader, grant: Grant): RecordReader {
   if (!isLimited(grant)) return reader
@@ -22,7 +22,7 @@ export function limitedReader(reader: RecordReader, grant: Grant): RecordReader 
   return limited
 }
 
-/** Queries keep what is costly beside the reader that it came from: the same limits get the same one. */
+/** Queries cache expensive results per reader, so grants with the same limits share one reader. */
 const kept = new WeakMap<RecordReader, Map<string, RecordReader>>()
 const keptLimits = 200
 
@@ -34,7 +34,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   const ofCluster =
     <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     async (cluster, ...rest) => {
-      // No query has a reference to another one; should it ever, this is a bug that must not show anything.
+      // Queries only get references to accessible clusters. This check prevents a leak in case of a bug.
       if (!isTheirs(cluster))
         throw new ScopeError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
       return read(cluster, ...rest)
@@ -44,18 +44,18 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   const within = { ...(clusters === null ? {} : { clusters }), ...(namespaces === null ? {} : { namespaces }) }
 
   const inNamespaces = namespaces === null ? {} : { namespaces }
-  /** Who asks for one namespace gets that one, when it is theirs. */
+  /** Intersects the requested namespaces with the allowed ones. */
   const inTheirs = (page: KeyPage): KeyPage =>
     namespaces === null
       ? page
       : { ...page, namespaces: namespaces.filter((name) => page.namespaces?.includes(name) ?? true) }
-  /** Whether what is recorded as of this namespace is theirs. */
+  /** Tests whether a row is in an allowed namespace. */
   const isShown = (one: { readonly namespace: string | null } | null) =>
     namespaces === null || (one?.namespace != null && namespaces.includes(one.namespace))
 
   const changesOfTheirs: RecordReader['changes'] = async (cluster, filter, page) => {
     const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
-    // An empty list would ask for every namespace.
+    // An empty list would select every namespace.
     if (allowed?.length === 0) return []
     return ofCluster(reader.changes)(cluster, allowed === undefined ? filter : { ...filter, namespaces: allowed }, page)
   }
@@ -112,7 +112,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
       ofCluster(reader.keysAt)(cluster, epoch, revision, range, inTheirs(page)),
     namedKeys: async (cluster, resources, options) => {
       const found = await ofCluster(reader.namedKeys)(cluster, resources, options)
-      // Which resources exist is no secret, but their keys can be.
+      // The resource names are not secret, but their keys can be.
       return namespaces === null ? found : found.map(({ resource }) => ({ resource, key: new Uint8Array(0) }))
     },
     findKeys: (cluster, terms, options) => ofCluster(reader.findKeys)(cluster, terms, { ...options, ...inNamespaces }),
@@ -136,7 +136,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
         const last = rows.at(-1)
         const lastKey = (last?.after ?? last?.before)?.key
         if (found.nextKey === null) return { rows, nextKey: null }
-        // Where the store would go on may be a key of others, and the cursor would tell it.
+        // The store's cursor may be a key in a forbidden namespace, so the cursor is derived from the last visible key.
         if (lastKey !== undefined) return { rows, nextKey: new Uint8Array([...lastKey, 0]) }
         fromKey = found.nextKey
       }
@@ -203,8 +203,8 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllClusters)),
     verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllClusters)),
 
-    // Beside an alert stands which silence holds it back and which channel was told: all of them are needed for it. The
-    // list of silences leaves those of others out itself; that of channels is only for who is not limited.
+    // Showing which silence matches an alert, and which channels were notified, needs all silences and channels. The
+    // silence list filters its own results, and the channel list is only available to unrestricted callers.
     silences: reader.silences,
     async silence(id) {
       const found = await reader.silence(id)
@@ -219,7 +219,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
   }
 }
 
-/** More open alerts than these are one great trouble, which the first of them tell. */
+/** Counts for a namespace-limited grant stop at this many open alerts. */
 const mostAlerts = { limit: 5_000, after: null }
 
 function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<RecordReader['alertCounts']>> {
@@ -233,7 +233,7 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<RecordReader[
   return [...counts.values()]
 }
 
-/** A stored rule names the clusters that it is for; an empty list means all. Null: only others'. */
+/** Removes the inaccessible clusters from a stored rule. Returns null if none remains. An empty list means all. */
 function ofTheirClusters(document: unknown, isTheirs: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document

@@ -2,8 +2,8 @@ import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
 
 /**
- * Passwords are kept as `$scrypt$ln=…,r=…,p=…$salt$hash`, so that stronger costs can come without touching old ones.
- * The costs are one of the equally strong sets that OWASP names, the one that needs 32 MiB:
+ * Hashes are stored as `$scrypt$ln=…,r=…,p=…$salt$hash`, so the costs can be raised without invalidating old hashes.
+ * These costs are the 32 MiB variant of OWASP's equivalent recommendations:
  * https://cheatsheetseries.owasp.org/cheatsheets/Password_Storage_Cheat_Sheet.html#scrypt
  */
 const costs = { ln: 15, r: 8, p: 3 } as const
@@ -22,7 +22,7 @@ export async function hashPassword(password: string): Promise<string> {
   return `$scrypt$ln=${costs.ln},r=${costs.r},p=${costs.p}$${salt.toString('base64url')}$${hash.toString('base64url')}`
 }
 
-/** Takes as long where there is no password to compare with, so that the time does not tell who exists. */
+/** Takes equally long without a stored hash, so that timing does not reveal which users exist. */
 export async function isPassword(password: string, stored: string | null): Promise<boolean> {
   const [, ln, r, p, salt, hash] = /^\$scrypt\$ln=(\d+),r=(\d+),p=(\d+)\$([\w-]+)\$([\w-]+)$/.exec(stored ?? '') ?? []
   if (salt === undefined || hash === undefined) {
@@ -38,7 +38,7 @@ export async function isPassword(password: string, stored: string | null): Promi
   return expected.length === hashBytes && timingSafeEqual(derived, expected)
 }
 
-/** The same letters typed on another system may be other code points. */
+/** Normalizes the password, because another system may encode the same characters differently. */
 function deriveWith(password: string, salt: Buffer, { ln, r, p }: { ln: number; r: number; p: number }) {
   const N = 2 ** ln
   return derive(password.normalize('NFKC'), salt, hashBytes, { N, r, p, maxmem: 256 * N * r })

@@ -8,15 +8,15 @@ import { hashPassword, isPassword } from './password'
 import { hashOfSecret } from './secret'
 import { addressOf, type Sessions } from './sessions'
 
-/** Local users: signing in with a password, and the links with which they set it. Answers are the browser's headers. */
+/** Password sign-in and password links for local users. Each method returns the response headers for the browser. */
 export interface Passwords {
   signIn(input: SignInInput, request: Headers): Promise<Headers>
   useLink(input: LinkInput, request: Headers): Promise<Headers>
-  /** Ends the user's other sessions. */
+  /** Changes the password and ends the user's other sessions. */
   change(input: { current: string; password: string }, request: Headers): Promise<Headers>
 }
 
-/** Each takes 32 MiB and a processor for a tenth of a second; more at once only make everybody wait. */
+/** Each check needs 32 MiB and about 100 ms of CPU, so more concurrency would only add latency. */
 const checksAtOnce = 16
 
 export function createPasswords(parts: {
@@ -62,7 +62,7 @@ export function createPasswords(parts: {
     async useLink({ link, name, password }, request) {
       const secret = hashOfSecret(link)
       const nowMs = clock.nowMs()
-      // Before the costly part, which a stranger must not be able to ask for.
+      // The link is checked first, so that an unauthenticated client cannot trigger the expensive hashing.
       if (!(await store.isLink(secret, nowMs))) throw usedUp()
       const hash = await hashPassword(password)
       const newUser = name === undefined ? null : firstAdmin(name, hash, nowMs)

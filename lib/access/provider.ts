@@ -28,7 +28,7 @@ export interface Provider {
 const callbackPath = '/api/v1/session/oidc/callback'
 const cookieName = 'etcdscope-oidc'
 const tryMaxAgeS = 600
-/** Groups are read when somebody signs in: who left one is out after a day. */
+/** Groups are only read at sign-in, so this limits how long a user who left a group keeps access. */
 const sessionMaxMs = 86_400_000
 
 const maxLogCharacters = 1_500

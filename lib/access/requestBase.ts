@@ -1,4 +1,4 @@
-/** Where the browser sees etcdscope. Our own server sets these headers on every request, whatever the client sent. */
+/** These functions describe the URL that the browser uses. The server overwrites the headers that they read. */
 
 export const isHttps = (request: Headers): boolean => request.get('x-forwarded-proto') === 'https'
 

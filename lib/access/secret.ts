@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto'
 
-/** Scanners for leaked secrets find ours by it, and we tell them from tokens of others, which proxies pass on. */
+/** Lets secret scanners recognize API tokens, and distinguishes them from other bearer tokens that proxies forward. */
 export const tokenPrefix = 'etcdscope_'
 
-/** 256 bits: nobody guesses them, so a plain hash is enough to keep them by. */
+/** 256 random bits cannot be guessed, so an unsalted hash is enough to store them. */
 export function newSecret(): string {
   return randomBytes(32).toString('base64url')
 }

@@ -6,13 +6,13 @@ import type { AccessStore, SessionRow, UserRow } from '../store'
 import { basePathOf, isHttps } from './requestBase'
 import { hashOfSecret, newSecret } from './secret'
 
-/** Sessions of browsers: a cookie holds the secret, the database its hash. */
+/** Browser sessions. A cookie contains the session secret, and the database stores its hash. */
 export interface Sessions {
-  /** The headers that let the browser in, for as long as the settings say, or `maxMs` where that is less. */
+  /** Starts a session and returns its cookie headers. It lasts for the configured time, but at most for `maxMs`. */
   start(user: UserRow, request: Headers, maxMs?: number): Promise<Headers>
-  /** Null when the request has none that still counts. */
+  /** Returns the request's session, or null if it has no valid one. */
   find(request: Headers): Promise<{ session: SessionRow; user: UserRow } | null>
-  /** Ends the one of the request, if there is one; the headers make the browser forget it. */
+  /** Ends the request's session, if any. Returns the headers that delete the cookie. */
   end(request: Headers): Promise<Headers>
   /** Whether the browser proves that this user has signed in with it before. */
   isKnownBrowser(user: UserRow | null, request: Headers): boolean
@@ -21,7 +21,7 @@ export interface Sessions {
 const sessionCookie = 'etcdscope-session'
 const browserCookie = 'etcdscope-browser'
 const browserMaxAgeS = 365 * 86_400
-/** When a session was last used is told to about this. */
+/** The last-used time of a session or token is updated at most this often. */
 export const touchEveryMs = 60_000
 
 export function createSessions(options: {
@@ -92,7 +92,7 @@ export function createSessions(options: {
   }
 }
 
-/** Where a request comes from. Our own server writes the header, whatever was sent under its name. */
+/** Returns the client's IP address. The server sets this header and discards untrusted values. */
 export function addressOf(request: Headers): string {
   return request.get('x-forwarded-for') ?? 'unknown'
 }
@@ -101,7 +101,7 @@ function cookieOf(request: Headers, name: string): string | null {
   return parseCookie(request.get('cookie') ?? '')[name] ?? null
 }
 
-/** Made with what only we know of the user, so that it ends with the password and needs no place in the database. */
+/** An HMAC keyed with the password hash. It needs no storage, and becomes invalid when the password changes. */
 function proofOf(password: string, nonce: string): string {
   return `${nonce}.${createHmac('sha256', password).update(nonce).digest('base64url')}`
 }

@@ -2,19 +2,19 @@ import type { AccessOperator, AccessStore, UserRow } from '../store'
 import { hashOfSecret, newSecret } from './secret'
 
 const hourMs = 3_600_000
-/** The first admin's stands in a terminal, which may be a log that others read. */
+/** The first admin's link is printed to the terminal, which may be a shared log, so it expires sooner. */
 const firstAdminLinkMs = hourMs
 const userLinkMs = 72 * hourMs
 
 export interface SignInLink {
-  /** Below the address of etcdscope. Behind the `#`, the secret reaches no log of a server or proxy. */
+  /** Relative to the base URL. The secret is in the fragment, so it reaches no server or proxy log. */
   readonly path: string
   readonly endsMs: number
 }
 
 /**
- * A link that works once: with it the user sets a password, or whoever opens it becomes an admin where `user` is null.
- * A new one takes the place of the one before it.
+ * Creates a single-use link for setting a password, replacing any earlier link. If `user` is null, the link creates an
+ * admin account for whoever opens it.
  */
 export async function makeSignInLink(
   operator: Pick<AccessOperator, 'addLink'>,
@@ -28,7 +28,7 @@ export async function makeSignInLink(
   return { path: `/sign-in#link=${secret}${name}`, endsMs }
 }
 
-/** Whether somebody can sign in who may do everything. */
+/** Returns true if an unrestricted admin is able to sign in. */
 export async function hasAdmin(store: Pick<AccessStore, 'users'>): Promise<boolean> {
   return (await store.users()).some(
     ({ role, clusters, namespaces, password, subject }) =>

@@ -4,7 +4,7 @@ import { type Limits, limits as ordinaryLimits } from './limits'
 import { Places } from './places'
 import { countWithin } from './tooMany'
 
-/** How much each caller asks at the moment, once it is known who they are. */
+/** Rate and concurrency limits for authenticated callers. */
 export class Admission {
   readonly #rate: RateLimiterMemory
   readonly #places: Readonly<Record<NonNullable<Endpoint['place']>, Places>>
@@ -17,12 +17,12 @@ export class Admission {
     }
   }
 
-  /** Rejects with TOO_MANY_REQUESTS. */
+  /** Counts one request. Rejects with TOO_MANY_REQUESTS. */
   async count(person: string): Promise<void> {
     await countWithin(this.#rate, person, 'You have sent too many requests')
   }
 
-  /** Answers how to leave; throws TOO_MANY_REQUESTS while there is no place. */
+  /** Takes a slot and returns a function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
   enter(place: NonNullable<Endpoint['place']>, caller: string): () => void {
     return this.#places[place].enter(caller)
   }

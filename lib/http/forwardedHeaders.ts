@@ -3,10 +3,9 @@ import { isIP } from 'node:net'
 import proxyaddr from 'proxy-addr'
 
 /**
- * Rewrites a request's headers so that all that comes after may believe them: `Host` is the name that the person typed,
- * `X-Forwarded-For` the one address that the request comes from, `X-Forwarded-Proto` its scheme. What proxies say counts
- * only from those that the settings name; everybody else could write the same headers, and `identityHeaders`, in which
- * a proxy names the person.
+ * Normalizes a request's headers so that later code can trust them. `Host` becomes the name that the user entered,
+ * `X-Forwarded-For` the client's address and `X-Forwarded-Proto` its scheme. Forwarded headers and `identityHeaders`
+ * are only accepted from trusted proxies, because any client can send them.
  */
 export function createForwardedHeaders({
   trustedProxies,
@@ -15,7 +14,7 @@ export function createForwardedHeaders({
 }: {
   trustedProxies: readonly string[]
   identityHeaders?: readonly string[]
-  /** Told once of a proxy that the settings do not name. */
+  /** Called once, for the first forwarded request from an untrusted address. */
   onUnnamedProxy?: (address: string) => void
 }): (request: IncomingMessage) => void {
   let isTold = false
@@ -44,7 +43,7 @@ export function createForwardedHeaders({
   }
 }
 
-/** Of several proxies each adds its own to the end. */
+/** Each proxy appends its own value, so the first one is the client's. */
 function firstOf(header: string | string[] | undefined): string | undefined {
   const first = String(header ?? '')
     .split(',', 1)[0]
@@ -52,7 +51,7 @@ function firstOf(header: string | string[] | undefined): string | undefined {
   return first === '' ? undefined : first
 }
 
-/** Whether the settings may name it as a proxy: an address or a network such as 10.0.0.0/8. */
+/** Returns true if the entry is a valid trusted proxy: an address, or a network such as 10.0.0.0/8. */
 export function isProxyName(entry: string): boolean {
   try {
     proxyaddr.compile(entry)

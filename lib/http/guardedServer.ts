@@ -14,7 +14,7 @@ export type Handle = (request: IncomingMessage, response: ServerResponse) => Pro
 
 export interface Guards {
   readonly names: OwnNames
-  /** Makes the headers true that proxies write. */
+  /** Normalizes the forwarded headers of a request. */
   readonly readForwarded: (request: IncomingMessage) => void
   readonly dev: boolean
   readonly limits?: Limits
@@ -23,8 +23,8 @@ export interface Guards {
 }
 
 /**
- * An http server that gives `handle` only what may come in: requests for its own names, of bounded size, that arrive in
- * time, from callers who leave room for others. Each answer carries the headers that keep a page to itself.
+ * Creates an HTTP server that checks the Host header and enforces size, time and rate limits before it calls `handle`.
+ * Every response gets the security headers.
  */
 export function createGuardedServer(guards: Guards, handle: Handle): Server {
   const { names, readForwarded, dev, limits = ordinaryLimits } = guards
@@ -38,7 +38,7 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
     const { url = '' } = request
     if (Buffer.byteLength(url) > limits.urlBytes) return refuse(response, requestProblem('URL_TOO_LONG'))
     if (!isReadable(url)) return refuse(response, unreadablePath())
-    // Next would look for an action in what is posted to a page, and there are none.
+    // Next.js would treat a POST to a page as a server action, and etcdscope has none.
     if (!url.startsWith('/api/') && !reading.has(request.method ?? '')) {
       return refuse(response, methodProblem(request.method ?? ''))
     }
@@ -60,7 +60,7 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
     response.once('close', () => answering.delete(request.socket))
     readForwarded(request)
     const policy = contentSecurityPolicy(dev)
-    // Next takes the nonce for its scripts from here.
+    // Next.js reads the script nonce from this request header.
     request.headers['content-security-policy'] = policy
     response.setHeaders(securityHeaders as Map<string, string>)
     response.setHeader('Content-Security-Policy', policy)
@@ -73,7 +73,7 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
   })
   server.maxConnections = limits.connections + toldConnections
   server.setTimeout(limits.unreadForMs, (socket) => {
-    // Silent while an answer is made: only what waits to be read tells of a client that reads no more.
+    // A socket may be idle while its response is computed. It is only stalled if the client leaves output unread.
     if (!answering.has(socket) || socket.writableLength > 0) socket.destroy()
   })
   server.on('clientError', (error: Error & { code?: string }, socket: Socket) => {
@@ -85,10 +85,10 @@ export function createGuardedServer(guards: Guards, handle: Handle): Server {
 
 const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** Beyond the limit so many more are told; the others are closed without a word. */
+/** This many connections over the limit get a 503 response. Further ones are closed without a response. */
 const toldConnections = 500
 
-/** Whether every `%` in the path begins an escape of UTF-8: Next answers any other with a bare 500. */
+/** Tests whether the path is valid percent-encoded UTF-8. Next.js responds to other paths with a bare 500. */
 function isReadable(target: string): boolean {
   try {
     decodeURIComponent(target.split('?', 1)[0] ?? '')
@@ -132,7 +132,7 @@ const ofClientError: Readonly<Record<string, Parameters<typeof requestProblem>[0
   ERR_HTTP_REQUEST_TIMEOUT: 'TOO_SLOW',
 }
 
-/** What never became a request: there is no response object to answer with. */
+/** Responds to input that was not parsed as a request. There is no response object, so it writes to the socket. */
 function refuseUnread(code: string | undefined, socket: Socket): void {
   const problem = requestProblem(ofClientError[code ?? ''] ?? 'NOT_HTTP')
   const body = JSON.stringify(problem)

@@ -1,24 +1,24 @@
 /**
- * What the server takes from one caller, and in all. Thirty people with ten tabs each, all behind one address, ask about
- * 1,000 times a second at most and hold 300 streams: ordinary use meets none of these.
+ * Per-caller and total limits of the server. Normal use reaches none of them: 30 users with 10 tabs each, behind one
+ * address, make at most about 1,000 requests per second and keep 300 streams open.
  */
 export const limits = {
-  /** Of the request line with all headers; the cookies of a signing-in proxy alone may take half of it. */
+  /** The request line and all headers. The cookies of an authenticating proxy can take half of this. */
   headerBytes: 32 * 1024,
-  /** A key may be long, and its bytes are escaped. */
+  /** A URL can contain a long, percent-encoded key. */
   urlBytes: 16 * 1024,
-  /** For the headers to arrive, and for the whole request. */
+  /** Timeouts for receiving the headers and the whole request. */
   headersWithinMs: 20_000,
   requestWithinMs: 60_000,
-  /** A client that takes nothing of its answer for this long is cut off. */
+  /** A client that reads nothing of its response for this long is disconnected. */
   unreadForMs: 60_000,
-  /** Longer than common proxies keep an idle connection, so that none sends into one that closes. */
+  /** Exceeds the idle timeout of common proxies, so that they never reuse a connection that the server is closing. */
   idleForMs: 75_000,
   connections: 5_000,
-  /** Each within ten seconds; a person is known by session or token. */
+  /** Requests per 10 seconds. A user is identified by session or token. */
   requestsOfAddress: 20_000,
   requestsOfPerson: 5_000,
-  /** Exports, proofs and trials of rules at once: each may read the whole record. */
+  /** Concurrent exports, integrity checks and backtests. Each may read the whole history. */
   costlyOfCaller: 8,
   costlyInAll: 24,
   streamsOfCaller: 500,

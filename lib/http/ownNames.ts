@@ -1,27 +1,27 @@
 import { isIP } from 'node:net'
 import { isLoopback } from '../core/loopback'
 
-/** Under which names this server is reached, and so whose pages are its own. */
+/** Decides which Host and Origin headers belong to this server. */
 export interface OwnNames {
   isOwnHost(hostHeader: string | null | undefined): boolean
-  /** Whether a page of that origin may change something through a request that was sent to `hostHeader`. */
+  /** Whether a page of `origin` may send state-changing requests to `hostHeader`. */
   isOwnOrigin(origin: string, hostHeader: string | null | undefined): boolean
 }
 
 export interface ListenedAt {
   readonly host: string
-  /** ETCDSCOPE_INSECURE=1: people come from other machines, also to a loopback address behind a tunnel or a proxy. */
+  /** ETCDSCOPE_INSECURE=1. Remote users are expected, even on a loopback address behind a tunnel or proxy. */
   readonly insecure: boolean
   readonly machineName: string
-  /** The addresses that the settings name, as `https://etcdscope.example`. */
+  /** The configured external URLs, such as `https://etcdscope.example`. */
   readonly externalUrls: readonly string[]
 }
 
 /**
- * Against DNS rebinding: a page of a stranger whose name suddenly points at this machine still sends its own name as
- * Host. Loopback names are always ours, with any port: a tunnel (`ssh -L`, `kubectl port-forward`) changes the port,
- * and the port tells nothing about who made the page. So are the names of the external addresses. Listening beyond
- * loopback, HOST itself, this machine's name and plain addresses are ours too: an address cannot be rebound.
+ * Protects against DNS rebinding, where an attacker's page reaches this machine but still sends its own name as Host.
+ * Loopback names and the hosts of the external URLs are always accepted. The port is ignored, because tunnels such as
+ * `kubectl port-forward` change it. Beyond loopback, HOST, the machine's name and IP addresses are accepted too. An IP
+ * address cannot be rebound.
  */
 export function createOwnNames(at: ListenedAt): OwnNames {
   const beyondLoopback = at.insecure || !isLoopback(at.host)
@@ -36,8 +36,8 @@ export function createOwnNames(at: ListenedAt): OwnNames {
       const name = nameOf(hostHeader ?? '')
       return name !== null && (names.has(name) || (beyondLoopback && isIP(name) !== 0))
     },
-    // The scheme is left out: TLS may end before us. Name and port must be those that the request was sent to, or those
-    // of an external address, where a proxy puts another name into Host.
+    // The scheme is not compared with Host, because a proxy may terminate TLS. The origin must match the Host header,
+    // or an external URL in case a proxy rewrites Host.
     isOwnOrigin: (origin, hostHeader) => {
       const named = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase()
       return named !== undefined && (named === hostHeader?.toLowerCase() || origins.has(origin.toLowerCase()))
@@ -45,10 +45,10 @@ export function createOwnNames(at: ListenedAt): OwnNames {
   }
 }
 
-/** The rule of a server that nobody has set up: this machine only. */
+/** The default policy, which accepts only loopback names. */
 export const loopbackNames = createOwnNames({ host: '127.0.0.1', insecure: false, machineName: '', externalUrls: [] })
 
-/** The name in a Host header without port and brackets, lower case; null when it is missing or malformed. */
+/** Extracts the lower-case hostname from a Host header. Returns null if it is missing or malformed. */
 function nameOf(host: string): string | null {
   if (isIP(host) === 6) return host.toLowerCase()
   const bracketed = /^\[([0-9a-f:.]{2,45})\](?::\d{1,5})?$/i.exec(host)

@@ -1,12 +1,12 @@
 import { tooMany } from './tooMany'
 
-/** A number of places for work that goes on for a while: so many for one caller, so many in all. */
+/** Limits concurrent long-running work, per caller and in total. */
 export class Places {
   readonly #taken = new Map<string, number>()
   #inAll = 0
 
   constructor(
-    /** What is refused when there is none, as a person calls it: `exports`. */
+    /** The name of the work in error messages, such as `exports`. */
     private readonly what: string,
     private readonly most: { readonly ofCaller: number; readonly inAll: number },
   ) {}
@@ -15,7 +15,7 @@ export class Places {
     return this.#inAll
   }
 
-  /** Answers how to leave, which may be called more than once. Throws TOO_MANY_REQUESTS while there is no place. */
+  /** Takes a slot and returns an idempotent function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
   enter(caller: string): () => void {
     const theirs = this.#taken.get(caller) ?? 0
     if (theirs >= this.most.ofCaller)

@@ -2,7 +2,7 @@ import type { Problem } from '../contract'
 import { type ErrorCode, ScopeError } from '../core/errors'
 import { limits } from './limits'
 
-/** The one place where error codes become HTTP statuses. */
+/** Maps error codes to HTTP statuses. */
 const answers: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
   BAD_SETTING: { status: 500, title: 'Invalid configuration' },
   BAD_REQUEST: { status: 400, title: 'Bad request' },
@@ -20,7 +20,7 @@ const answers: Readonly<Record<ErrorCode, { status: number; title: string }>> = 
   INTERNAL: { status: 500, title: 'Internal server error' },
 }
 
-/** RFC 9457 details of any error. What is not ours, or is a bug, says nothing of its inside. */
+/** Converts an error to RFC 9457 problem details. Unknown and internal errors reveal no details. */
 export function problemOf(error: unknown): Problem {
   if (!(error instanceof ScopeError) && !isScopeError(error)) return internalProblem()
   if (error.code === 'INTERNAL') return internalProblem()
@@ -37,13 +37,13 @@ export function problemOf(error: unknown): Problem {
   }
 }
 
-/** When to try again, of an error that says so. */
+/** Returns the error's retry delay in seconds, or null if it has none. */
 export function retryAfterOf(error: unknown): number | null {
   const seconds = isScopeError(error) ? error.detail?.retryAfterS : undefined
   return typeof seconds === 'number' ? seconds : null
 }
 
-/** Problems of HTTP itself, outside the error codes. */
+/** Builds the 405 problem, which has no corresponding error code. */
 export function methodProblem(method: string, answered: readonly string[] = ['GET', 'HEAD']): Problem {
   return {
     type: typeOf('METHOD_NOT_ALLOWED'),
@@ -71,13 +71,13 @@ const ofRequest = {
   OVERLOADED: [503, 'Too many connections', 'The server has too many open connections. Try again in 5 s.'],
 } as const
 
-/** A request that is refused as a whole, before anybody looks at what it asks for. */
+/** Builds the problem for a request that is rejected before routing. */
 export function requestProblem(code: keyof typeof ofRequest): Problem {
   const [status, title, detail] = ofRequest[code]
   return { type: typeOf(code), title, status, detail, code }
 }
 
-/** Errors thrown in another bundle are instances of that bundle's class: known by name and code. */
+/** An error from another bundle is an instance of that bundle's class, so it is recognized by name and code. */
 function isScopeError(error: unknown): error is ScopeError {
   return error instanceof Error && error.name === 'ScopeError' && 'code' in error && String(error.code) in answers
 }

@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto'
 const nonceBytes = 16
 
 /**
- * What the browser may load on a page. Scripts run only with the nonce of this one answer, and what those load; Next
- * reads it from the request's header of the same name and puts it on every script that it writes.
+ * Builds the Content Security Policy of one response. Only scripts with its nonce, and the scripts that they load, may
+ * run. Next.js reads the nonce from the request header of the same name and adds it to every script tag.
  *
- * `style` attributes stay allowed: the pages that the server renders place bars and ticks with them, and they can load
- * nothing from elsewhere. `dev` adds what hot reloading and the error overlay of Next need.
+ * `style` attributes are allowed, because server-rendered pages position bars and ticks with them. They cannot load
+ * anything from another origin. `dev` adds what hot reloading and the Next.js error overlay need.
  */
 export function contentSecurityPolicy(dev: boolean, nonce = randomBytes(nonceBytes).toString('base64')): string {
   return [
@@ -24,7 +24,7 @@ export function contentSecurityPolicy(dev: boolean, nonce = randomBytes(nonceByt
   ].join('; ')
 }
 
-/** Headers that every answer carries beside its policy. */
+/** The headers that every response has in addition to the Content Security Policy. */
 export const securityHeaders: ReadonlyMap<string, string> = new Map([
   ['X-Content-Type-Options', 'nosniff'],
   ['X-Frame-Options', 'DENY'],

@@ -1,18 +1,18 @@
 import { type Clock, systemClock } from '../core/clock'
 import type { Frame, Subscription } from './subscription'
 
-/** Proxies close what is silent for half a minute or so. */
+/** Proxies commonly close a connection that is idle for about 30 seconds. */
 const keepAliveMs = 15_000
-/** A stream ends itself, so that reconnecting is the exercised path and not the rare one. */
+/** Streams are closed regularly, so that the reconnect path is exercised all the time. */
 const lifeMs = 5 * 60_000
 const reconnectAfterMs = 1_000
 
-/** A subscription as the body of a `text/event-stream` answer. The signal, or cancelling the body, ends both. */
+/** Wraps a subscription as a `text/event-stream` body. Aborting the signal or cancelling the body closes both. */
 export function eventStream(
   subscription: Subscription,
   options: {
     signal: AbortSignal
-    /** Asked before everything that is sent: rights may end while a stream is open. */
+    /** Checked before every write, because permissions can be revoked while a stream is open. */
     mayGoOn: () => Promise<boolean>
     clock?: Clock
   },
@@ -40,10 +40,10 @@ export function eventStream(
   return new ReadableStream<Uint8Array>(
     {
       start(controller) {
-        // At once, so that headers leave the server and the client knows that it is heard.
+        // The first write is immediate, so that the headers are flushed and the client knows that it is connected.
         controller.enqueue(encoder.encode(`retry: ${reconnectAfterMs}\n${aliveText(subscription)}`))
       },
-      // Asked for only when the client has taken what came before: a slow one holds nothing but the newest frames.
+      // `pull` only runs after the client has read the previous chunk, so a slow client buffers only the newest frames.
       async pull(controller) {
         const text = await nextText()
         if (text === null || !(await options.mayGoOn())) {
@@ -64,14 +64,14 @@ export function eventStream(
   )
 }
 
-/** Waits for either; the timer does not outlive the wait. */
+/** Waits for the promise or the timeout, and then cancels the timer. */
 async function raced(woken: Promise<void>, clock: Clock, ms: number): Promise<void> {
   const over = new AbortController()
   await Promise.race([woken, clock.sleep(ms, over.signal)])
   over.abort()
 }
 
-/** Browsers do not tell scripts of comments, so that a page could not tell silence from a dead connection. */
+/** The keep-alive is an event, because scripts cannot see SSE comments and could not detect a dead connection. */
 const aliveText = ({ told }: Subscription): string => `id: ${told}\nevent: alive\ndata: {}\n\n`
 
 /** JSON has no raw line breaks, so one data line is enough. */

@@ -7,20 +7,20 @@ export interface LiveOptions {
   readonly pollMs?: number
 }
 
-/** The id of the newest frame that there could be. */
+/** Returns the highest sequence number, which is the ID of the newest possible frame. */
 export const newestSeq = (movements: readonly Pick<Movement, 'seq'>[]): string =>
   String(movements.reduce((max, { seq }) => Math.max(max, seq), 0))
 
-/** While the record moves it is read this often at most: half of it is the mean delay between a commit and a frame. */
+/** The poll interval while commits arrive. The mean delay from a commit to its frame is half of it. */
 const pollEveryMs = 20
-/** Nothing moves and nobody waits for a frame. */
+/** The longest wait for a commit while no frame is pending. */
 const quietMs = 10_000
-/** A database that cannot be read is asked less often. */
+/** The poll interval while the database cannot be read. */
 const retryAfterMs = 1_000
 
 /**
- * Tells subscribers what moved in the record, whichever process wrote it. One reader for all of them, which rests until
- * the next commit; it starts with the first subscriber and stops with the last.
+ * Notifies subscribers of commits from any process. They share one poller, which sleeps until the next commit. It
+ * starts with the first subscriber and stops with the last.
  */
 export class LiveHub {
   readonly #reader: Pick<RecordReader, 'version' | 'nextCommit' | 'pulses'>
@@ -28,7 +28,7 @@ export class LiveHub {
   readonly #pollMs: number
   readonly #subscriptions = new Set<Subscription>()
   #version: number | null = null
-  /** Ended when there is something to look at before the next commit. */
+  /** Aborted to wake the poller before the next commit. */
   #rest = new AbortController()
   #stop: AbortController | null = null
   #closed = false
@@ -44,12 +44,12 @@ export class LiveHub {
   }
 
   /**
-   * Rejects when the record cannot be read, so that a stream is opened only once it can be served. With `lastEventId`
-   * everything that moved since is offered at once; one that this record has not handed out leads to a resync.
+   * Rejects if the database cannot be read, so that a stream only opens when it can be served. With `lastEventId`, the
+   * updates since that ID are queued immediately. An ID that this database has not issued causes a resync.
    */
   async subscribe(options: {
     cluster: string | null
-    /** Clusters that this client may hear of. */
+    /** Whether the client may access a cluster. */
     isVisible: (cluster: string) => boolean
     lastEventId: string | null
   }): Promise<Subscription> {
@@ -70,7 +70,7 @@ export class LiveHub {
       return subscription
     }
     this.#subscriptions.add(subscription)
-    // The poller may have read a newer state than `movements` before this client was in the set: look again.
+    // The poller may have read a state newer than `updates` before this client was added, so it must read again.
     this.#version = null
     this.#rest.abort()
     this.#start()
@@ -112,12 +112,12 @@ export class LiveHub {
       try {
         await this.#reader.nextCommit(seen, quietMs, AbortSignal.any([signal, this.#rest.signal]))
       } catch {
-        // The next look finds out what is wrong.
+        // The next poll detects the failure.
       }
     }
   }
 
-  /** False when the record could not be read; the next look then starts afresh, so nothing is missed. */
+  /** Returns false if the database could not be read. The next poll then reads all counters, so nothing is missed. */
   async #look(): Promise<boolean> {
     try {
       const version = this.#reader.version()
@@ -127,7 +127,7 @@ export class LiveHub {
       for (const subscription of [...this.#subscriptions]) subscription.offer(movements)
       return true
     } catch {
-      // Readiness and every query report the same fault with its sentence; streams only wait for its end.
+      // The readiness check and the queries report the error. Streams just wait for recovery.
       this.#version = null
       return false
     }

@@ -1,16 +1,16 @@
 import type { ChangedFrame, StreamTopic } from '../contract'
 
-/** What one client is told. `id` is the cursor to resume from: everything up to it has been told. */
+/** An event for one client. `id` is the resume cursor: all updates up to it have been sent. */
 export type Frame =
   | { readonly event: 'changed'; readonly id: number; readonly data: ChangedFrame }
   | { readonly event: 'resync'; readonly id: number; readonly data: { readonly reason: string } }
 
-/** A movement of one topic of one cluster, at its place in the sequence of all movements. */
+/** The latest change to one topic of one cluster, with its global sequence number. */
 export interface Movement extends ChangedFrame {
   readonly seq: number
 }
 
-/** A topic is told at once and then at most this often: who reads along sees no difference, and a page rests. */
+/** A topic's first update is sent immediately, and later ones at most this often, which limits refetching. */
 const spacingMs: Readonly<Record<StreamTopic, number>> = {
   changes: 250,
   members: 500,
@@ -20,20 +20,20 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
   alerts: 250,
   workloads: 500,
 }
-/** A client that takes nothing for this long while something waits is gone or hopelessly behind. */
+/** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000
-/** One frame a cluster and topic is all that ever waits; this bounds it also for a thousand clusters. */
+/** Only one frame per cluster and topic can wait. This limit also bounds the queue if there are many clusters. */
 export const waitingLimit = 256
 
 interface Waiting {
   readonly frame: ChangedFrame
-  /** Everything of this topic up to here has been told. */
+  /** The sequence number up to which this topic's updates have been sent. */
   readonly toldThrough: number
 }
 
 /**
- * One client's waiting frames. There is at most one a cluster and topic, the newest, so a slow client costs a bounded
- * amount of memory and, when it reads again, gets the present and not the past.
+ * The waiting frames of one client. Only the newest frame per cluster and topic is kept, so a slow client uses bounded
+ * memory and gets the current state when it reads again.
  */
 export class Subscription {
   readonly #isWatched: (cluster: string) => boolean
@@ -60,17 +60,17 @@ export class Subscription {
     this.#takenAtMs = options.nowMs
   }
 
-  /** Everything up to here has been told, or is not for this client. */
+  /** All updates up to this sequence number have been sent or do not concern this client. */
   get told(): number {
     return this.#told
   }
 
-  /** Frames wait for their time, or for a reader. */
+  /** True while frames are throttled or unread. */
   get isWaiting(): boolean {
     return this.#waiting.size > 0
   }
 
-  /** Takes what moved since the last offer; what this client does not watch moves its cursor only. */
+  /** Queues the updates since the last call. Updates of unwatched clusters only advance the cursor. */
   offer(movements: readonly Movement[]): void {
     if (this.#ended) return
     const toldThrough = this.#seenThrough
@@ -85,14 +85,14 @@ export class Subscription {
     if (this.#waiting.size > waitingLimit) this.resync('Too many updates are pending.')
   }
 
-  /** Everything the client shows may be old. */
+  /** Replaces the waiting frames with a resync, which makes the client refetch everything. */
   resync(reason: string): void {
     this.#waiting.clear()
     this.#resync = reason
     this.#wake?.()
   }
 
-  /** Lets frames out whose time has come, and gives up on a client that takes none. */
+  /** Wakes the reader if frames are due, and disconnects a stalled client. */
   tick(nowMs: number): void {
     if (this.#waiting.size === 0) return
     if (this.#wake) {
@@ -103,7 +103,7 @@ export class Subscription {
     }
   }
 
-  /** Frames to send now: waits for them as long as `wait` lets it. Null once the subscription is over. */
+  /** Returns the frames that are due, calling `wait` first if there are none. Returns null once closed. */
   async take(nowMs: () => number, wait: (woken: Promise<void>) => Promise<void>): Promise<Frame[] | null> {
     if (!this.#ended && this.#resync === null && this.#due(nowMs()).length === 0) {
       await wait(
@@ -118,7 +118,7 @@ export class Subscription {
     return this.#ended ? null : this.#takeDue(nowMs())
   }
 
-  /** Idempotent. A resync that was announced is still handed out. */
+  /** Idempotent. A pending resync is still delivered. */
   close(): void {
     this.#ended = true
     this.#waiting.clear()
@@ -138,7 +138,7 @@ export class Subscription {
       this.#waiting.delete(key)
       this.#toldAtMs.set(key, nowMs)
     }
-    // A connection may be cut between two frames: only the last one says that all of them were told.
+    // The connection may break between two frames, so only the last one carries the new cursor.
     const before = this.#told
     this.#told = Math.min(this.#seenThrough, ...[...this.#waiting.values()].map((w) => w.toldThrough))
     return due.map(([, { frame }], i) => ({

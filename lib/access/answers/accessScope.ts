@@ -2,7 +2,7 @@ import type { AccessOperator } from '../../store'
 import type { Access } from '../access'
 import type { Caller } from '../caller'
 
-/** What questions about users and tokens are given. */
+/** The context of the user and token handlers. */
 export interface AccessScope {
   readonly access: Access
   readonly operator: AccessOperator

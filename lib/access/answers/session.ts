@@ -2,7 +2,7 @@ import type { SessionAnswer } from '../../contract'
 import { hasAdmin } from '../signInLink'
 import type { AccessScope } from './accessScope'
 
-/** Who asks, and how one signs in here. */
+/** Returns the current user and the available sign-in methods. */
 export async function session({ access, caller }: Pick<AccessScope, 'access' | 'caller'>): Promise<SessionAnswer> {
   const { name, via, role, clusters, namespaces, hasPassword = false } = caller
   const needed = access.settings.signIn

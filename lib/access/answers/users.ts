@@ -5,8 +5,6 @@ import type { SessionRow, UserRow } from '../../store'
 import { makeSignInLink } from '../signInLink'
 import type { AccessScope } from './accessScope'
 
-/** Users as admins see and change them. */
-
 const usersLimit = 5_000
 
 export async function users({ access }: Pick<AccessScope, 'access'>): Promise<AnswerOf<'users'>> {
@@ -54,7 +52,7 @@ export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser
   return { deleted: true }
 }
 
-/** A link with which the user sets a password: the first one, or a new one that replaces what was forgotten. */
+/** Creates a link with which the user sets a first password or resets a forgotten one. */
 export async function createUserLink(
   scope: AccessScope,
   { id }: InputOf<'createUserLink'>,
