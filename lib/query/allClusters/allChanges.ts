@@ -12,18 +12,18 @@ import { thinnedSince } from '../common/thinned'
 import { clustersAsked } from './clustersAsked'
 
 /**
- * Where the page before ended: its last time, and the place in each cluster that had a part in it. The others go on from
- * that time: what they have written since is newer than this page.
+ * The time of the previous page's last change, and the position in each cluster that has contributed a change. Other
+ * clusters continue from that time, because anything they have written since is newer than this page.
  */
 const cursorShape = z.tuple([
   z.number().int(),
   z.array(z.tuple([z.number().int(), z.number().int().min(0), digits, z.number().int().min(0)])),
 ])
 
-/** Rows of one log that are read at a time: no more than its share of a page, as a rule. */
+/** The minimum batch size per cluster. Above it, each cluster reads twice its even share of a page. */
 const fewestRead = 20
 
-/** The change logs of several clusters as one, newest first. Each cluster's own order stays. */
+/** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */
 export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Promise<AnswerOf<'allChanges'>> {
   const clusters = await clustersAsked(scope, input)
   const cursor = readCursor(input.cursor, 'all-changes', cursorShape)
@@ -58,7 +58,7 @@ interface Listed {
 
 interface Log {
   readonly cluster: ClusterRow
-  /** Behind the last row that was taken; null while none was. */
+  /** The position of the last row that was taken, or null if there is none. */
   readonly place: ChangePosition | null
   head(): Promise<ChangeRow | undefined>
   take(): void
@@ -95,7 +95,7 @@ function createLog(
   }
 }
 
-/** The newest of all heads, again and again; among equal times the clusters' own order. */
+/** A k-way merge by time. Ties go to the cluster that is listed first. */
 async function merged(logs: readonly Log[], limit: number): Promise<{ rows: Listed[]; more: boolean }> {
   const heads: { readonly log: Log; row: ChangeRow | undefined }[] = []
   for (const log of logs) heads.push({ log, row: await log.head() })

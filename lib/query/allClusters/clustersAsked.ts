@@ -4,13 +4,13 @@ import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
-/** Which clusters a question about several means; neither: all that who asks may see. */
+/** Selects clusters by name or label. If both are omitted, it selects all clusters that the caller can access. */
 export interface Asked {
   readonly cluster?: readonly string[] | undefined
   readonly label?: readonly string[] | undefined
 }
 
-/** By name. Rejects with NOT_FOUND where one is named that is not there. */
+/** Returns the selected clusters, sorted by name. Rejects with NOT_FOUND if a named cluster does not exist. */
 export async function clustersAsked(scope: Scope, { cluster: names, label = [] }: Asked): Promise<ClusterRow[]> {
   const all = await scope.reader.clusters()
   const missing = names?.find((name) => all.every((row) => row.name !== name))
@@ -22,7 +22,7 @@ export async function clustersAsked(scope: Scope, { cluster: names, label = [] }
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** What somebody may not see of a cluster is null beside what they may. */
+/** Resolves to null if permission is denied, so that the rest of a response can still be returned. */
 export async function ifAllowed<T>(answer: Promise<T>): Promise<T | null> {
   try {
     return await answer

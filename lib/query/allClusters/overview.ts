@@ -10,7 +10,7 @@ import { clustersAsked, ifAllowed } from './clustersAsked'
 const dayMs = 86_400_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 
-/** What the overview says of each cluster beside its state, in one answer. */
+/** Returns the leader changes, workload counts and write rate of each cluster for the overview page. */
 export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<AnswerOf<'overview'>> {
   const items: OverviewItem[] = []
   for (const cluster of await clustersAsked(scope, input)) {
@@ -21,13 +21,13 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
       ...workloadFields(await ifKnown(ifAllowed(workloadCounts(scope, cluster)))),
       written: await ifKnown(ifAllowed(writtenIn(scope, cluster, input))),
     })
-    // Each of these is read without a pause: others get their turn between two clusters.
+    // The reads above do not yield to the event loop, so let other requests run between clusters.
     await new Promise(setImmediate)
   }
   return { items, nextCursor: null }
 }
 
-/** One cluster that cannot answer takes nothing from the others: of it nothing is said. */
+/** Resolves to undefined if the range is not recorded, so that one cluster cannot fail the response for all. */
 async function ifKnown<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer
@@ -47,7 +47,7 @@ async function writtenIn(scope: Scope, { name }: ClusterRow, { from, to, step }:
   return { stepMs: answer.stepMs, points: ratesOf(answer), noise: noiseIn(answer) }
 }
 
-/** All series as one, a second. Null where none of them measured. */
+/** Sums all series into one rate per second. A point is null if no series has a value there. */
 export function ratesOf({ series, stepMs }: SeriesAnswer): [number, number | null][] {
   const total = new Map<number, number | null>()
   for (const { points } of series) {
@@ -62,7 +62,7 @@ export function ratesOf({ series, stepMs }: SeriesAnswer): [number, number | nul
     .map(([t, value]) => [t, value])
 }
 
-/** What nobody meant: it is counted, not listed. */
+/** Counts heartbeats, status updates and no-op writes. */
 export function noiseIn({ series }: SeriesAnswer): number {
   return series
     .filter(({ labels }) => Object.values(labels).some((label) => noise.has(label)))

@@ -5,12 +5,12 @@ import type { Scope } from '../common/scope'
 import { clustersAsked } from './clustersAsked'
 
 const dayMs = 86_400_000
-/** A rate a day from less than this is a guess. */
+/** A daily rate cannot be extrapolated from a shorter interval. */
 const leastSpanMs = 60_000
 /** More resources than any cluster has. */
 const allResources = 10_000
 
-/** How much the record of each cluster grows a day, and by what: counts are exact, sizes are those of a sample. */
+/** Estimates daily database growth by cluster and resource. Counts are exact, and sizes come from a sample. */
 export async function recordCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<AnswerOf<'recordCosts'>> {
   const range = parseRange(input, scope.nowMs)
   const items: RecordCost[] = []
@@ -32,7 +32,7 @@ async function costOf(
   const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
   const sizes = await reader.storedSizes(cluster, { fromMs, toMs })
   const bytesOf = new Map(sizes.map(({ resource, bytesEach }) => [resource, bytesEach]))
-  // One that the sample missed is written seldom: the mean of the others will do.
+  // A resource that is missing from the sample is rarely written, so the mean of the others is accurate enough.
   const mean = sizes.reduce((sum, { bytesEach }) => sum + bytesEach, 0) / Math.max(1, sizes.length)
   const perDay = (amount: number) => Math.round((amount * dayMs) / overMs)
   const resources = written

@@ -6,10 +6,10 @@ import type { Scope } from '../common/scope'
 import { workloads } from '../workloads/list'
 import { clustersAsked } from './clustersAsked'
 
-/** A letter is in nearly every workload. */
+/** A single letter would match almost every workload. */
 const fewestLetters = 2
 
-/** What each cluster has of what somebody typed; clusters with nothing of it are left out. */
+/** Searches each selected cluster. Clusters without a match are omitted. */
 export async function searchClusters(
   scope: Scope,
   input: InputOf<'searchClusters'>,
@@ -30,13 +30,13 @@ async function foundIn(
   { q, limit }: { q: string; limit: number },
 ) {
   const found = await search(scope, { cluster, q, limit })
-  // Of a cluster that was never reached there are no workloads to ask for.
+  // A cluster that was never reached has no workloads to query.
   const hasBegun = (epochs.at(-1)?.storedRevision ?? 0n) > 0n
   if (q.length < fewestLetters || !hasBegun) return { ...found, workloads: [] }
   return { ...found, workloads: (await workloads(scope, { cluster, q, limit, at: 'now' })).items }
 }
 
-/** Before those that were imported, and are watched by nobody. */
+/** Sorts watched clusters before archived ones. */
 const livingFirst = (nowMs: number) => (a: ClusterRow, b: ClusterRow) =>
   Number(isOver(a, nowMs)) - Number(isOver(b, nowMs))
 const isOver = (row: ClusterRow, nowMs: number) => snapshotOf(row, nowMs)?.document.state === 'archived'

@@ -23,7 +23,7 @@ export const momentOf = ({ revision, atMs, atSource, origin }: ChangeRow): Momen
   isInGap: origin === 'resync',
 })
 
-/** Null also if retention has removed the version. */
+/** Returns null if the version does not exist or retention has removed it. */
 export function versionAt(
   { reader, cluster, epoch }: Place,
   key: Uint8Array,

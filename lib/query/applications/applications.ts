@@ -46,7 +46,7 @@ export async function applications(scope: Scope, input: InputOf<'applications'>)
   }
 }
 
-/** There can be any number of locks, so they are the first to be left out. */
+/** Locks sort last, so that the limit drops them first. A cluster can have any number of them. */
 const rank = ({ claims }: Found) => (claims === null ? 1 : claims.rule.role === 'lock' ? 2 : 0)
 
 async function itemOf(place: Place, prefix: string, found: Found, span: Span): Promise<Application> {

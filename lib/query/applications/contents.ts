@@ -8,7 +8,7 @@ import { profilesOf } from './profilesOf'
 type Contents = Cluster['contents']
 
 const kubernetesResources = [...new Set([...builtInResources.values()].map(({ resource }) => resource))]
-/** A cluster that has neither yet is looked at more often. */
+/** The cache expires sooner while a cluster has neither Kubernetes objects nor applications. */
 const keptMs = { settled: 15_000, empty: 1_000 } as const
 
 interface Kept {
@@ -18,7 +18,10 @@ interface Kept {
 }
 const kept = new WeakMap<RecordReader, Map<number, Kept>>()
 
-/** Whether Kubernetes objects and applications were ever recorded in a cluster. Lists of clusters ask for this often. */
+/**
+ * Whether a cluster's history contains Kubernetes objects and applications. Cached, because every cluster list needs
+ * it.
+ */
 export async function contentsOf(reader: RecordReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
   if (cluster.source === 'apiserver') return { kubernetes: true, applications: false }
   if (cluster.epochs.every(({ storedRevision }) => storedRevision === 0n))

@@ -41,7 +41,7 @@ function rulesByResource(profiles: readonly Profile[]) {
 /** The resources whose keys show that an application has a leader, instances or a desired state. */
 export const applicationResources = (profiles: readonly Profile[]): string[] => [...rulesByResource(profiles).keys()]
 
-/** The applications that exist at the end of a stretch or had keys within it, by their ID. */
+/** Finds the applications that exist at the end of a revision range or had keys within it, keyed by their ID. */
 export async function discover(
   reader: RecordReader,
   cluster: ClusterRow,
@@ -76,7 +76,7 @@ export async function discover(
   for (const key of [...keys.keys()].sort()) {
     for (const { profile, rule } of rules.get(keys.get(key) ?? '') ?? []) {
       const match = patternOf(rule)(key, null)
-      // A rule that is confirmed only by its root does not apply under another one.
+      // A rule without a value check is recognized only by its root, so skip it under any other root.
       if (match === null || (rule.value === undefined && rule.root?.test(match.root) === false)) continue
       add(found, key, match.root, profile, rule)
       break

@@ -13,7 +13,7 @@ import { recognizeVersions } from './withoutNoise'
 const holderFields = ['holder', 'holderIdentity', 'owner', 'leader']
 const maxLength = 200
 
-/** Returns a function that names who leads or holds a lock with a lease. A candidate that waits is not a holder. */
+/** Returns a function that finds the leader or lock holder behind a lease. A waiting candidate is not a holder. */
 export function leaseHolderFinder(reader: RecordReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const place = { reader, cluster, epoch }

@@ -8,14 +8,14 @@ import { readGroup } from './readGroup'
 
 export type Leadership = NonNullable<Application['leadership']>
 
-/** From the state after `from` to `toRevision`, which holds until `toMs`. */
+/** A range that starts with the state after `from` and ends with `toRevision`, whose state lasts until `toMs`. */
 export interface Span {
   readonly from: Moment
   readonly toRevision: bigint
   readonly toMs: number
 }
 
-/** An explanation takes several reads. */
+/** Only the newest takeovers are explained, because each explanation takes several reads. */
 const explainedTakeovers = 100
 const backfillBatches = 50
 
@@ -46,7 +46,7 @@ export async function readLeadership(
     Number(BigInt(b.revision) - BigInt(a.revision)),
   )
   const [holder = null, ...waiters] = standings.at(-1)?.queue ?? []
-  // Before its first holder, the application did not lack a leader. It did not exist.
+  // Skip the time before the first holder. The application did not exist yet, so it was not leaderless.
   const existing =
     start.vacancy === null
       ? standings.slice(
@@ -61,7 +61,7 @@ export async function readLeadership(
   return { leadership: { kind, holder, waiters, terms, changes }, truncated }
 }
 
-/** Adds what is known about the times of changes that were not seen live. */
+/** Refines the times of changes that were not seen live. */
 async function dated(
   place: Place,
   standings: readonly Standing[],
@@ -82,7 +82,7 @@ async function dated(
   return all
 }
 
-/** Backfilled changes share the time of their batch, so each step skips one batch. Returns 0 if it finds none. */
+/** Returns the time of the last change seen live before `from`, or 0. Each iteration skips one backfill batch. */
 async function lastObservedMs({ reader, cluster, epoch }: Place, from: Moment): Promise<number> {
   let { atMs } = from
   for (let step = 0; step < backfillBatches; step++) {

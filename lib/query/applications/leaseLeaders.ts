@@ -19,7 +19,7 @@ const rowsLimit = 2_000
 export const shortHolder = (holder: string | null): string | null =>
   holder?.replace(/_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '') ?? null
 
-/** The holder changes of Kubernetes Leases by key, read from their summaries so that renewals cost nothing. */
+/** Reads the holder changes of Kubernetes Leases by key. It filters on summaries, so renewals are never loaded. */
 export async function readLeaseChanges(
   reader: RecordReader,
   cluster: ClusterRef,
@@ -33,7 +33,7 @@ export async function readLeaseChanges(
   const momentOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null
-    // A restarted API server or kubelet takes its own Lease again. Nobody competes for those.
+    // A restarted API server or kubelet reacquires its own Lease. These Leases are not used for elections.
     if (change === null || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? '')) continue
     const key = textOfBytes(row.key) ?? ''
     const lease = leases.get(key) ?? {

@@ -15,7 +15,7 @@ export interface GroupHistory {
   readonly truncated: boolean
 }
 
-/** The keys of a group after `from`, and how they came and went up to `toRevision`. */
+/** Reads the keys of a group as of `from`, and their changes up to `toRevision`. */
 export async function readGroup(place: Place, group: Group, from: Moment, toRevision: bigint): Promise<GroupHistory> {
   const { reader, cluster, epoch } = place
   const { path, rule, profile, isOneKey } = group
@@ -35,7 +35,7 @@ export async function readGroup(place: Place, group: Group, from: Moment, toRevi
     if (match === null) return null
     const value = rule.role === 'lock' ? null : ((await versionAt(place, row.key, revision))?.value ?? null)
     const key = textOfBytes(row.key) ?? ''
-    // Several rules for instances share a key pattern, and only the value tells them apart.
+    // Several instance rules can share a key pattern, and only the value distinguishes them.
     const own =
       rule.role === 'instance' && value !== null
         ? recognize([profile], { key, leaseId: row.leaseId, values: [value] })
@@ -51,7 +51,7 @@ export async function readGroup(place: Place, group: Group, from: Moment, toRevi
     newest({ ...within, ops: ['create', 'delete'] }, eventsLimit),
     rule.role === 'lock' ? [] : newest({ ...within, ops: ['update'], significances }, eventsLimit),
   ])
-  // A full page starts in the middle of the range, so the state is read there instead.
+  // A full page does not reach back to `from`, so the initial state is read where that page ends.
   const [cut] = pages
     .flatMap((rows) => (rows.length === eventsLimit ? (rows.at(-1) ?? []) : []))
     .sort((a, b) => Number(b.revision - a.revision))

@@ -5,7 +5,7 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import type { Place } from './applicationKeys'
 import type { Span } from './leadership'
 
-/** The parts of a time range without gaps, oldest first. No change of a holder may be derived across a gap. */
+/** Splits a time range into spans without gaps, oldest first. Holder changes must not be derived across a gap. */
 export async function spansWithin(
   reader: RecordReader,
   cluster: ClusterRow,
@@ -22,7 +22,7 @@ export async function spansWithin(
       const endMs = stretch.toMs ?? stretch.fromMs
       if (endMs < fromMs && stretch !== stretches.at(-1)) return []
       const [before, end] = await Promise.all([fromMs, toMs].map((atMs) => reader.revisionAt(cluster, epoch, atMs)))
-      // After a gap, the first revision of a stretch is a state that was read, not a change.
+      // The first revision after a gap is a keyspace read, so its rows are the initial state and not changes.
       const base = gaps.some((gap) => gap.epoch === epoch && gap.toRevision === fromRevision) ? fromRevision : 0n
       const revision = minBigInt(maxBigInt(before ?? 0n, base), stretch.toRevision)
       const from = { revision, atMs: Math.max(fromMs, stretch.fromMs), isEstimated: false }

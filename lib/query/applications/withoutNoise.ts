@@ -8,7 +8,7 @@ import type { ClusterRow, ValueRow } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
 import { profilesOf } from './profilesOf'
 
-/** The rule for some stored versions of one key. */
+/** Finds the profile rule that matches the stored versions of one key. */
 export function recognizeVersions(cluster: ClusterRow, versions: readonly (ValueRow | null)[]): Recognized | null {
   const rows = versions.filter((row) => row !== null && row.op !== 'delete').filter((row) => row !== null)
   const [row] = rows

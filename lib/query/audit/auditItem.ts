@@ -4,7 +4,7 @@ import type { ChangeRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 
-/** A request of the audit log as the interface shows it. */
+/** Converts a stored audit request to its API representation. */
 export function auditItem(request: AuditRequest): AuditRequestItem {
   const { resource, subresource, detail } = request
   const textOrNull = (text: string) => (text === '' ? null : text)
@@ -28,14 +28,14 @@ export function auditItem(request: AuditRequest): AuditRequestItem {
   }
 }
 
-/** `kubectl v1.36.4` of `kubectl/v1.36.4 (linux/amd64) kubernetes/bb826b1`. */
+/** Shortens a user agent such as `kubectl/v1.36.4 (linux/amd64) kubernetes/bb826b1` to `kubectl v1.36.4`. */
 export function toolOf(agent: string): string {
   const [first = ''] = agent.split(' ')
   const [name = '', version = ''] = first.split('/')
   return /^v?\d/.test(version) && !/^v?0\.0\.0/.test(version) ? `${name} ${version}` : name
 }
 
-/** Of each change that an audit log tells of, whose request it was. */
+/** Returns a function that looks up who made each of the given changes, according to the audit log. */
 export async function authorsOf(
   scope: Scope,
   cluster: ClusterRef,

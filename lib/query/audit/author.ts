@@ -9,12 +9,12 @@ import { causeOf } from './causeOf'
 
 type Answer = AnswerOf<'author'>
 
-/** From the will to the last deletion: a Deployment, its ReplicaSet, its Pods, their ends. */
+/** Long enough to trace the final deletion of a Pod back through its ReplicaSet to the Deployment. */
 const longestChain = 6
 const refusedWithinMs = 600_000
 const refusedMost = 5
 
-/** Whose request made a change, and what it was done for. */
+/** Returns the request that made a change, and the chain of changes that caused it. */
 export async function author(scope: Scope, input: InputOf<'author'>): Promise<Answer> {
   const cluster = await clusterOf(scope, input.cluster)
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1

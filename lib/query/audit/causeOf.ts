@@ -7,9 +7,9 @@ import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 
 /**
- * The change for whose sake Kubernetes itself made another one, as far as the record tells: kubelets end Pods that were
- * asked to go, the namespace controller empties a namespace that was, the garbage collector removes what has lost its
- * owner, and other controllers do to an object what its owner's latest change asks for.
+ * Finds the recorded change that caused a Kubernetes component to make this one. A kubelet deletes a Pod after a
+ * deletion request. The namespace controller empties a terminating namespace. The garbage collector deletes objects
+ * whose owner is gone. Other controllers act on the latest change to the object's owner.
  */
 export async function causeOf(
   scope: Scope,
@@ -45,7 +45,7 @@ export async function causeOf(
   }
   if (isCollector) return newest(filter, (change) => change.op === 'delete' || isMark(change))
   const changes = await before(filter)
-  // What is asked of a ReplicaSet is another controller's work, and no change of anybody's will.
+  // A write by another controller counts as a cause even if it is not classified as a spec change, as with ReplicaSets.
   const authors = await scope.reader.authorsOf(cluster, changes)
   const asked = new Set(
     authors
@@ -57,19 +57,19 @@ export async function causeOf(
   return changes.find(asks) ?? null
 }
 
-/** By its account, or where all controllers share one by what it says of itself. */
+/** Identifies a controller by its service account, or by its user agent if all controllers share one account. */
 function controllerOf({ user, agent }: AuditRequest): string {
   const account = /^system:serviceaccount:kube-system:(.+)$/.exec(user)
   const own = /^kube-controller-manager\/.*\/(?:system:serviceaccount:kube-system:)?([\w-]+)$/.exec(agent)
   return account?.[1] ?? own?.[1] ?? ''
 }
 
-/** Versions of one object that are looked at. */
+/** The number of versions of one object that are examined. */
 const looked = 50
 
 const isMark = ({ op, summary }: ChangeRow) => op === 'update' && summary?.includes(askedToGo) === true
 
-/** As it was until this change, or as the change created it. */
+/** Returns the object before this change or, for a creation, the created object. */
 async function objectBefore(scope: Scope, cluster: ClusterRef, row: ChangeRow): Promise<JsonObject | null> {
   const revision = row.op === 'create' ? row.revision : row.revision - 1n
   const version = await scope.reader.valueAt(cluster, row.epoch, row.key, revision)

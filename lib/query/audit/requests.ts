@@ -9,7 +9,7 @@ import { auditItem, toolOf } from './auditItem'
 const number = z.number().int().min(0)
 const position = z.tuple([number, number, number])
 
-/** Requests that people look for one by one, newest first. */
+/** Lists denied requests, container sessions or Secret reads, newest first. */
 export async function requests(scope: Scope, input: InputOf<'requests'>): Promise<AnswerOf<'requests'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)

@@ -5,7 +5,7 @@ import type { AnswerOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { AuditStore, ClusterRef } from '../../store'
 
-/** Stores the audit events of one message. Rejects with BAD_REQUEST when it holds none. */
+/** Stores the audit events of one webhook request. Rejects with BAD_REQUEST if it contains none. */
 export async function takeEvents(
   store: AuditStore | undefined,
   cluster: ClusterRef,

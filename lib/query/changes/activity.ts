@@ -7,15 +7,15 @@ import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'
 
 const barsByDefault = 120
 /**
- * The record keeps sums of ten seconds. Finer bars need every single change to be read, which is bearable for a
- * minute of a busy cluster and not for more.
+ * The database stores totals per ten seconds. Finer buckets require reading every change, which is affordable for at
+ * most one minute of a busy cluster.
  */
 export const activityGrainMs = 10_000
 const fineSpanMs = 60_000
 
 /**
- * Recorded changes (or value bytes) per bucket for the busiest labels, the rest as `other`. A bucket without changes
- * is 0 where the record covers it and null where it does not.
+ * Returns changes or value bytes per bucket for the busiest labels, and sums the remainder as `other`. A bucket without
+ * changes is 0 if it was recorded and null if it was not.
  */
 export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<AnswerOf<'activity'>> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -44,7 +44,7 @@ export async function activity(scope: Scope, input: InputOf<'activity'>): Promis
   }
 }
 
-/** Buckets of which the record cannot say that nothing happened. */
+/** Returns the buckets that are in the future or overlap no recorded interval. */
 function uncoveredBuckets(cluster: ClusterRow, grid: TimeGrid, nowMs: number): Set<number> {
   const covered = watchedTimes(cluster, nowMs)
   const unknown = new Set<number>()
@@ -55,7 +55,7 @@ function uncoveredBuckets(cluster: ClusterRow, grid: TimeGrid, nowMs: number): S
   return unknown
 }
 
-/** Stretches of time in which every change is recorded: each epoch from its first change on, less its gaps. */
+/** Returns the intervals in which every change was recorded: each epoch from its first change on, minus its gaps. */
 function watchedTimes(cluster: ClusterRow, nowMs: number): { fromMs: number; toMs: number }[] {
   const snapshot = snapshotOf(cluster, nowMs)
   return cluster.epochs.flatMap((epoch, index) => {

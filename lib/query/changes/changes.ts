@@ -11,7 +11,7 @@ import { pageFrom, positionShape, readCursor, writeCursor } from '../common/page
 import { clusterOf, type Scope } from '../common/scope'
 import { thinnedSince } from '../common/thinned'
 
-/** The change log, filtered; every filter narrows, none given means everything. */
+/** Lists the changes that match all of the given filters. */
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<AnswerOf<'changes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
@@ -31,10 +31,10 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   return { ...page, thinned: await thinnedSince(scope, cluster, filter) }
 }
 
-/** What narrows the log, of one cluster or of all. */
+/** The filter parameters shared by the single-cluster and all-clusters change lists. */
 type Narrowed = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
 
-/** The filter of a question, with resources as this cluster names them. */
+/** Converts request parameters to a store filter, and resolves resource names for this cluster. */
 export async function changeFilter(scope: Scope, cluster: ClusterRow, input: Narrowed): Promise<ChangeFilter> {
   const filter = filterOf(input, scope.nowMs)
   const typed = input.resource ?? []
@@ -67,7 +67,7 @@ function filterOf(input: Narrowed, nowMs: number): WrittenFilter {
   if (input.significance?.length) filter.significances = input.significance
   if (input.q) filter.text = input.q
   if (input.from !== undefined) filter.fromMs = parseInstant(input.from, nowMs, 'from')
-  // What is recorded was written by now, also where a clock that was ahead has dated it later.
+  // `now` sets no upper bound, because a clock that was ahead may have dated recorded changes in the future.
   if (input.to !== undefined && input.to !== 'now') filter.toMs = parseInstant(input.to, nowMs, 'to')
   if (input.fromRevision !== undefined) filter.fromRevision = BigInt(input.fromRevision)
   if (input.toRevision !== undefined) filter.toRevision = BigInt(input.toRevision)

@@ -14,13 +14,13 @@ import { thinnedAt } from '../common/thinned'
 import { isOfApp } from '../restore/recordedObject'
 import { compareClusters } from './compareClusters'
 
-/** The cursor pins both moments, so that pages up to `now` belong together while writes go on. */
+/** The cursor pins both revisions, so that the pages of a comparison with `now` stay consistent during writes. */
 const end = z.number().int().min(0)
 const cursorShape = z.tuple([end, digits, end, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /**
- * What leads from the keyspace under a prefix at one moment to that at another, key by key. Rejects with NOT_COVERED
- * when the whole state at either is not known.
+ * Lists the keys under a prefix that differ between two points in history. Rejects with NOT_COVERED if the complete
+ * state at either point is unknown.
  */
 export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<AnswerOf<'compare'>> {
   if (input.with !== undefined && input.with !== input.cluster) return compareClusters(scope, input, input.with)
@@ -39,7 +39,7 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   const { from, to } = between
   const isRecorded = recordedIn(scope, cluster, [from.epoch, to.epoch])
   const items: CompareItem[] = []
-  // One after the other: each may reconstruct two values, and no more than two need be in memory.
+  // Rows are processed sequentially, so that at most two reconstructed values are in memory.
   for (const row of rows.filter(({ before, after }) => isRecorded((after ?? before)?.key ?? new Uint8Array(0)))) {
     if (await isAsked(scope, cluster, row, input)) items.push(await itemOf(scope, cluster, row))
   }
@@ -63,7 +63,7 @@ export async function compare(scope: Scope, input: InputOf<'compare'>): Promise<
   }
 }
 
-/** Whether a key is of the namespace and the app that are asked about. */
+/** Whether a key belongs to the requested namespace and application. */
 async function isAsked(
   scope: Scope,
   cluster: ClusterRow,
@@ -92,7 +92,7 @@ async function momentsOf(
 
 async function itemOf(scope: Scope, cluster: ClusterRow, row: DifferenceRow): Promise<CompareItem> {
   const [before, after] = [alive(row.before), alive(row.after)]
-  // One side is there, or there would be no difference.
+  // A difference always has at least one side.
   const named = row.after ?? row.before
   const key = named?.key ?? new Uint8Array(0)
   return {
@@ -112,7 +112,7 @@ function alive(row: ChangeRow | null): ChangeRow | null {
   return row === null || row.op === 'delete' ? null : row
 }
 
-/** The one change's own words where there was just one: it was described when it was seen. */
+/** If there was exactly one change, its stored summary is reused. Otherwise, the two values are compared. */
 async function describe(
   scope: Scope,
   cluster: ClusterRow,
@@ -138,7 +138,7 @@ async function describe(
   )
 }
 
-/** Of what is kept nearest: where heartbeats are gone, what is left of the key is mostly one. */
+/** Uses the nearest retained version. If heartbeats were pruned, that version is usually a heartbeat too. */
 function significanceOf({ before, after }: DifferenceRow): CompareItem['significance'] {
   return (after ?? before)?.significance ?? 'none'
 }

@@ -15,14 +15,14 @@ import { readRow } from '../restore/rowsThen'
 import { ownWords } from '../restore/writtenObject'
 
 /**
- * Two clusters compared, each at a moment of its own: staging with production, a cluster with the one that it was moved
- * to. Their keys are walked side by side, in key order. uids, addresses and times differ in every object, so Kubernetes
- * objects are compared by what people write into them; what an owner or the control plane makes is left out.
+ * Compares two clusters, each at its own point in history, by merging their keys in key order. UIDs, addresses and
+ * timestamps differ in every object, so only the user-specified fields of Kubernetes objects are compared. Objects
+ * created by an owner or the control plane are omitted.
  */
 
 const end = z.number().int().min(0)
 const cursorShape = z.tuple([end, digits, end, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
-/** Keys looked at for one page, though none of them differs. */
+/** A page ends after this many keys, even if none of them differs. */
 const keysPerPage = 4_000
 /** Keys read at a time from each cluster. */
 const step = 500
@@ -99,7 +99,9 @@ interface Pair {
   readonly to: KeyAtRow | undefined
 }
 
-/** As far as both lists reach: behind the end of a full one the other's keys may still have their counterpart. */
+/**
+ * Pairs two sorted batches by key. Stops at the last key of a full batch, because later keys may be in the next one.
+ */
 export function sideBySide(
   from: readonly KeyAtRow[],
   to: readonly KeyAtRow[],

@@ -13,7 +13,7 @@ import { kindNameOf } from '../workloads/insightItems'
 
 const rowsRead = 1_000
 
-/** A deletion that was asked for, and when the object was gone; null: it is still there. */
+/** A deletion request. `goneMs` is when the object was removed, or null if it still exists. */
 export interface AskedDeletion {
   readonly row: ChangeRow
   readonly goneMs: number | null
@@ -30,15 +30,15 @@ interface Known {
   readonly pods: readonly AskedDeletion[]
 }
 
-/** A deletion hangs for minutes before anybody is told: the record is read on this often. */
+/** Deletions are reported only after minutes, so the cache is refreshed at this interval. */
 const keptForMs = 60_000
-/** What was missed for a while comes later, with the times at which it was written. */
+/** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
 const kept = new WeakMap<object, Map<number, Known>>()
 
 /**
- * The request that each key's present life ends with, up to a moment. The whole record is read once, then only what is
- * new. Pods go by the thousand: of them only those that hang at that moment.
+ * Returns the latest deletion request of each key up to `toMs`. The first call scans the entire history, and later
+ * calls read only new changes. Pods are deleted in large numbers, so only those that are stuck are included.
  */
 export async function askedDeletions(
   reader: Reader,
@@ -58,7 +58,7 @@ export async function askedDeletions(
     for (const row of rows) {
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const before = found.get(id)?.row
-      // A redacted value says it again with each change until it is gone.
+      // Every change to a terminating redacted object repeats the request in its summary, so keep the first one.
       const isSameLife = row.createRevision !== 0n && before?.createRevision === row.createRevision
       found.set(id, { row: isSameLife ? before : row, goneMs: null })
     }
@@ -78,13 +78,13 @@ export async function askedDeletions(
 }
 
 const significances = ['spec', 'metadata', 'status'] as const
-/** Deployment, ReplicaSet, Pod; a custom resource has one level more. */
+/** Covers Deployment, ReplicaSet and Pod, plus one level for a custom resource that owns them. */
 const levels = 4
 const objectsRead = 200_000
-/** The kubelet tells a moment after the grace period that a Pod has stopped. */
+/** The kubelet reports that a Pod has stopped shortly after its grace period ends. */
 const overdueMs = 60_000
 
-/** Those that are still there although their grace period is over. */
+/** Returns the terminating Pods that still exist after their grace period. */
 async function hangingPods(reader: Reader, cluster: ClusterRef, toMs: number): Promise<AskedDeletion[]> {
   const row = await reader.cluster(cluster.name)
   const epoch = row?.epochs.at(-1)?.epoch
@@ -116,7 +116,7 @@ async function hangingPods(reader: Reader, cluster: ClusterRef, toMs: number): P
   return found
 }
 
-/** What is to be deleted and is still there, the longest first. */
+/** Lists objects that are still terminating, oldest request first. */
 export async function deletions(scope: Scope, input: InputOf<'deletions'>): Promise<AnswerOf<'deletions'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const epoch = cluster.epochs.at(-1)
@@ -132,7 +132,7 @@ export async function deletions(scope: Scope, input: InputOf<'deletions'>): Prom
   return { items: items.sort((a, b) => (a.since < b.since ? -1 : 1)), nextCursor: null }
 }
 
-/** Who holds it stands in the value. */
+/** The finalizers are unknown, because they are part of the redacted value. */
 function redactedItem(row: ChangeRow): HangingDeletion {
   return {
     ...placeOf(row),
@@ -159,7 +159,7 @@ function itemOf(row: ChangeRow, object: JsonObject): HangingDeletion {
   }
 }
 
-/** The object's own time is the end of the grace that it was given. */
+/** `deletionTimestamp` is the end of the grace period, so subtract that period. */
 function askedMs(object: JsonObject): number | null {
   const ms = endMs(object)
   return ms === null ? null : ms - (integerAt(objectAt(object, 'metadata'), 'deletionGracePeriodSeconds') ?? 0) * 1000
@@ -169,7 +169,7 @@ function endMs(object: JsonObject): number | null {
   return timeAt(objectAt(object, 'metadata'), 'deletionTimestamp')
 }
 
-/** A namespace says which objects remain, and which finalizers hold them. */
+/** A Namespace's conditions list the remaining objects and their finalizers. */
 function remarksOf(object: JsonObject, isHeld: boolean): string[] {
   const node = object.kind === 'Pod' && !isHeld ? textAt(objectAt(object, 'spec'), 'nodeName') : null
   if (node) return [`the node ${node}, which has not confirmed that the Pod stopped`]

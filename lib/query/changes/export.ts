@@ -16,19 +16,18 @@ import { ndjsonLine, unknownLine } from './exportLines'
 export interface Export {
   readonly fileName: string
   readonly mediaType: string
-  /** The file piece by piece, each at most one key's; reads on only as it is asked for the next. */
+  /** The file in chunks of at most one key each. Keys are read lazily as chunks are consumed. */
   readonly pieces: AsyncGenerator<string>
 }
 
 interface Source extends Then {
-  /** For the name of the file. */
+  /** A label for the file name. */
   readonly what: string
 }
 
 /**
- * One key, what is under a prefix, a namespace or an app at a moment, as a file. Everything that can be wrong with the
- * question rejects before the first piece: NOT_COVERED, NOT_FOUND, BAD_REQUEST. What is written while it runs is not in
- * it.
+ * Exports a key, prefix, namespace or application as it was at one point in history. An invalid request rejects before
+ * the first chunk, with NOT_COVERED, NOT_FOUND or BAD_REQUEST. Later writes are not included.
  */
 export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promise<Export> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -85,7 +84,7 @@ async function sourceOf(scope: Scope, cluster: ClusterRow, input: InputOf<'expor
   }
   if (key === null) {
     const prefix = prefixOf(input)
-    // Without a prefix, and so for a namespace, the range is all keys.
+    // Without a prefix, as in a namespace export, the range covers all keys.
     const range = prefixRange(prefix)
     const moment = await coveredMoment(scope, cluster, input.at, { epoch: input.epoch, range })
     if (input.namespace === undefined) {
@@ -122,7 +121,7 @@ function nameOf(bytes: Uint8Array): string {
   return textOfBytes(bytes) ?? Buffer.from(bytes).toString('hex')
 }
 
-/** Letters that every file system and shell takes: `prod-registry-configmaps-shop-r1234`. */
+/** Builds a name that is safe in any file system and shell, such as `prod-registry-configmaps-shop-r1234`. */
 function fileStem(cluster: string, { what, moment }: Pick<Source, 'what' | 'moment'>): string {
   const plain = what.replace(/[^A-Za-z0-9._]+/g, '-').replace(/^[-.]+|[-.]+$/g, '')
   const named = plain === '' ? 'all-keys' : plain.slice(0, 120)

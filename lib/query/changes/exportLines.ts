@@ -9,11 +9,11 @@ import { keyFieldsOf } from '../common/keyBytes'
 import { entriesOf, fingerprintOf, secretMetadataOf } from '../values/value'
 
 /**
- * A recorded version as it stands in an export. Pure. Of a Secret neither form holds more than its fingerprint and
- * length, and the YAML holds no document for it: applied, that would overwrite the real one with nothing.
+ * Pure functions that format a recorded version for export. For a Secret, both formats contain only fingerprints and
+ * lengths. The YAML has no document for it, because applying one would overwrite the real Secret with empty data.
  */
 
-/** One line of NDJSON, its end included: every key, as recorded. */
+/** Formats a key as recorded, as one NDJSON line that includes the newline. */
 export function ndjsonLine(row: ValueRow): string {
   const line = {
     ...keyFieldsOf(row.key),
@@ -32,7 +32,7 @@ function contentOf(row: ValueRow): Record<string, unknown> {
   }
   const shown = presentValue(row.key, row.value, row.revision)
   if (shown.encoding === 'kubernetes') return { object: shown.object }
-  // JSON as its text: a number of 64 bits, the order and the spaces stay what they were.
+  // JSON is exported as text, which preserves 64-bit numbers, key order and whitespace.
   if (shown.text !== undefined) return { text: shown.text }
   return { base64: Buffer.from(row.value).toString('base64') }
 }
@@ -43,8 +43,8 @@ export interface YamlPart {
 }
 
 /**
- * A document that begins with `---`, or a comment that says why there is none. `live` is the key as it is now; `owned`
- * asks for what others make again too.
+ * Returns a YAML document, or a comment that explains why there is none. `live` is the current state of the key. If
+ * `owned` is true, objects that a controller would re-create are exported too.
  */
 export function restorePart(
   row: ValueRow,
@@ -83,7 +83,7 @@ export function restorePart(
   return { kind: 'withheld', text: lines.map(comment).join('') }
 }
 
-/** A key of which retention removed what it was at the moment: named, so that it is not taken for absent. */
+/** Lists a key whose version was removed by retention, so that it is not mistaken for a key that did not exist. */
 export function unknownLine(key: Uint8Array): string {
   return `${JSON.stringify({ ...keyFieldsOf(key), unknown: 'removed by retention' })}\n`
 }
@@ -95,7 +95,7 @@ export function unknownPart(key: Uint8Array): YamlPart {
   }
 }
 
-/** `kind` where the value itself says what it is. */
+/** Describes a redacted value. Callers pass `kind` if the value itself shows that it is a Secret. */
 function withheld(
   row: ValueRow,
   at: string,
@@ -148,7 +148,7 @@ function keyText(key: Uint8Array): string {
   return 'key' in named ? JSON.stringify(named.key) : `base64 ${named.keyBase64}`
 }
 
-/** No name in it can end it: what follows would be applied. */
+/** Escapes control characters, so that a name cannot end the comment and inject YAML that would be applied. */
 export function comment(line: string): string {
   const escaped = line.replace(/[\p{Cc}\u2028\u2029]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return `# ${escaped}\n`

@@ -11,13 +11,13 @@ import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 
-/** Finds fields that keep returning to an earlier value, whoever writes them. */
+/** Finds field manager conflicts: fields that keep returning to an earlier value, regardless of who writes them. */
 
 const [pageSize, maxPages] = [2_000, 10]
 const maxWritesPerKey = 100
 /** Most busy objects never repeat a value. This many writes are read to rule them out. */
 const sampleSize = 12
-/** Twice back and forth may be a person who undoes a deployment. */
+/** Fewer reversions may be a user who rolls back a deployment. */
 const fewestTurns = 4
 const existence = '(existence)'
 
@@ -60,7 +60,7 @@ export async function contestsWithin(reader: Reader, cluster: ClusterRef, range:
   for (let page = 0; page === 0 || (after !== null && page < maxPages); page++) {
     const rows: ChangeRow[] = await reader.changes(cluster, filter, { order: 'desc', limit: pageSize, after })
     for (const row of rows) {
-      // A lease that changes hands is an election.
+      // A Lease that changes its holder is a leader election, not a conflict.
       if (row.name === null || !isKubernetesObject(row) || row.resource === 'leases') continue
       const id = `${row.epoch} ${Buffer.from(row.key).toString('latin1')}`
       const known = byKey.get(id) ?? []
@@ -85,7 +85,7 @@ export async function contestsWithin(reader: Reader, cluster: ClusterRef, range:
   return { contests, truncated }
 }
 
-/** Null if the field returned too rarely within the span. */
+/** Counts the reversions within the span. Returns null if there are too few for a conflict. */
 export function turnsOf(writes: readonly Write[], { fromMs, toMs }: Span) {
   const within = writes.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
   const returns = returnsOf(within)
@@ -102,7 +102,7 @@ const returnsOf = (writes: readonly Write[]) =>
     ({ value }, at) => value !== writes[at - 1]?.value && writes.findIndex((one) => one.value === value) < at,
   )
 
-/** `changes` are newest first. Null if no field returns. */
+/** Finds the field with the most reversions, or null if there are none. `changes` must be newest first. */
 async function mostRepeated(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]) {
   const byField = new Map<string, Write[]>()
   const steps = await Promise.all(changes.map((change) => fieldsSetBy(reader, cluster, change)))
@@ -118,7 +118,7 @@ async function mostRepeated(reader: Reader, cluster: ClusterRef, changes: readon
   return most === undefined || most.turns === 0 ? null : { field: most.field, writes: most.writes }
 }
 
-/** An autoscaler alone moves the replica count up and down by design. */
+/** An autoscaler raises and lowers the replica count by design. That is not a conflict if it is the only writer. */
 const isAutoscaling = (field: string, writes: readonly Write[]) =>
   field === 'spec.replicas' && writes.every(({ manager }) => /^(kube-controller-manager|keda|k3s)$/.test(manager ?? ''))
 

@@ -7,9 +7,8 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 
 /**
- * Who fills the database: the size of all live keys at the end of a range against its start. What is written over and
- * over and compacted away costs writes, and fills nothing. A record that begins within the range is compared from its
- * beginning on.
+ * Compares the size of all existing keys at the start and end of a range. Keys that are only overwritten do not count
+ * as growth. If the history starts within the range, the comparison starts there.
  */
 export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<AnswerOf<'growth'>> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -36,7 +35,7 @@ export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<An
   }
 }
 
-/** The start of the range, or the first moment behind it from which on everything up to the end is known. */
+/** Returns the start of the range or, if that is later, the start of the gapless history that ends at `to`. */
 async function startOf(scope: Scope, cluster: ClusterRow, fromMs: number, to: RevisionAt): Promise<RevisionAt> {
   const stretch = stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).find(
     ({ epoch, fromRevision, toRevision }) =>

@@ -9,7 +9,7 @@ import { pageFrom, positionShape, readCursor, writeCursor } from '../common/page
 import { clusterOf, type Scope } from '../common/scope'
 import { removedOf } from '../common/thinned'
 
-/** The versions of one key, newest first, over all epochs. NOT_FOUND when the record has none. */
+/** Lists the versions of one key across all epochs, newest first. Rejects with NOT_FOUND if there are none. */
 export async function history(scope: Scope, input: InputOf<'history'>): Promise<AnswerOf<'history'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)

@@ -11,13 +11,10 @@ import { thinnedSince } from '../common/thinned'
 
 const leasesLimit = 200
 const changesLimit = 1_000
-/** Each node renews one of its own there, which nobody ever takes over. */
+/** Each node renews its own Lease in this namespace. These Leases never change their holder. */
 const ofNodes = 'kube-node-lease'
 
-/**
- * Who leads among the controllers of Kubernetes: the Leases that are fought over, with their present holders, and each
- * time in the range that one changed hands.
- */
+/** Lists the Kubernetes leader election Leases with their current holders, and the holder changes in the range. */
 export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>): Promise<AnswerOf<'leaseHolders'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
@@ -47,7 +44,7 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
   return { items, changes, thinned: await thinnedSince(scope, cluster, range) }
 }
 
-/** The Leases that controllers compete for, after a revision. */
+/** Returns the leader election Leases as of a revision. */
 export async function electedLeases(
   scope: Scope,
   cluster: ClusterRow,
@@ -75,7 +72,7 @@ export async function electedLeases(
   return found
 }
 
-/** Null for a Lease that nobody competes for, as the apiserver's own sign of life. */
+/** Returns null for a Lease that is not used for an election, such as the API server's identity Lease. */
 function holderOf(row: ValueRow | null): LeaseHolder | null {
   if (row === null || row.value === null || row.namespace === null || row.name === null) return null
   const { object } = presentValue(row.key, row.value, row.revision)

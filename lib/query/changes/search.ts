@@ -11,7 +11,7 @@ import { keyFieldsOf, textOfBytes } from '../common/keyBytes'
 import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Objects, revisions and leader changes of a cluster by what somebody typed. */
+/** Searches the objects, revisions and leader changes of a cluster. */
 export async function search(scope: Scope, input: InputOf<'search'>): Promise<AnswerOf<'search'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const [objects, changes, incidents] = await Promise.all([
@@ -47,10 +47,10 @@ async function objectsOf(scope: Scope, cluster: ClusterRow, { q, limit }: Asked)
     })
 }
 
-/** Written by machines about others: seldom what somebody looks for by name. */
+/** Controllers write these resources about other objects. Users rarely search for them by name. */
 const fleeting = /^(events|leases|endpointslices|masterleases)\b/
 
-/** Lower is better: what lives, what lasts, what has the very name, what begins with it. */
+/** Lower is better. Existing keys rank first, then non-ephemeral ones, then exact, prefix and substring matches. */
 function rankBy(words: readonly string[]): (found: FoundKey) => number {
   const last = words.at(-1) ?? ''
   return ({ key, name, resource, isLive }) => {
@@ -79,7 +79,7 @@ const incidentsShown = 5
 async function incidentsOf(scope: Scope, cluster: ClusterRow, { q }: Asked): Promise<SearchAnswer['incidents']> {
   const text = q.toLowerCase()
   const changes = await scope.reader.leaderChanges(cluster, 0, scope.nowMs).catch((error) => {
-    // Whoever sees only some namespaces sees no members.
+    // A caller who is limited to some namespaces has no access to members.
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return []
     throw error
   })

@@ -3,7 +3,7 @@ import type { ChangeRow } from '../../store/store'
 import { timeOf } from './instant'
 import { keyFieldsOf } from './keyBytes'
 
-/** A stored change as the interface shows it. */
+/** Converts a stored change to its API representation. */
 export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, by?: Change['by']): Change {
   const kind = kinds?.get(row.resource ?? '')
   return {

@@ -4,9 +4,8 @@ import { type KeyRange, overlap, prefixRange } from './keyBytes'
 import type { RecordedSnapshot } from './recordedSnapshot'
 
 /**
- * What the record holds. Two questions with two answers: of which revisions is every *change* known (the complement
- * of the gaps), and at which revisions is the *state* known (the same, and the end of each gap: there the keyspace
- * was read whole).
+ * There are two kinds of coverage. Change coverage is every revision outside a gap. State coverage also includes the
+ * last revision of each gap, because the entire keyspace was read there.
  */
 
 export interface Stretch {
@@ -20,7 +19,7 @@ export interface StateStretch extends Stretch {
   readonly toMs: number | null
 }
 
-/** Ranges of revisions whose every change is recorded, oldest first. */
+/** Returns the revision ranges in which every change is recorded, oldest first. */
 export function changeCoverage(row: ClusterRow): Stretch[] {
   return row.epochs.flatMap((epoch) =>
     stretchesOf(epoch, gapsOf(row, epoch.epoch), 1n).map(({ fromRevision, toRevision }) => ({
@@ -31,7 +30,7 @@ export function changeCoverage(row: ClusterRow): Stretch[] {
   )
 }
 
-/** Ranges of revisions at which the whole keyspace is known, with their times; oldest first. */
+/** Returns the revision ranges in which the entire keyspace is known, with their times, oldest first. */
 export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null): StateStretch[] {
   return row.epochs.flatMap((epoch, index) => {
     const newest = index === row.epochs.length - 1
@@ -46,7 +45,7 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
   })
 }
 
-/** `step` is 1 when the gap's own last revision is not part of what follows it, 0 when it is. */
+/** `step` is 0 to include a gap's last revision in the range that follows it, and 1 to exclude it. */
 function stretchesOf(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 1n) {
   const found: { fromRevision: bigint; toRevision: bigint; after: GapRow | null; before: GapRow | null }[] = []
   if (epoch.storedRevision < 1n) return found
@@ -64,14 +63,14 @@ function stretchesOf(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 1n) {
   return found
 }
 
-/** Re-synced keys stand at revisions of their own inside a gap: they do not make the record start there. */
+/** Resynced keys keep their own revisions inside a gap, so those revisions do not mark the start of the history. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]
   return firstGap ? minBigInt(first, firstGap.fromRevision) : first
 }
 
-/** The record as it is for these keys: without the gaps of others. */
+/** Returns the cluster with only the gaps that affect this key range. */
 export function withGapsOf(row: ClusterRow, range: KeyRange): ClusterRow {
   const isTheirs = ({ keyPrefixes }: GapRow) =>
     keyPrefixes === undefined || keyPrefixes.some((prefix) => overlap(prefixRange(prefix), range))
@@ -84,7 +83,7 @@ export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {
     .sort((a, b) => (a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : 0))
 }
 
-/** Silence is knowledge while the collector is live: nothing else changed until its last look, less its lag. */
+/** While the collector is live, the state is known up to its last snapshot, minus its lag, even without new changes. */
 function seenUntilMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): number | null {
   if (snapshot?.document.state !== 'live') return null
   const { revision: head, lagMs } = snapshot.document

@@ -9,15 +9,15 @@ interface Asked {
   readonly prefix?: string | undefined
 }
 
-/** The same with the slash in front that was left out, or without the one too many; null when there is none to move. */
+/** Adds or removes the leading slash. Returns null for an empty string or a single slash. */
 function otherSlash(text: string | undefined): string | null {
   if (text === undefined || text === '' || text === '/') return null
   return text.startsWith('/') ? text.slice(1) : `/${text}`
 }
 
 /**
- * Answers a question about a key or prefix as it was typed. Where the record has nothing there, but has something under
- * `/app/` for `app/` (or the other way round), that is meant, and `meant` in the answer says so.
+ * Runs a query for a key or prefix. If it was never recorded but its variant with or without a leading slash has a
+ * result, returns that result and names the variant in `meant`.
  */
 export async function withEitherSlash<I extends Asked, A extends object>(
   scope: Scope,
@@ -37,14 +37,14 @@ export async function withEitherSlash<I extends Asked, A extends object>(
   return first
 }
 
-/** The same for a list of several clusters, whose keys may begin differently: the prefix as this one has it. */
+/** Returns the prefix with or without a leading slash, whichever this cluster uses. Used for multi-cluster lists. */
 export async function prefixIn(scope: Scope, cluster: ClusterRow, prefix: string | undefined) {
   const other = otherSlash(prefix)
   if (prefix === undefined || other === null || (await isRecorded(scope, cluster, prefix, 'prefix'))) return prefix
   return (await isRecorded(scope, cluster, other, 'prefix')) ? other : prefix
 }
 
-/** The answer, or that there is nothing of the key; whatever else goes wrong is the caller's. */
+/** Returns a NOT_FOUND error about the key instead of throwing it. All other errors are thrown. */
 async function found<A>(ask: () => Promise<A>): Promise<A | ScopeError> {
   try {
     return await ask()
@@ -58,7 +58,7 @@ function isEmpty(answer: object): boolean {
   return 'items' in answer && Array.isArray(answer.items) && answer.items.length === 0
 }
 
-/** Whether the record has ever had anything under what was typed: then that is what it says, at other moments. */
+/** Whether the key or prefix was ever recorded. If it was, an empty result is correct and no fallback applies. */
 async function isRecorded(scope: Scope, cluster: ClusterRow, text: string, field: 'key' | 'prefix'): Promise<boolean> {
   const filter = field === 'key' ? { key: bytesOfText(text) } : { keyRange: prefixRange(text) }
   return (await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })).length > 0

@@ -2,16 +2,16 @@ import { ScopeError } from '../../core/errors'
 import { readDuration } from '../../core/quantity'
 import { readTime } from '../../core/typedTime'
 
-/** Times and durations of requests, made into milliseconds. What names no zone is UTC, as all answers are. */
+/** Parses the times and durations in requests to milliseconds. A time without a zone is UTC, as in all responses. */
 
-/** Any time that lib/core/typedTime reads. Rejects with BAD_REQUEST. */
+/** Accepts every format of `readTime`. Throws BAD_REQUEST otherwise. */
 export function parseInstant(text: string, nowMs: number, parameter: string): number {
   const read = readTime(text, { nowMs, zone: 'utc', isEnd: parameter === 'to' || parameter === 'endsAt' })
   if ('value' in read) return read.value
   throw new ScopeError('BAD_REQUEST', `${parameter} ${read.fault}.`, { subject: parameter })
 }
 
-/** Both ends of a range; `from` must lie before `to`. */
+/** Throws BAD_REQUEST unless `from` is before `to`. */
 export function parseRange(range: { from: string; to: string }, nowMs: number): { fromMs: number; toMs: number } {
   const fromMs = parseInstant(range.from, nowMs, 'from')
   const toMs = parseInstant(range.to, nowMs, 'to')
@@ -19,7 +19,7 @@ export function parseRange(range: { from: string; to: string }, nowMs: number): 
   return { fromMs, toMs }
 }
 
-/** Milliseconds, or a duration with its units: `500`, `30s`, `5 min`. Rejects with BAD_REQUEST. */
+/** Parses milliseconds or a duration with a unit, such as `500`, `30s` or `5 min`. Throws BAD_REQUEST otherwise. */
 export function parseDurationMs(text: string, parameter: string): number {
   const read = readDuration(/^\d{1,12}$/.test(text) ? `${text}ms` : text)
   const fault = 'fault' in read ? read.fault : read.value > 0 ? null : 'must be greater than zero'
@@ -27,7 +27,7 @@ export function parseDurationMs(text: string, parameter: string): number {
   throw new ScopeError('BAD_REQUEST', `${parameter} ${fault}.`, { subject: parameter })
 }
 
-/** RFC 3339, UTC, milliseconds. */
+/** Formats a time as RFC 3339 in UTC, with milliseconds. */
 export function timeOf(ms: number): string {
   return new Date(ms).toISOString()
 }

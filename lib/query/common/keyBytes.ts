@@ -1,6 +1,6 @@
 import { ScopeError } from '../../core/errors'
 
-/** Keys are bytes; outside they are text when they are valid UTF-8, else base64. */
+/** Keys are bytes. The API represents them as text if they are valid UTF-8, and as base64 otherwise. */
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()
@@ -14,7 +14,7 @@ export function textOfBytes(bytes: Uint8Array): string | null {
   try {
     return strict.decode(bytes)
   } catch {
-    return null // the decoder's only way to say "not UTF-8"
+    return null // the decoder reports invalid UTF-8 only by throwing
   }
 }
 
@@ -23,7 +23,7 @@ export function keyFieldsOf(key: Uint8Array): { key: string } | { keyBase64: str
   return text === null ? { keyBase64: Buffer.from(key).toString('base64') } : { key: text }
 }
 
-/** The one key that a request names. Rejects with BAD_REQUEST when it names none or two. */
+/** Returns the key of a request. Throws BAD_REQUEST unless exactly one of `key` and `keyBase64` is set. */
 export function keyOf(input: { key?: string | undefined; keyBase64?: string | undefined }): Uint8Array {
   const key = keyIfGiven(input)
   if (!key)
@@ -45,13 +45,13 @@ export function keyIfGiven(input: { key?: string | undefined; keyBase64?: string
   return new Uint8Array(Buffer.from(input.keyBase64, 'base64'))
 }
 
-/** [from, to); an empty `to` means to the end. */
+/** The half-open range [from, to). An empty `to` means no upper bound. */
 export interface KeyRange {
   readonly from: Uint8Array
   readonly to: Uint8Array
 }
 
-/** Of one key alone. */
+/** The range that contains only this key. */
 export function keyRange(key: Uint8Array): KeyRange {
   return { from: key, to: Buffer.concat([key, Buffer.of(0)]) }
 }
@@ -61,13 +61,13 @@ export function overlap(a: KeyRange, b: KeyRange): boolean {
   return startsBefore(a, b) && startsBefore(b, a)
 }
 
-/** Of all keys with the prefix. */
+/** The range that contains all keys with the prefix. */
 export function prefixRange(prefix: string | Uint8Array): KeyRange {
   const from = typeof prefix === 'string' ? bytesOfText(prefix) : prefix
   for (let i = from.length - 1; i >= 0; i--) {
     const byte = from[i]
     if (byte !== undefined && byte < 0xff) {
-      // A Buffer's own slice would share its memory.
+      // Buffer's slice method would share memory instead of copying.
       const to = Uint8Array.prototype.slice.call(from, 0, i + 1)
       to[i] = byte + 1
       return { from, to }
@@ -76,7 +76,7 @@ export function prefixRange(prefix: string | Uint8Array): KeyRange {
   return { from, to: new Uint8Array(0) }
 }
 
-/** The prefix that a request names, as text or base64; everything when it names none. Rejects with BAD_REQUEST. */
+/** Returns the prefix of a request, which is empty by default. Throws BAD_REQUEST for invalid base64. */
 export function prefixOf(input: { prefix?: string | undefined; prefixBase64?: string | undefined }): Uint8Array {
   if (input.prefixBase64 === undefined) return bytesOfText(input.prefix ?? '')
   if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(input.prefixBase64)) {

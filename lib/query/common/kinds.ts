@@ -2,13 +2,13 @@ import type { AnswerOf, InputOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from './scope'
 
-/** The kinds that the cluster's apiserver serves; none where no apiserver is known. */
+/** Lists the kinds that the cluster's API server serves. The list is empty if no API server is configured. */
 export async function kinds(scope: Scope, input: InputOf<'kinds'>): Promise<AnswerOf<'kinds'>> {
   const rows = await scope.reader.apiResources(await clusterOf(scope, input.cluster))
   return { items: rows.map(({ shortNames, ...row }) => ({ ...row, shortNames: [...shortNames] })), nextCursor: null }
 }
 
-/** The kinds of custom resources by resource: their keys hold only the plural. */
+/** Maps each custom resource to its kind, because keys contain only the plural name. */
 export async function kindNames(
   scope: Pick<Scope, 'reader'>,
   cluster: ClusterRow,

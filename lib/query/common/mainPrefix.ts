@@ -1,6 +1,6 @@
 import { textOfBytes } from './keyBytes'
 
-/** The first two segments of a key, as `/registry/pods/`: what people call a prefix. */
+/** Returns the first two segments of a key, such as `/registry/pods/`. */
 export function prefixOfKey(key: Uint8Array): string {
   const text = textOfBytes(key)
   if (text === null) return '(keys that are not text)'

@@ -9,28 +9,28 @@ import { outOfScope } from './recordedScope'
 import { snapshotOf } from './recordedSnapshot'
 import type { Scope } from './scope'
 
-/** A moment of the record, found: the state after this revision of this epoch. */
+/** A resolved point in history: the state after this revision of this epoch. */
 export interface Moment {
   readonly epoch: number
   readonly revision: bigint
-  /** Present when the whole state at that moment is not known; whoever needs only one key may still know it. */
+  /** Set if the complete state at this point is unknown. The state of a single key may still be known. */
   readonly uncovered: ScopeError | null
 }
 
 export interface MomentOptions {
   readonly parameter?: string
   readonly epoch?: number | undefined
-  /** The keys that are asked for, when not all are: gaps of other keys do not matter to them. */
+  /** The requested keys. Gaps that affect only other keys are ignored. Defaults to all keys. */
   readonly range?: KeyRange | undefined
 }
 
-/** A browser's clock may run ahead of ours by this much and still mean "now". */
+/** A time up to this far in the future counts as now, because a browser's clock can be ahead. */
 const clockSlackMs = 5_000
 
 /**
- * `at` as a moment: digits are a revision (of `epoch`, default the newest), `now` the newest stored, else a time.
- * Rejects with BAD_REQUEST; what the record does not hold comes back with `uncovered` set, or rejects when there is
- * not even a revision to name.
+ * Resolves `at`, which is a revision, `now` or a time. A revision refers to `epoch`, by default the newest. Rejects
+ * with BAD_REQUEST for invalid input. For a point that is not recorded, sets `uncovered`, or rejects with NOT_COVERED
+ * if there is no revision to return.
  */
 export async function findMoment(
   scope: Scope,
@@ -66,7 +66,7 @@ async function locate(scope: Scope, cluster: ClusterRow, at: string, options: Mo
   return momentOfTime(scope, row, parseInstant(at, scope.nowMs, parameter), parameter)
 }
 
-/** The same, for queries that need the whole state: rejects with NOT_COVERED. */
+/** Like `resolvePoint`, but rejects with NOT_COVERED unless the complete state is known. */
 export async function coveredMoment(...input: Parameters<typeof findMoment>): Promise<Moment> {
   const moment = await findMoment(...input)
   if (moment.uncovered) throw moment.uncovered
@@ -116,7 +116,7 @@ async function momentOfTime(scope: Scope, row: ClusterRow, atMs: number, paramet
   )
   if (within) {
     const found = await scope.reader.revisionAt(row, within.epoch, atMs)
-    // The keyspace was read at the gap's end before any change after it was seen: not below the stretch's start.
+    // The keyspace was read at the end of the gap before any later change was seen, so clamp to the range's start.
     const revision = found === null || found < within.fromRevision ? within.fromRevision : found
     return { epoch: within.epoch, revision: minBigInt(revision, within.toRevision), uncovered: null }
   }

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { ScopeError } from '../../core/errors'
 
 /**
- * Page cursors are opaque: base64url of a JSON tuple that starts with the kind of list. They are checked as strictly
- * as any input, so a cursor of another list or a forged one is a 400 and never a surprise further in.
+ * A page cursor is a base64url-encoded JSON tuple that starts with the kind of list. Cursors are validated like any
+ * other input, so a forged cursor or one from another list results in a 400.
  */
 
 export const digits = z.string().regex(/^\d{1,19}$/)
@@ -13,7 +13,7 @@ export function writeCursor(kind: string, position: readonly unknown[]): string 
   return Buffer.from(JSON.stringify([kind, ...position])).toString('base64url')
 }
 
-/** Null without a cursor. Rejects with BAD_REQUEST naming `cursor`. */
+/** Returns null if there is no cursor. Throws BAD_REQUEST if it is invalid. */
 export function readCursor<T>(text: string | undefined, kind: string, shape: z.ZodType<T>): T | null {
   if (text === undefined) return null
   const parsed = z.tuple([z.literal(kind)], z.unknown()).safeParse(jsonOf(text))
@@ -33,11 +33,11 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(Buffer.from(text, 'base64url').toString('utf8'))
   } catch {
-    return null // not JSON: refused by the check that follows, with the rest
+    return null // the caller rejects null like any other invalid cursor
   }
 }
 
-/** Cuts a list that was read with one item too many; the cursor points behind the last one kept. */
+/** Builds a page from up to `limit + 1` rows. The extra row shows that there is a next page. */
 export function pageFrom<Row, Item>(
   rows: readonly Row[],
   limit: number,

@@ -9,7 +9,7 @@ import type { Scope } from './scope'
 const scopeOfEpoch = (cluster: ClusterRow, epoch: number) =>
   cluster.epochs.find((one) => one.epoch === epoch)?.scope ?? null
 
-/** Tests whether all of these epochs record a key. Outside its scope, an epoch says nothing about whether a key exists. */
+/** Returns a test for whether all of these epochs record a key. Whether a key outside the scope exists is unknown. */
 export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly number[]): (key: Uint8Array) => boolean {
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const filters = epochs.map((epoch) => scopeFilter(scopeOfEpoch(cluster, epoch), prefixes))
@@ -29,7 +29,7 @@ export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, ran
   return new ScopeError('NOT_COVERED', sentence, { subject, detail: { nearest: null } })
 }
 
-/** A sentence for exported files. Null if the epoch records the whole cluster. */
+/** Describes the scope for exported files. Returns null if the epoch records the entire cluster. */
 export function scopeSentence(cluster: ClusterRow, epoch: number): string | null {
   const recorded = scopeOfEpoch(cluster, epoch)
   return recorded && `Epoch ${epoch} records only ${scopeText(recorded)}.`

@@ -2,15 +2,15 @@ import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 
-/** What the collector last said of a cluster, checked; null when it said nothing, or nothing that can be read. */
+/** The collector's latest snapshot of a cluster, after validation. */
 export interface RecordedSnapshot {
   readonly document: ClusterSnapshot
   readonly atMs: number
-  /** Written within {@link staleAfterMs}, so that it tells of now, or of an archive, where nothing moves. */
+  /** True if the snapshot was written within {@link staleAfterMs}, or the cluster is archived and cannot change. */
   readonly fresh: boolean
 }
 
-/** The collector writes every two seconds; five seconds of silence is more than a slow write. */
+/** The collector writes every two seconds, so a slow write does not explain five seconds without a snapshot. */
 export const staleAfterMs = 5_000
 
 export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
@@ -24,8 +24,8 @@ export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | n
 }
 
 /**
- * Replicas get a new configuration one after the other. An instance that records a removed cluster for longer than this
- * is meant to, so its failure must be shown.
+ * Replicas receive a new configuration one at a time. If an instance records a removed cluster for longer than this, it
+ * does so on purpose, and its failure must be shown.
  */
 const rolloutMs = 15 * 60_000
 
@@ -48,7 +48,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
   return { document, atMs, fresh: true }
 }
 
-/** Why there is nothing fresh, as one sentence for people; null while there is. */
+/** Explains why there is no fresh snapshot. Returns null if there is one. */
 export function silenceOf(row: ClusterRow, snapshot: RecordedSnapshot | null, nowMs: number): string | null {
   if (row.renamedFrom) {
     return `The cluster was renamed. Change "${row.renamedFrom}" to "${row.name}" in the configuration to resume recording.`

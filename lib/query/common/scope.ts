@@ -6,15 +6,15 @@ import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/operator'
 import type { ClusterRow, RecordReader } from '../../store/store'
 
-/** What every query is given: the record, the time, and the signal that ends it. Queries hold no state. */
+/** The context of every query: the database reader, the current time and an abort signal. Queries are stateless. */
 export interface Scope {
   readonly reader: RecordReader
   readonly nowMs: number
   readonly version: string
   readonly signal?: AbortSignal | undefined
-  /** Policies of the configuration file by cluster: what the screen shows and cannot change. */
+  /** Retention policies from the configuration file, by cluster. They are read-only in the UI. */
   readonly filePolicies?: Readonly<Record<string, RetentionPolicy>>
-  /** What the settings redact, by cluster. */
+  /** The configured redaction rules, by cluster. */
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
   /** Absent in a process that serves no HTTP. */
   readonly webhook?: AuditWebhook | undefined
@@ -31,7 +31,7 @@ export interface RedactedCluster {
   readonly kubernetesPrefixes?: readonly string[]
 }
 
-/** What a request that changes something is given on top: never the record itself. */
+/** The additional context of requests that change something. It gives no write access to the history. */
 export interface WriteScope extends Scope {
   readonly caller: Caller
   readonly access: Access
@@ -39,29 +39,29 @@ export interface WriteScope extends Scope {
   readonly notify: NotifyAccess
   /** The cluster names and group grants in this instance's configuration. */
   readonly configured?: { readonly clusters: readonly string[]; readonly groups: readonly Grant[] }
-  /** Absent: this process has no connections. */
+  /** Absent if this process has no etcd connections. */
   readonly etcd?: EtcdNow | undefined
 }
 
-/** What is needed to read and write channels beside the database. */
+/** The keys and settings needed to read and write notification channels. */
 export interface NotifyAccess {
-  /** Of the secrets of channels: the first encrypts, each may decrypt. */
+  /** The keys for channel secrets. The first one encrypts, and any of them can decrypt. */
   readonly keys: readonly [Uint8Array, ...Uint8Array[]]
   readonly settings: NotifySettings
 }
 
 /**
- * etcd itself, asked while somebody looks, with the connections that this process has. What it refuses or does not
- * answer stands in the answer as its problem: it says nothing about who is signed in here.
+ * Queries etcd on demand through this process's connections. An etcd failure or denial is returned in the response's
+ * `problem` field instead of being thrown, because it does not concern the caller's own permissions.
  */
 export interface EtcdNow {
   leases(cluster: string, signal?: AbortSignal): Promise<AnswerOf<'leases'>>
   users(cluster: string, signal?: AbortSignal): Promise<AnswerOf<'etcdUsers'>>
-  /** Rejects with BAD_REQUEST when what was typed is no connection. */
+  /** Rejects with BAD_REQUEST if the input does not describe a valid connection. */
   check(input: ConnectionInput): Promise<AnswerOf<'checkConnection'>>
 }
 
-/** Rejects with NOT_FOUND naming the cluster. */
+/** Rejects with NOT_FOUND if the cluster does not exist. */
 export async function clusterOf(scope: Scope, name: string): Promise<ClusterRow> {
   const row = await scope.reader.cluster(name)
   if (!row) throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(name)} was not found.`, { subject: 'cluster' })

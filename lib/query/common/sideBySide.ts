@@ -1,9 +1,9 @@
-/** Each may hold a value of a megabyte. */
+/** Limits memory use, because each result can contain a 1 MB value. */
 const atOnce = 64
 
 /**
- * Reads something of each item, dozens at a time: the store answers those with one way to the database. Between them
- * other questions have their turn.
+ * Reads items concurrently in batches, which the store serves in one database round trip. Yields to the event loop
+ * between batches, so that other requests can run.
  */
 export async function* sideBySide<T, R>(items: readonly T[], read: (item: T) => Promise<R>): AsyncGenerator<R> {
   for (let from = 0; from < items.length; from += atOnce) {

@@ -4,12 +4,12 @@ import type { ChangeFilter, ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 import type { Scope } from './scope'
 
-/** What retention may have removed of what is asked for: said beside every answer that could lack it. */
+/** Reports what retention has pruned. Every response that may be incomplete as a result includes this. */
 
-/** Of a key's history more stretches than these are not listed. */
+/** The maximum number of removed ranges that are listed for one key. */
 const stretchLimit = 1_000
 
-/** Classes that are not whole at one of the moments. */
+/** Returns the retention classes that were pruned at any of these points. */
 export async function thinnedAt(
   scope: Scope,
   cluster: ClusterRow,
@@ -21,7 +21,7 @@ export async function thinnedAt(
     .map(horizonItem)
 }
 
-/** Classes that are not whole somewhere in the range of a filter. */
+/** Returns the retention classes that were pruned anywhere in the range of a filter. */
 export async function thinnedSince(
   scope: Scope,
   cluster: ClusterRow,

@@ -1,6 +1,6 @@
 import { parseDurationMs } from './instant'
 
-/** Buckets of a chart: aligned to whole steps since 1970, so that every answer with one step has the same ones. */
+/** Chart buckets. They are aligned to multiples of the step since 1970, so responses with the same step line up. */
 export interface TimeGrid {
   /** Start of the first bucket. */
   readonly fromMs: number
@@ -9,7 +9,7 @@ export interface TimeGrid {
   readonly stepMs: number
 }
 
-/** The most points of one series in one answer. */
+/** The maximum number of points per series in a response. */
 export const pointLimit = 2_000
 
 const s = 1000
@@ -37,8 +37,8 @@ const niceStepsMs = [
 ]
 
 /**
- * The step asked for, widened when it would give more than {@link pointLimit} points; without one, a fitting one.
- * `grainMs`: every step is a whole multiple of it, where the record keeps sums of that width.
+ * Uses the requested step, or picks one if none is given. The step is increased to stay within {@link pointLimit}. It
+ * is always a multiple of `grainMs`, the width of the totals that the database stores.
  */
 export function timeGrid(
   range: { fromMs: number; toMs: number },
@@ -51,7 +51,7 @@ export function timeGrid(
     step === undefined
       ? niceStep(Math.max(options.minStepMs, spanMs / options.points), grainMs)
       : Math.ceil(parseDurationMs(step, 'step') / grainMs) * grainMs
-  // One point more than span / step: a range seldom starts on a whole step.
+  // Reserve one extra point, because a range rarely starts on a step boundary.
   const widest = spanMs / (pointLimit - 1)
   const stepMs = wanted < widest ? niceStep(widest, grainMs) : wanted
   return { fromMs: Math.floor(range.fromMs / stepMs) * stepMs, toMs: Math.ceil(range.toMs / stepMs) * stepMs, stepMs }

@@ -43,7 +43,7 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<An
 
   const source = { tool: found.tool, kind: found.kind, name: found.name, key: key && textOfBytes(key) }
   if (isByTool) return { source, sync: key && (await history.sync(found, key)), manual: null }
-  // A deletion, or a write that only removes fields, names no manager.
+  // A deletion, or a write that only removes fields, has no field manager.
   if (change.manager === null || change.op !== 'update' || controlPlane.test(change.manager))
     return { ...unmanaged, source }
   const revert = await history.revert(found)
@@ -104,7 +104,7 @@ class History {
     return null
   }
 
-  /** The first later write that restores the edited fields, or by which the tool overwrites them. */
+  /** Finds the first later write that restores the edited fields, or in which the GitOps tool overwrites them. */
   async revert({ tool }: Source): Promise<ChangeRow | null> {
     const { key, revision, epoch } = this.change
     const before = await this.scope.reader.valueAt(this.cluster, epoch, key, revision - 1n)

@@ -11,7 +11,7 @@ import { rolloutsBy } from '../workloads/rolloutSpans'
 import { changedMetadata } from './changedMetadata'
 import { releasePrefix, releaseRevisions } from './releases'
 
-/** What one Helm operation changed in the cluster, and what became of the workloads. */
+/** Reports what one Helm operation changed in the cluster, and how its workloads rolled out. */
 
 const maxChanges = 1_000
 

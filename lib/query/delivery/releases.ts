@@ -5,7 +5,7 @@ import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Helm keeps one Secret for each revision of a release. Its name and labels say enough, so the payload is never stored. */
+/** Helm keeps one Secret per release revision. Its name and labels are sufficient, so the payload is never stored. */
 
 export const releasePrefix = 'sh.helm.release.v1.'
 const maxWrites = 5_000

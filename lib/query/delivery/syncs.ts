@@ -45,19 +45,19 @@ export function sourceOf(objectName: string | null, labels: Labels, annotations:
 
 export interface Sync {
   readonly commit: string
-  /** Argo CD names the repository. Flux refers to a GitRepository. */
+  /** Set for Argo CD only. Flux refers to a GitRepository object instead. */
   readonly repository: string | null
 }
 
-/** Argo CD's times are whole seconds, from another clock. */
+/** Argo CD's timestamps have one-second precision and come from another clock. */
 const toleranceMs = 2_000
 
-/** `isLater`: this version of the source was written after the change. Null if it reports no sync at that time. */
+/** Returns the sync that ran at `atMs`, or null. `isLater` means that `object` was written after the change. */
 export function syncAt({ tool }: Source, object: JsonObject, atMs: number, isLater: boolean): Sync | null {
   const status = objectAt(object, 'status')
   if (tool === 'Flux') {
     const isRunning = conditionsOf(object)?.some((one) => one.type === 'Reconciling' && one.status === 'True') ?? false
-    // The version that ends a reconciliation is the first to report it if it was short.
+    // A short reconciliation is first reported by the version that ends it.
     const revision = isRunning !== isLater ? textAt(status, 'lastAttemptedRevision') : null
     return revision === null
       ? null

@@ -11,7 +11,7 @@ import { secretMetadataOf } from '../values/value'
 export interface ChangedFields {
   /** The empty path is the whole value. */
   readonly fields: readonly DiffAnswer['changes'][number][]
-  /** Why the fields say less than the change did. Null if they are complete. */
+  /** Why `fields` does not fully describe the change. Null if it does. */
   readonly note: string | null
 }
 

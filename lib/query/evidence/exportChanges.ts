@@ -34,7 +34,7 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     filters: { ...filters, resource },
     from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
     to: timeOf(filter.toMs ?? scope.nowMs),
-    // It is read after the cluster's position, so it covers every exported change.
+    // The chain head is read after the cluster's stored revision, so it covers every exported change.
     chainHead: await scope.reader.chainHead(cluster),
     ...(await limitationsOf(scope, cluster, filter)),
   }

@@ -3,11 +3,11 @@ import { rollingReachMs } from './eventRules'
 import { type Cause, rankCauses } from './rankCauses'
 import { readSignals } from './readSignals'
 
-/** Ranked causes of leader changes, kept while nothing can change them any more. */
+/** Returns the ranked causes of a leader change, and caches them indefinitely once they can no longer change. */
 
-/** Later restarts may turn a change into a part of a rolling restart; after that everything is known. */
+/** Until then, later restarts can still make the change part of a rolling restart. */
 const settledAfterMs = rollingReachMs + 5 * 60_000
-/** A page asks for the same changes with every frame. */
+/** The UI requests the same leader changes on every stream update, so unsettled results are cached briefly. */
 const freshForMs = 5_000
 const keptMost = 2_000
 

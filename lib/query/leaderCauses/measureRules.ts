@@ -2,25 +2,24 @@ import type { Reading, SignalName } from './signals'
 import { countWords, percentWords, plural, secondsWords } from './words'
 
 /**
- * What was measured in the minute before a leader was lost, as a table: the signal, from where on it is worth naming,
- * from where on it explains an election alone, how far above the same member's usual it must lie, how much it weighs,
- * and the sentence. A reading below `notable`, or below `timesUsual` times what is usual, is no cause. Weights rank
- * signals that are all at their worst: what stops the leader's heartbeats comes before what only goes with it.
+ * Scores a metric from the minute before a leader was lost as a possible cause. A reading is not a cause if it is below
+ * `notable`, or below `timesUsual` times the member's usual value. `weight` is the maximum score. Signals that block
+ * the leader's heartbeats weigh more than signals that only accompany the problem.
  */
 export interface MeasureRule {
   readonly kind: string
   readonly signal: SignalName
-  /** In the metric's own unit. */
+  /** The score rises from `notable` to `decisive`. Both are in the metric's own unit. */
   readonly notable: number
   readonly decisive: number
   readonly timesUsual: number
   readonly weight: number
-  /** How much less it weighs when another member than the leader measured it. */
+  /** Multiplies the score if the reading is from a member other than the leader. */
   readonly elsewhere: number
   readonly words: (reading: Reading) => string
 }
 
-/** etcd's default: followers call an election after this long without a heartbeat, which follow each other at 0.1 s. */
+/** etcd's defaults: the leader sends a heartbeat every 0.1 s, and followers start an election after 1 s without one. */
 const electionTimeoutS = 1
 const heartbeatIntervalS = 0.1
 
@@ -39,7 +38,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'wal-fsync',
     signal: 'walFsync',
-    // A leader writes its log before the next heartbeat leaves.
+    // A leader syncs its WAL before it sends the next heartbeat.
     notable: heartbeatIntervalS,
     decisive: electionTimeoutS,
     timesUsual: 3,
@@ -50,7 +49,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'defragmentation',
     signal: 'defragmentation',
-    // The member answers nothing while it defragments.
+    // A member does not respond while it defragments.
     notable: 0.05,
     decisive: 2 * electionTimeoutS,
     timesUsual: 1,
@@ -61,7 +60,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'peer-round-trip',
     signal: 'peerRoundTrip',
-    // etcd's own alert, and a round trip as long as the election time-out.
+    // The threshold of etcd's upstream alert.
     notable: 0.15,
     decisive: electionTimeoutS,
     timesUsual: 3,
@@ -72,7 +71,8 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'heartbeat-failures',
     signal: 'heartbeatFailures',
-    // Each is a heartbeat that left more than twice its interval late: ten in a row are one election time-out.
+    // A failure is a heartbeat that was delayed by more than twice its interval. Ten intervals are one election
+    // timeout.
     notable: 1,
     decisive: 10,
     timesUsual: 3,
@@ -83,7 +83,8 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'backend-commit',
     signal: 'backendCommit',
-    // etcd's own alert. Commits run beside the log: they slow applies down before they cost the leadership.
+    // The threshold of etcd's upstream alert. Commits do not block the WAL, so they slow applies before they cause an
+    // election.
     notable: 0.25,
     decisive: 2 * electionTimeoutS,
     timesUsual: 3,
@@ -104,7 +105,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'snapshot',
     signal: 'snapshot',
-    // Sending the whole database to a client or a lagging member takes disk and network from everything else.
+    // Sending the database to a client or a lagging member competes for disk and network bandwidth.
     notable: 0.5,
     decisive: 30,
     timesUsual: 1,
@@ -115,7 +116,7 @@ export const measureRules: readonly MeasureRule[] = [
   {
     kind: 'cpu',
     signal: 'cpu',
-    // Of one core. How many there are is not known, so that a high share alone never explains everything.
+    // In cores. The number of cores is unknown, so high usage alone is never conclusive.
     notable: 0.8,
     decisive: 4,
     timesUsual: 2,
@@ -148,10 +149,10 @@ export const measureRules: readonly MeasureRule[] = [
   },
 ]
 
-/** Share of its weight that a reading at `notable` has; at `decisive` it has all. */
+/** The fraction of its weight that a reading scores at `notable`. At `decisive`, it scores the full weight. */
 const floorShare = 0.3
 
-/** 0: no cause. Between notable and decisive on a logarithmic scale: twice as slow counts alike everywhere. */
+/** Returns 0 if the reading is not a cause. The scale is logarithmic, so each doubling adds the same amount. */
 export function measuredScore(rule: MeasureRule, reading: Reading, fromLeader: boolean): number {
   if (reading.before < rule.notable || reading.before < rule.timesUsual * (reading.usual ?? 0)) return 0
   const reach = Math.log(reading.before / rule.notable) / Math.log(rule.decisive / rule.notable)

@@ -2,16 +2,16 @@ import type { ClusterRef, LeaderChangeInput, RecordReader } from '../../store/st
 import { rollingReachMs } from './eventRules'
 import type { MemberSignals, ProcessLife } from './signals'
 
-/** Restarts before and after a change are looked for this far away. */
+/** Restarts are searched for within this time before and after a change. */
 const reachMs = rollingReachMs + 5 * 60_000
 const scrapeMs = 5_000
-/** The start of one process may be reported a little apart: it is computed from the host's boot time, which drifts. */
+/** A process's reported start time varies slightly, because it is derived from the host's boot time, which drifts. */
 const sameStartMs = 2_000
 /** States further apart than this have a gap in observation between them. */
 const adjacentMs = 5_000
 const processStart = 'process_start_time_seconds'
 
-/** The states and processes of the members that could vote at the time of a change. */
+/** Reads the states and processes of the members that could vote at the time of a change. */
 export async function readMembers(
   reader: RecordReader,
   cluster: ClusterRef,

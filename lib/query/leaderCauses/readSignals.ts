@@ -12,16 +12,18 @@ import {
   signalSources,
 } from './signals'
 
-/** Reads what the rules need to know of one leader change. Bounded: minutes of the hour before, scrapes of the last. */
+/**
+ * Reads the signals for one leader change: each scrape of the last minute, and one value per minute of the hour before.
+ */
 
 const minuteMs = 60_000
 const usualMs = 60 * minuteMs
-/** The last half minute before the minute may already be part of the trouble. */
+/** The baseline ends this long before the last minute, because the problem may have started earlier. */
 const apartMs = 30_000
 const scrapeMs = 5_000
-/** What was measured while nobody led is scraped a little later. */
+/** Samples from the leaderless period are scraped slightly later. */
 const scrapeLagMs = 3 * scrapeMs
-/** One slow answer is no silence. */
+/** A shorter interval is one slow response, not an outage. */
 const silenceMs = 2_000
 
 export async function readSignals(
@@ -68,8 +70,8 @@ export async function readSignals(
 }
 
 /**
- * What a member counts while it, or the peer that it talks to, is gone tells of the loss, not of its cause; and the
- * first scrape after its return covers all of it.
+ * Returns the intervals in which a member or its peer was down. Samples from them are effects of the outage, not
+ * causes. Each interval is extended, because the first scrape after recovery includes the entire outage.
  */
 function silences(members: readonly MemberSignals[], memberId: string, peer: string | undefined): Span[] {
   return members

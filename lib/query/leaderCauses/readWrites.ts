@@ -5,12 +5,12 @@ import type { Span, WriteSignals } from './signals'
 
 const bucketMs = 10_000
 const minuteMs = 60_000
-/** More changes than these are not read one by one for the prefix that they went to. */
+/** Above this number of changes, writes are grouped by resource, because grouping by prefix reads every change. */
 const prefixChangesMost = 20_000
 const keysMost = 1_000
 const busiestCount = 3
 
-/** How much was written before a leader change, from the record itself; what it was only when it was a burst. */
+/** Reads the write rate before a leader change from the history. The busiest prefixes are read only for a burst. */
 export async function readWrites(
   reader: RecordReader,
   cluster: ClusterRef,
@@ -48,7 +48,7 @@ async function busiestOf(reader: RecordReader, cluster: ClusterRef, span: Span, 
     .map(([label, changes]) => ({ label, share: Math.min(1, changes / total) }))
 }
 
-/** Up to the last slash: the folder that the key lies in; a key without one stands for itself. */
+/** Returns the key up to its last slash, or the entire key if it has no directory. */
 function prefixOf(key: string): string {
   const end = key.lastIndexOf('/')
   return end > 0 ? key.slice(0, end + 1) : key

@@ -1,17 +1,19 @@
 import type { LeaderChangeInput, RecordReader } from '../../store/store'
 
-/** What the ranking of causes looks at, already read from the record. Values are etcd's own units, times epoch ms. */
+/**
+ * The inputs for ranking the causes of a leader change. Values are in etcd's units, and times in epoch milliseconds.
+ */
 
 type Agg = Parameters<RecordReader['series']>[1]['agg']
 
 export interface SignalSource {
   readonly metric: string
   readonly agg: Agg
-  /** A count of events: the minute's total speaks, where of a duration or a share its worst scrape does. */
+  /** True if the metric counts events, so that its samples are summed. Otherwise, the highest sample is used. */
   readonly counted?: true
 }
 
-/** Every reading that a rule may ask for. */
+/** The signals that rules can use. */
 export const signalNames = [
   'walFsync',
   'backendCommit',
@@ -27,7 +29,6 @@ export const signalNames = [
 ] as const
 export type SignalName = (typeof signalNames)[number]
 
-/** Where each comes from. */
 export const signalSources: Readonly<Record<SignalName, SignalSource>> = {
   walFsync: { metric: 'etcd_disk_wal_fsync_duration_seconds', agg: 'p99' },
   backendCommit: { metric: 'etcd_disk_backend_commit_duration_seconds', agg: 'p99' },
@@ -47,51 +48,54 @@ export interface Span {
   readonly toMs: number
 }
 
-/** One series of one member: `to` names the peer where the metric is kept for each. */
+/** One series of one member. `to` is the peer, for metrics that are reported per peer. */
 export interface Reading {
   readonly memberId: string
   readonly member: string
   readonly to: string | null
-  /** The worst of the minute before and the leaderless time; of counts the total. */
+  /** The maximum over the preceding minute and the leaderless period. For counts, it is the total. */
   readonly before: number
-  /** The median minute of the hour before, as a value of the same kind; null when nothing was measured then. */
+  /** The median per minute over the preceding hour. Null if there are no samples. */
   readonly usual: number | null
 }
 
 export interface MemberSignals {
   readonly memberId: string
   readonly name: string
-  /** Stretches in which it did not answer. */
+  /** The intervals in which the member did not respond. */
   readonly down: readonly Span[]
-  /** Stretches in which it answered and followed nobody; a deposed leader that has not heard yet is among them. */
+  /**
+   * The intervals in which it responded but followed no leader, including as a leader that was unaware of its
+   * successor.
+   */
   readonly leaderless: readonly Span[]
-  /** When it was first seen responding at or after the change; null if it was not. */
+  /** When the member was first seen responding at or after the change. Null if it was not. */
   readonly respondedMs: number | null
-  /** The member list stopped including it by the time of the change. */
+  /** True if the member was no longer in the member list at the time of the change. */
   readonly wasRemoved: boolean
-  /** Its processes around the change, by their start times, ascending. */
+  /** The member's processes around the change, oldest first. */
   readonly lives: readonly ProcessLife[]
 }
 
 export interface ProcessLife {
   readonly startMs: number
-  /** Scrapes that saw it. */
+  /** The times of the first and last scrape of this process. */
   readonly firstSeenMs: number
   readonly lastSeenMs: number
 }
 
-/** What the record itself says about writes; null when nothing was recorded. */
+/** Write activity according to the recorded history. */
 export interface WriteSignals {
-  /** Changes a second in the busiest ten seconds. */
+  /** Changes per second in the busiest ten seconds. */
   readonly before: number
   readonly usual: number | null
-  /** The busiest prefixes or resources of that time, with their share of the changes. Only filled for a burst. */
+  /** The busiest prefixes or resources, with their share of the changes. Empty unless there was a burst. */
   readonly busiest: readonly { readonly label: string; readonly share: number }[]
 }
 
 export interface Signals {
   readonly change: LeaderChangeInput
-  /** Last moment at which the old leader is known to have led. */
+  /** The last time at which the old leader is known to have been the leader. */
   readonly heldMs: number
   readonly members: readonly MemberSignals[]
   readonly readings: ReadonlyMap<SignalName, readonly Reading[]>

@@ -1,4 +1,4 @@
-/** Figures inside sentences of evidence: at most two significant digits where more would only be noise. */
+/** Formats numbers for evidence texts, rounded to about two significant digits. */
 
 export function secondsWords(seconds: number): string {
   if (seconds >= 1) return `${trimmed(seconds)} s`

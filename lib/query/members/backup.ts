@@ -5,7 +5,7 @@ import { timeOf, timeOrNull } from '../common/instant'
 /** When etcd last served a snapshot to a client, from the recorded count of successful Snapshot calls. */
 
 export interface BackupHistory {
-  /** The first scrape in the searched period. Null without any. */
+  /** The time of the first scrape in the searched period, or null if there is none. */
   readonly sinceMs: number | null
   readonly lastMs: number | null
 }
@@ -46,7 +46,7 @@ export async function backupHistory(reader: RecordReader, cluster: ClusterRef, a
   return history
 }
 
-/** Ascending. */
+/** Returns the times of snapshots in ascending order. */
 export function snapshotTimes(reader: RecordReader, cluster: ClusterRef, fromMs: number, toMs: number) {
   return positiveTimes(reader, cluster, { ...snapshots, fromMs, toMs }, fineStepMs)
 }

@@ -11,10 +11,10 @@ function etcdOf({ etcd }: WriteScope): EtcdNow {
   )
 }
 
-/** Looked up in the record one by one. */
+/** Limits the cost of a response, because each holder needs its own database lookups. */
 const holdersLimit = 100
 
-/** The leases as they are now, with the holders of locks and elections. */
+/** Lists the current leases from etcd, with the holders of locks and elections. */
 export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>): Promise<AnswerOf<'leases'>> {
   const holderOf = leaseHolderFinder(scope.reader, await clusterOf(scope, cluster))
   const answer = await etcdOf(scope).leases(cluster, scope.signal)
@@ -25,13 +25,13 @@ export async function leases(scope: WriteScope, { cluster }: InputOf<'leases'>):
   return { ...answer, items }
 }
 
-/** The users and roles of etcd. They are asked for by a person only: each question is an entry of etcd's log. */
+/** Lists etcd's users and roles. Call it only on a user's request, because each call adds entries to the Raft log. */
 export async function etcdUsers(scope: WriteScope, { cluster }: InputOf<'etcdUsers'>): Promise<AnswerOf<'etcdUsers'>> {
   await clusterOf(scope, cluster)
   return await etcdOf(scope).users(cluster, scope.signal)
 }
 
-/** Tries a connection step by step: one that is set, or one that somebody thinks of. */
+/** Tests a configured or proposed connection step by step. */
 export async function checkConnection(
   scope: WriteScope,
   { body }: InputOf<'checkConnection'>,

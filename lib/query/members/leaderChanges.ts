@@ -5,7 +5,7 @@ import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { causesOf } from '../leaderCauses/causesOf'
 
-/** Changes of leader in a time range, newest first. */
+/** Lists the leader changes in a time range, newest first. */
 export async function leaderChanges(scope: Scope, input: InputOf<'leaderChanges'>): Promise<AnswerOf<'leaderChanges'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)

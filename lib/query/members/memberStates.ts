@@ -2,7 +2,7 @@ import type { AnswerOf, InputOf } from '../../contract'
 import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Stretches of each member's life for the lanes, oldest first; between stretches nothing was observed. */
+/** Lists each member's state intervals, oldest first. A member was not observed between its intervals. */
 export async function memberStates(scope: Scope, input: InputOf<'memberStates'>): Promise<AnswerOf<'memberStates'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)

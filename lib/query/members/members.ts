@@ -2,7 +2,7 @@ import type { AnswerOf, InputOf, Member } from '../../contract'
 import { type RecordedSnapshot, silenceOf, snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** The members as the collector sees them now; when it is silent, as it saw them last, marked as unknown. */
+/** Lists the members from the collector's latest snapshot. If the snapshot is stale, their health is unknown. */
 export async function members(scope: Scope, input: InputOf<'members'>): Promise<AnswerOf<'members'>> {
   const row = await clusterOf(scope, input.cluster)
   const snapshot = snapshotOf(row, scope.nowMs)
@@ -24,7 +24,7 @@ export function membersOf(snapshot: RecordedSnapshot | null, silence: string | n
   }))
 }
 
-/** As etcd says that there is no quota, and as earlier versions of the collector stored it. */
+/** etcd reports a disabled quota as a negative number, and earlier collectors stored that unchanged. */
 function withoutNegativeQuota(member: Member): Member {
   return (member.quotaBytes ?? 0) < 0 ? { ...member, quotaBytes: null, noQuota: true } : member
 }

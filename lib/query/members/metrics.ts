@@ -2,7 +2,7 @@ import { type AnswerOf, describeMetric, type InputOf, type Metric } from '../../
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** The metrics that this cluster has samples of, by name, `up` first. */
+/** Lists the metrics that have samples for this cluster, sorted by name with `up` first. */
 export async function metrics(scope: Scope, input: InputOf<'metrics'>): Promise<AnswerOf<'metrics'>> {
   const cluster = await clusterOf(scope, input.cluster)
   return { items: await recordedMetrics(scope, cluster), nextCursor: null }
@@ -14,6 +14,6 @@ export async function recordedMetrics(scope: Scope, cluster: ClusterRow): Promis
     .filter((row) => row.metric !== 'up')
     .map((row) => describeMetric(row.metric, row.kind))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
-  // `up` is not scraped: it is read off the members' observed states.
+  // `up` is not scraped. It is derived from the observed member states.
   return [describeMetric('up', 'gauge'), ...described]
 }

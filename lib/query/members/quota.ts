@@ -3,17 +3,17 @@ import type { ClusterRow, RecordReader } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { prefixOfKey } from '../common/mainPrefix'
 
-/** When the database will be full, by a straight line through its size of the last hours, and what fills it. */
+/** Forecasts when the database reaches its quota with a linear fit of recent sizes, and finds the busiest prefix. */
 
 const hourMs = 3_600_000
 const fitWindowMs = 4 * hourMs
 const fitStepMs = 5 * 60_000
-/** Below this much history a line says nothing. */
+/** A fit over less history is not meaningful. */
 const fitMinimumMs = 20 * 60_000
 const fitMinimumPoints = 5
-/** Farther away is not a forecast. */
+/** Forecasts beyond this horizon are discarded. */
 const horizonMs = 365 * 24 * hourMs
-/** Enough recent changes to name the prefix that writes most; a bound on the cost of the answer. */
+/** The number of recent changes that are sampled to find the busiest prefix. */
 const sampledChanges = 500
 const keepMs = 30_000
 
@@ -23,7 +23,7 @@ interface Kept {
   readonly atMs: number
   readonly forecast: Promise<Forecast>
 }
-/** The clusters list is asked for every second by every tab; the line moves in minutes. */
+/** Every open tab requests the cluster list each second, but the forecast changes only over minutes. */
 const kept = new WeakMap<RecordReader, Map<string, Kept>>()
 
 export function quotaForecast(
@@ -65,14 +65,14 @@ async function makeForecast(
   }
 }
 
-/** The quota binds the member with the largest file. */
+/** The member with the largest file reaches the quota first. */
 function largestPerBucket(series: readonly (readonly (readonly [number, number])[])[]): [number, number][] {
   const largest = new Map<number, number>()
   for (const [t, value] of series.flat()) largest.set(t, Math.max(largest.get(t) ?? 0, value))
   return [...largest].sort((a, b) => a[0] - b[0])
 }
 
-/** Where the file became smaller, by a defragmentation or in another cluster's place, a new line begins. */
+/** Drops the points before the file last shrank, as it does after a defragmentation or a cluster replacement. */
 export function sinceLastFall(points: readonly (readonly [number, number])[]): readonly (readonly [number, number])[] {
   const fall = points.findLastIndex(([, value], i) => value < (points[i - 1]?.[1] ?? 0) * leastFall)
   return fall === -1 ? points : points.slice(fall)
@@ -81,12 +81,12 @@ const leastFall = 0.95
 
 export interface Growth {
   readonly bytesPerMs: number
-  /** The line's value at `lastMs`. */
+  /** The fitted size at `lastMs`. */
   readonly lastBytes: number
   readonly lastMs: number
 }
 
-/** The file grows in steps: it stands still once it has not grown for far longer than a step took. */
+/** The file grows in steps, so growth has stopped only if there was no step for much longer than usual. */
 function hasStopped(points: readonly (readonly [number, number])[], bytesPerMs: number): boolean {
   const lastMs = points.at(-1)?.[0] ?? 0
   const rise = points.findLastIndex(([, value], i) => i > 0 && value > (points[i - 1]?.[1] ?? 0))
@@ -97,7 +97,7 @@ function hasStopped(points: readonly (readonly [number, number])[], bytesPerMs: 
 const stillAfterMs = 15 * 60_000
 const stillAfterSteps = 3
 
-/** Least squares; null when the points cover too little time. */
+/** Fits a line by least squares. Returns null if the points cover too little time. */
 export function growthOf(points: readonly (readonly [number, number])[]): Growth | null {
   const first = points[0]
   const last = points.at(-1)
@@ -123,7 +123,7 @@ export function fullAt(growth: Growth, quotaBytes: number, nowMs: number): strin
   return atMs - nowMs > horizonMs ? null : timeOf(Math.max(atMs, nowMs))
 }
 
-/** By bytes of the newest changes: what writes now, at a cost that does not grow with the record. */
+/** Returns the prefix with the most bytes among the newest changes. The cost does not depend on the history's size. */
 export async function mainPrefix(reader: RecordReader, row: ClusterRow): Promise<string | null> {
   const newest = await reader.changes(row, {}, { order: 'desc', limit: sampledChanges, after: null })
   const bytes = new Map<string, number>()

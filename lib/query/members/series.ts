@@ -10,13 +10,13 @@ import { upSeries } from './upSeries'
 
 type Agg = NonNullable<InputOf<'series'>['agg']>
 
-/** /metrics is read each 5 s unless configured otherwise: finer buckets would be mostly empty. */
+/** The default scrape interval. Finer buckets would be mostly empty. */
 const scrapeMs = 5_000
-/** A sample stands for this long when buckets are finer than the scrape; beyond it nothing was measured. */
+/** If buckets are finer than the scrape interval, a sample is carried forward for at most this long. */
 const holdMs = 2.5 * scrapeMs
 const pointsByDefault = 300
 
-/** One metric over time; `null` where nothing was measured. */
+/** Returns one metric over time. A point is null if nothing was measured. */
 export async function series(scope: Scope, input: InputOf<'series'>): Promise<AnswerOf<'series'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
@@ -55,7 +55,7 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<An
   }
 }
 
-/** A metric that etcd has but this record does not (yet) is an empty chart; one that nobody knows is a mistake. */
+/** A catalogued metric without samples results in an empty chart. An unknown metric is a BAD_REQUEST. */
 async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof clusterOf>>, name: string) {
   const recorded = (await recordedMetrics(scope, cluster)).find((metric) => metric.name === name)
   if (recorded) return { ...recorded, known: true }
@@ -83,7 +83,7 @@ function unitOf(metric: Metric, agg: Agg): string {
   return metric.unit
 }
 
-/** One point for every bucket. */
+/** Returns exactly one point per bucket. */
 export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesAnswer['series'][number]['points'] {
   const measured = new Map(points.map(([t, value]) => [t, value]))
   const filled: [number, number | null][] = []
@@ -92,7 +92,7 @@ export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesAn
   for (const t of bucketsOf(grid)) {
     const value: number | undefined = measured.get(t)
     if (value !== undefined) held = [t, value]
-    // Between two scrapes the last one stands, as long as another follows: a fact of sampling, not a missing value.
+    // An empty bucket between two scrapes is a sampling artifact, so it takes the previous value.
     const stands: boolean = held !== null && t < lastMs && t - held[0] < holdMs && grid.stepMs < 2 * scrapeMs
     filled.push([t, value ?? (stands && held ? held[1] : null)])
   }

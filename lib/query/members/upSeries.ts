@@ -5,8 +5,8 @@ import { bucketsOf, type TimeGrid } from '../common/timeGrid'
 type Stretch = MemberStateInput & { readonly fromMs: number; readonly toMs: number }
 
 /**
- * `up` of each member from its observed states: 1 while it answers, 0 while it does not, null while nobody looked.
- * `min` (the default) keeps an outage shorter than a bucket visible; `avg` is the share of the observed time.
+ * Derives `up` from each member's observed states: 1 if it responded, 0 if it did not, and null if it was not observed.
+ * `min`, the default, keeps an outage visible that is shorter than a bucket. `avg` is the fraction of observed time.
  */
 export function upSeries(stretches: readonly Stretch[], grid: TimeGrid, agg: string): SeriesAnswer['series'] {
   return [...groupByMember(stretches)]

@@ -5,10 +5,10 @@ import { clusterOf, type Scope } from '../common/scope'
 import { timeGrid } from '../common/timeGrid'
 
 const dayMs = 86_400_000
-/** A rate per day from less than this is a guess. */
+/** A daily rate cannot be extrapolated from a shorter interval. */
 const leastSpanMs = 60_000
 
-/** Who writes how much, by bytes, and how many of those writes changed nothing that matters. */
+/** Lists the top writers by bytes, with the number of their writes that were heartbeats or no-ops. */
 export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<AnswerOf<'ledger'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
@@ -26,7 +26,7 @@ export async function ledger(scope: Scope, input: InputOf<'ledger'>): Promise<An
   return { items, nextCursor: null }
 }
 
-/** Of all labels, also of those that the list leaves out: there are three operations, so their sum is everything. */
+/** Returns the total bytes, including unlisted writers. There are only three operations, so the top three cover all. */
 async function bytesWritten(
   scope: Scope,
   cluster: Awaited<ReturnType<typeof clusterOf>>,

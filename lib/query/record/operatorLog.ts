@@ -6,7 +6,7 @@ import type { Scope } from '../common/scope'
 
 const position = z.tuple([z.number().int().min(1)])
 
-/** What people changed, newest first, with the proof that nobody altered the log itself. */
+/** Lists the changes that users made, newest first. The first page includes an integrity check of the log. */
 export async function operatorLog(scope: Scope, input: InputOf<'operatorLog'>): Promise<AnswerOf<'operatorLog'>> {
   const beforeSeq = readCursor(input.cursor, 'operator-log', position)?.[0] ?? null
   const rows = await scope.reader.operatorLog({ limit: input.limit + 1, beforeSeq })

@@ -8,10 +8,10 @@ import { thinnedSince } from '../common/thinned'
 
 type ProvenRange = NonNullable<VerifyAnswer['range']>
 
-/** The newest look of the collector is this young; what happens later is not missing yet. */
+/** The collector's latest snapshot can be this old, so more recent times do not count as missing. */
 const slackMs = 10_000
 
-/** Of a range of time: every stretch of which not each change is recorded, with its reason. */
+/** Lists the intervals of a time range in which not every change is recorded, with the reasons. */
 export async function provenRange(
   scope: Scope,
   cluster: ClusterRow,
@@ -21,11 +21,11 @@ export async function provenRange(
   const stretches = stateCoverage(cluster, snapshot).flatMap((stretch) =>
     stretch.fromMs === null ? [] : [{ ...stretch, fromMs: stretch.fromMs, toMs: stretch.toMs ?? stretch.fromMs }],
   )
-  // Of all epochs: the record is older than the present one.
+  // `start` means the beginning of the first epoch, not of the current one.
   const start = stretches[0] === undefined ? 'now' : timeOf(stretches[0].fromMs)
   const range = parseRange({ ...asked, from: asked.from === 'start' ? start : asked.from }, scope.nowMs)
   const isArchive = snapshot?.document.state === 'archived'
-  // What an archive holds ends with it: of the time since then nobody claims anything.
+  // An archived cluster is not expected to have history after its last change.
   const toMs = isArchive ? Math.min(range.toMs, cluster.epochs.at(-1)?.lastMs ?? range.toMs) : range.toMs
   const fromMs = Math.min(range.fromMs, toMs)
   const missing: ProvenRange['missing'] = []
@@ -33,7 +33,7 @@ export async function provenRange(
   for (const [index, stretch] of stretches.entries()) {
     if (stretch.toMs < fromMs) continue
     if (stretch.fromMs >= toMs) break
-    // Between two stretches revisions are missing, also where the clock says that no time has passed.
+    // Revisions are missing between two covered ranges, even if no time passed between them.
     const isBreak = index > 0 && stretch.fromMs >= fromMs
     if (isBreak || stretch.fromMs > knownToMs) {
       missing.push(missingOf(knownToMs, stretch.fromMs, reasonBefore(cluster, stretch, stretch === stretches[0])))

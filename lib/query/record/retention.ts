@@ -17,12 +17,12 @@ import { horizonItem } from '../common/thinned'
 
 const keepNothingAway: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 
-/** What is kept how long, by whose word, and what it costs at present. */
+/** Returns the retention policy, where it is set, and the current storage usage. */
 export async function retention(scope: Scope, input: InputOf<'retention'>): Promise<AnswerOf<'retention'>> {
   return answerFor(scope, await clusterOf(scope, input.cluster))
 }
 
-/** Sets the policy of a cluster. PERMISSION_DENIED while the configuration file has one. */
+/** Sets the policy of a cluster. Rejects with PERMISSION_DENIED if the configuration file defines one. */
 export async function setRetention(
   scope: WriteScope,
   input: InputOf<'setRetention'>,
@@ -38,7 +38,7 @@ export async function setRetention(
   return answerFor(scope, cluster)
 }
 
-/** What a policy would free of the record as it is. Changes nothing. */
+/** Estimates what a policy would remove from the current history, without changing anything. */
 export async function previewRetention(
   scope: Scope,
   input: InputOf<'previewRetention'>,
@@ -74,7 +74,7 @@ export async function previewRetention(
   }
 }
 
-/** The oldest of a class goes as far as the size asks for it; what is newest stays, so never quite all. */
+/** Estimates how much of a class the size limit would remove, in addition to what the age limit removes. */
 function takenForSize(cost: ClassCost, wantedBytes: number) {
   const there = { changes: cost.changes - cost.freed.changes, bytes: cost.bytes - cost.freed.bytes }
   const bytes = Math.min(wantedBytes, Math.max(0, there.bytes))

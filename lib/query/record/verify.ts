@@ -6,7 +6,7 @@ import { keyFieldsOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { provenRange } from './provenRange'
 
-/** Checks the record: its hash chain, no holes outside gaps, every value. Takes a while on a large one. */
+/** Verifies the hash chain, every value, and that no revision is missing outside a gap. Slow on a large history. */
 export async function verify(scope: Scope, input: InputOf<'verify'>): Promise<AnswerOf<'verify'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const startedMs = performance.now()

@@ -13,7 +13,7 @@ import { createMasker, type Masker } from './masker'
 import { outdatedQuotes } from './outdatedQuotes'
 import { redactionForReading } from './recordedRedaction'
 
-/** Applies today's redaction rules to everything that is read, so that a new rule also hides what is already stored. */
+/** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
 export function maskedReader(
   reader: RecordReader,
   configured: readonly ClusterSettings[] | (() => readonly ClusterSettings[]),
@@ -108,7 +108,7 @@ export function maskedReader(
   return Object.assign(Object.create(reader), masked)
 }
 
-/** The store cannot tell that a value from before a rule equals a redacted one. Their fingerprints can. */
+/** Detects by fingerprint that a value stored before a rule equals a redacted one, which the store cannot do. */
 function isSameOnceMasked({ before, after, unknown }: DifferenceRow): boolean {
   const [old, now] = [before, after].map((side) => (side?.op === 'delete' ? null : side?.fingerprint))
   return !unknown && old != null && now != null && compareFingerprints(old, now) === 'same'

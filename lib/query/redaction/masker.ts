@@ -4,7 +4,7 @@ import { ScopeError } from '../../core/errors'
 import { outsideWords } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, RecordReader, Replacement, StoredChange } from '../../store'
 
-/** Works out what would have been stored of a change under today's rules. Reads show that, and a purge stores it. */
+/** Computes how a change would be stored under the current rules. Reads return the result, and a purge stores it. */
 export interface Masker {
   /** Null if the change stays as it is. */
   mask(change: StoredChange): Promise<Replacement | null>
@@ -48,7 +48,7 @@ export function createMasker(
       ...{ previous: before?.value ?? null, previousFingerprint: before?.fingerprint ?? null },
     })
 
-  /** The summary of a clean version quotes an earlier credential only where the field was removed. */
+  /** The summary of a version without credentials can quote an earlier credential only if the field was removed. */
   async function quotesRemoved(change: StoredChange): Promise<boolean> {
     const { key, value, summary, op } = change
     if (op !== 'update' || !/→ (unset|"")|\] removed/.test(summary ?? '')) return false
@@ -75,11 +75,11 @@ export function createMasker(
       const previous =
         stored?.value && redacted(key, stored.value) ? describe(key, stored.value, leaseId, null, true) : stored
       const now = describe(key, value, leaseId, previous, change.op === 'create')
-      // That evidence depends on when the change was observed, so it cannot be derived again.
+      // Whether a write bypassed the API server depends on when it was observed, so it cannot be derived again.
       const wasOutside = change.summary?.startsWith(outsideWords) && !now.summary?.startsWith(outsideWords)
       const summary = wasOutside ? `${outsideWords}: ${now.summary}` : now.summary
       if (!isExposed) return summary === change.summary ? null : { value, fingerprint, summary }
-      // A fingerprint that was stored is of etcd's own value.
+      // Prefer the stored fingerprint, because it was computed from the original value in etcd.
       return { value: now.value, fingerprint: fingerprint ?? now.fingerprint, summary }
     },
   }

@@ -9,8 +9,8 @@ export interface Quote {
 const maxChanges = 200
 
 /**
- * The change summaries that an alert can quote and that today's rules redact, longest first. Earlier transitions and
- * notifications quote earlier changes, so the key's history is read back to the start of the alert.
+ * Returns the change summaries that an alert can quote and that the current rules redact, longest first. Earlier
+ * transitions and notifications quote earlier changes, so the key's history is read back to the start of the alert.
  * `reader` must not mask.
  */
 export async function outdatedQuotes(

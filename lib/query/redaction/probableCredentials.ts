@@ -6,14 +6,14 @@ import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { rowsIn } from '../restore/rowsThen'
 
-/** Copies, bookkeeping and schemas. A rule for a pod template also covers its copies. */
+/** These resources are copies, bookkeeping or schemas. A rule for a Pod template also covers its copies. */
 const skipped =
   /^\/?[^/]+\/(secrets|events|leases|masterleases|minions|replicasets|controllerrevisions|endpointslices|services\/endpoints|apiextensions\.k8s\.io)\//
 const limits = { values: 20_000, bytes: 256 * 1024 * 1024, findings: 200, examples: 3 }
 
 type Finding = AnswerOf<'probableCredentials'>['items'][number]
 
-/** Looks through the current values for what is probably a credential and not redacted. No value is returned. */
+/** Scans the current values for probable credentials that are not redacted. The response contains no values. */
 export async function probableCredentials(
   scope: Scope,
   input: InputOf<'probableCredentials'>,
@@ -45,7 +45,7 @@ export async function probableCredentials(
 
 const isKubernetesKey = /^\/(registry|kubernetes\.io)\//
 
-/** A field is redacted for a resource or a folder of keys. A whole value is redacted only for its own key. */
+/** Suggests a rule's target. A field rule covers a resource or key directory, and a whole-value rule only one key. */
 function targetOf({ name, resource }: ChangeRow, key: string, path: string | null) {
   if (path === null) return { resource: null, keyPrefix: key, path }
   if (resource !== null && isKubernetesObject({ resource, name })) return { resource, keyPrefix: null, path }

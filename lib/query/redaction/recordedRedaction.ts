@@ -26,7 +26,9 @@ const recorded = clusterSnapshot.pick({ profiles: true }).extend({
     .optional(),
 })
 
-/** The rules for reading a cluster. One that is not configured keeps those with which it was last recorded. */
+/**
+ * Returns the redaction rules for reads. A cluster that is not configured keeps the rules it was last recorded with.
+ */
 export async function redactionForReading(
   reader: Pick<RecordReader, 'cluster'>,
   clusters: readonly ClusterSettings[],

@@ -13,7 +13,7 @@ import type { ClusterRow } from '../../store/store'
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** What the settings redact beside Secrets, and how much of the record each rule covers now. */
+/** Lists the configured redaction rules, and how much of the history each one currently matches. */
 export async function redaction(scope: Scope, input: InputOf<'redaction'>): Promise<AnswerOf<'redaction'>> {
   return redactionOf(scope, await clusterOf(scope, input.cluster))
 }
@@ -75,12 +75,12 @@ function missesCopies(resources: readonly string[], path: RedactionRule['path'])
 
 interface Meant {
   readonly resources: readonly string[]
-  /** What may have been meant where nothing is. */
+  /** The closest known resource, as a suggestion if none matches. */
   readonly nearest: string | null
 }
 const none: Meant = { resources: [], nearest: null }
 
-/** By name, and where that finds nothing by the kinds of custom resources, whose plurals may be irregular. */
+/** Matches by resource name, and otherwise by custom resource kind, because plurals can be irregular. */
 async function resourcesMeant(
   scope: Scope,
   cluster: ClusterRow,
@@ -109,7 +109,7 @@ interface CustomKind {
 
 const maxDefinitions = 1_000
 
-/** As discovery told them, or as their definitions in the record do. */
+/** Returns the kinds from API discovery or, without discovery, from the recorded CustomResourceDefinitions. */
 async function customKinds(scope: Scope, cluster: ClusterRow, prefixes: readonly string[]): Promise<CustomKind[]> {
   const discovered = await scope.reader.apiResources(cluster)
   const epoch = cluster.epochs.at(-1)
@@ -141,7 +141,7 @@ function definedKind(definition: Uint8Array): CustomKind | null {
   }
 }
 
-/** Whether a path leads to anything in the newest versions of these keys, and whether that was stored in clear. */
+/** Counts the keys whose newest version contains the path, and how many of those are stored in clear text. */
 async function partsOf(
   scope: Scope,
   cluster: ClusterRow,
@@ -155,7 +155,7 @@ async function partsOf(
     scope.signal?.throwIfAborted()
     const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
     if (row === null || row.op === 'delete') continue
-    // A value that could not be read is redacted whole.
+    // A null value could not be parsed and was redacted entirely, so it counts as a match.
     if (row.value !== null && partsAt(path, row.value) === 0) continue
     sum.matched++
     if (row.isMasked) sum.inClear++

@@ -7,12 +7,12 @@ import type { Scope } from '../common/scope'
 import { isOfApp, recordedObject } from './recordedObject'
 import { liveOf, type Place, readRow, rowsIn, type Then } from './rowsThen'
 
-/** What an app consists of, as `resource/name`; null: everything is asked for. */
+/** The objects of an application, as `resource/name`. Null means that all objects are selected. */
 export type Members = ReadonlySet<string> | null
 
 /**
- * What carries the app's name, and what that cannot run without: the Secrets, configuration, accounts and claims that
- * it names, and the namespace where that is gone. `owned`: also of what its owner makes again.
+ * Collects the objects that belong to the application and the Secrets, ConfigMaps, service accounts and claims that
+ * they reference. The namespace is included if it was deleted. `owned` includes objects that a controller re-creates.
  */
 export async function membersOf(scope: Scope, then: Then, owned: boolean): Promise<Members> {
   const { app } = then
@@ -31,14 +31,14 @@ export async function membersOf(scope: Scope, then: Then, owned: boolean): Promi
       }
     }
   }
-  // A set hands out what is added to it meanwhile.
+  // Iterating a Set also visits entries added during the loop, so this follows references transitively.
   for (const member of members) for (const need of needs.get(member) ?? []) members.add(need)
   return members
 }
 
 const idOf = ({ resource, name }: Pick<ValueRow, 'resource' | 'name'>) => `${resource}/${name}`
 
-/** Whether a version that was listed at a place is asked for. */
+/** Whether a version that was listed for a key selection belongs in the export. */
 export function isMeant(row: ValueRow, { volumesOf }: Place, members: Members): boolean {
   if (volumesOf === undefined) return isMember(row, members)
   const spec = recordedObject(row)?.spec

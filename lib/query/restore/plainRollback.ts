@@ -8,7 +8,9 @@ import type { KeyRange } from '../common/keyBytes'
 import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 
-/** Puts `value` back, or deletes the key if it is null. `modRevision` is the key's present one, 0n if it is absent. */
+/**
+ * Restores `value`, or deletes the key if it is null. `modRevision` is the key's current one, or 0n if it is absent.
+ */
 export interface Write {
   readonly key: Uint8Array
   readonly value: Uint8Array | null
@@ -22,10 +24,10 @@ export interface RollbackPlan {
   readonly leftOut: readonly { readonly key: Uint8Array; readonly reason: string }[]
 }
 
-/** The plan is held in memory, so that nothing is sent before it is known to be whole. */
+/** The plan is built in memory, so that nothing is sent before it is complete. */
 const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
 
-/** The writes that take a range of plain keys from the newest recorded state back to an earlier one. */
+/** Plans the writes that return a range of plain keys from the newest recorded state to an earlier one. */
 export async function planRollback(
   scope: Scope,
   cluster: ClusterRow,

@@ -3,13 +3,13 @@ import { presentValue } from '../../kubernetes/decode/presentValue'
 import { belongsToApp } from '../../kubernetes/restore/belongsToApp'
 import type { ValueRow } from '../../store/store'
 
-/** The Kubernetes object of a version; null when it is none, or its value is not in the record. */
+/** Decodes a version as a Kubernetes object. Returns null if it is not one, or if its value is not stored. */
 export function recordedObject(row: ValueRow): JsonObject | null {
   const shown = row.value === null ? null : presentValue(row.key, row.value, row.revision)
   return shown?.encoding === 'kubernetes' && isJsonObject(shown.object) ? shown.object : null
 }
 
-/** Of a redacted value only its name is there to tell. */
+/** A redacted value has no readable labels, so it is matched by name. */
 export function isOfApp(row: ValueRow, app: string): boolean {
   const object = recordedObject(row)
   return object === null ? row.name === app : belongsToApp(object, app)

@@ -11,7 +11,7 @@ import { isMeant, membersOf } from './appMembers'
 import { isOfApp, recordedObject } from './recordedObject'
 import { liveOf, type Place, readRow, rowsIn, type Then } from './rowsThen'
 
-/** Of what was created since, so much is named: a file about everything that is new would be about nothing. */
+/** The maximum number of objects listed as created after the target revision. */
 const newcomersNamed = 500
 
 interface Listed {
@@ -20,8 +20,8 @@ interface Listed {
 }
 
 /**
- * The state at a moment as a file that puts it back: what others need comes first, and what should not be made again is
- * named and left out. The last line counts what the file holds: without it the download was cut off.
+ * Generates a rollback manifest, with dependencies first. Objects that should not be re-created are listed in comments
+ * only. The last line contains the totals, so its absence shows that a download was truncated.
  */
 export async function* restoreFile(scope: Scope, then: Then, options: { owned: boolean }): AsyncGenerator<string> {
   yield await headOf(scope, then)
@@ -59,7 +59,7 @@ async function* partsOf(scope: Scope, then: Then, owned: boolean): AsyncGenerato
   }
 }
 
-/** What was created since is not in the file: to be as it was, it has to go. */
+/** Lists the objects created after the target revision, which must be deleted to complete the rollback. */
 async function* newcomers(scope: Scope, then: Then): AsyncGenerator<string> {
   const present = presentOf(then.cluster)
   if (present === null) return
@@ -69,7 +69,7 @@ async function* newcomers(scope: Scope, then: Then): AsyncGenerator<string> {
   let named = 0
   for (const place of then.places) {
     for await (const key of rowsIn(scope, present, place)) {
-      // An apiserver does not tell of every object when it was created: that is 0.
+      // `createRevision` is 0 if the API server did not expose it.
       const isOld = isSameEpoch && key.createRevision > 0n && key.createRevision <= then.moment.revision
       if (isFleeting(key.key) || isOld || !wasRecorded(key.key)) continue
       const before = await scope.reader.valueAt(then.cluster, then.moment.epoch, key.key, then.moment.revision)
@@ -99,10 +99,10 @@ function deletionOf(row: ValueRow): string | null {
   return `kubectl delete ${parsed.resource} ${parsed.name}${where}`
 }
 
-/** Data and other objects go with these: no command for it stands in a file that people run. */
+/** Deleting these also deletes data or other objects, so the file never contains a command for them. */
 const holders = new Set(['customresourcedefinitions', 'namespaces', 'persistentvolumeclaims', 'persistentvolumes'])
 
-/** What a shell takes as it stands. */
+/** Whether a shell accepts the word without quoting, and kubectl cannot mistake it for a flag. */
 const isPlainWord = (word: string) => /^[A-Za-z0-9.:_-]*$/.test(word) && !word.startsWith('-')
 
 async function headOf(scope: Scope, then: Then): Promise<string> {
@@ -125,7 +125,7 @@ async function headOf(scope: Scope, then: Then): Promise<string> {
   ].join('\n')
 }
 
-/** `kubectl apply` would keep all that was added since. */
+/** Suggests `replace` or `create`, because `kubectl apply` would keep fields that were added later. */
 async function commandOf(scope: Scope, then: Then): Promise<string[]> {
   if (then.row !== null) {
     const { isThere } = await liveOf(scope, then, then.row)
@@ -143,7 +143,7 @@ async function commandOf(scope: Scope, then: Then): Promise<string[]> {
   ]
 }
 
-/** As after a namespace was deleted; looks no further than to the first key that is still there. */
+/** Whether none of the exported keys exist now, as after a namespace deletion. Stops at the first key that does. */
 async function isAllGone(scope: Scope, then: Then): Promise<boolean> {
   const now = presentOf(then.cluster)
   if (now === null) return false

@@ -7,28 +7,28 @@ import type { Scope } from '../common/scope'
 import { prefixOf } from '../workloads/events'
 import { recordedObject } from './recordedObject'
 
-/** What is asked for, and the moment that it is asked of. */
+/** The keys to export, and the point in history to read them at. */
 export interface Then {
   readonly cluster: ClusterRow
   readonly moment: { readonly epoch: number; readonly revision: bigint }
-  /** Where the keys stand; none for one key. */
+  /** The key ranges to export. Empty for a single key. */
   readonly places: readonly Place[]
-  /** The one key that was asked for. */
+  /** The version to export, if a single key was requested. */
   readonly row: ValueRow | null
-  /** Only what belongs to this app. */
+  /** Limits the export to this application. */
   readonly app: string | null
 }
 
 export interface Place {
   readonly from: Uint8Array
   readonly to: Uint8Array
-  /** Only keys that are recorded as of it. */
+  /** Selects only keys in this namespace. */
   readonly namespace?: string
-  /** Only volumes that a claim of it holds. */
+  /** Selects only volumes that are bound to a claim in this namespace. */
   readonly volumesOf?: string
 }
 
-/** Keys asked for at once; their values are read one at a time. */
+/** Keys are listed in pages of this size. Their values are read one at a time. */
 const keysPerPage = 500
 
 export async function* rowsIn(
@@ -46,7 +46,7 @@ export async function* rowsIn(
   }
 }
 
-/** The version of a key that was listed; null where retention removed it. */
+/** Reads the version of a listed key. Returns null if retention removed it. */
 export async function readRow(
   scope: Scope,
   { cluster, moment }: Pick<Then, 'cluster' | 'moment'>,
@@ -62,7 +62,7 @@ export async function readRow(
   return row
 }
 
-/** The key as it is now, or was when the record ended. */
+/** The latest recorded state of a key. */
 interface Live {
   readonly isThere: boolean
   readonly object: JsonObject | null
@@ -76,7 +76,9 @@ export async function liveOf(scope: Scope, { cluster }: Pick<Then, 'cluster'>, r
   return { isThere: true, object: recordedObject(newest) }
 }
 
-/** A namespace with all that stands in it, and the volumes that its claims hold. Rejects with NOT_FOUND. */
+/**
+ * Selects a namespace, its objects, and the volumes bound to its claims. Rejects with NOT_FOUND if it has no objects.
+ */
 export async function placeOfNamespace(
   scope: Scope,
   cluster: ClusterRow,

@@ -7,7 +7,7 @@ const limits = { operations: 128, bytes: 1.5 * 1024 * 1024 } as const
 /** More than the protobuf framing of one comparison and one operation. */
 const overheadBytes = 64
 
-/** As Go's `%q`, which etcdctl parses. Only printable ASCII is left, so every byte survives any editor and locale. */
+/** Quotes like Go's `%q`, which etcdctl parses. The result is printable ASCII, so it survives any editor and locale. */
 function quoted(bytes: Uint8Array): string {
   const escaped = Buffer.from(bytes)
     .toString('latin1')
@@ -62,7 +62,7 @@ export function txnFile(plan: RollbackPlan, heading: readonly string[]): string 
   return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])
 }
 
-/** Everything is inside a function, so that a file that was cut off runs nothing. */
+/** The commands are wrapped in a function, so that a truncated file runs nothing. */
 export function txnScript(plan: RollbackPlan, heading: readonly string[]): string {
   const batches = batchesOf(plan.writes)
   const run = (failure: string, text: string) => `  txn '${failure}' "$@" <<'TXN'\n${text}TXN\n`

@@ -8,7 +8,7 @@ export function configurationStatus({ configuration, startedAtMs }: ServingInput
   return configuration?.() ?? { file: null, loadedAt: timeOf(startedAtMs), error: null, needsRestart: [] }
 }
 
-/** What runs here. `serving`: the composition root's word, free of credentials. */
+/** Describes this instance. The composition root has already removed credentials from `settings`. */
 export async function about(
   scope: Pick<WriteScope, 'reader' | 'version' | 'caller'>,
   { startedAtMs, settings }: Pick<ServingInput, 'startedAtMs' | 'settings'>,

@@ -2,7 +2,7 @@ import { settingsChannelName } from '../../contract'
 import type { Scope } from '../common/scope'
 import { type Family, family, withLabel } from './prometheusText'
 
-/** How the channels of notifications are doing, so that somebody else's alerting can watch ours. */
+/** Metrics about notification delivery, so that an external system can monitor etcdscope's alerting. */
 export async function channelFamilies({ reader }: Scope): Promise<Family[]> {
   const [channels, health, counts] = await Promise.all([
     reader.channels(),

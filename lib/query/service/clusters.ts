@@ -9,7 +9,7 @@ import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
 import { quotaForecast } from '../members/quota'
 
-/** Every watched cluster, by name. */
+/** Lists all clusters, sorted by name. */
 export async function listClusters(scope: Scope): Promise<AnswerOf<'clusters'>> {
   const rows = await scope.reader.clusters()
   const items = await Promise.all(rows.map((row) => clusterItem(scope, row)))
@@ -79,7 +79,10 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   }
 }
 
-/** A collector that cannot write cannot report either: then the database's own trouble is the reason. */
+/**
+ * A collector that cannot write to the database cannot store snapshots either, so report the write error if there is
+ * one.
+ */
 async function explained({ reader }: Scope, silence: string | null): Promise<string | null> {
   return silence === null ? null : ((await reader.writeTrouble()) ?? silence)
 }
@@ -92,7 +95,7 @@ function collectorState(snapshot: RecordedSnapshot | null, silence: string | nul
   return { state: 'stopped' as const, error: silence, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }
 
-/** The cluster is as full as its fullest member, and its quota is the smallest one set. */
+/** Reports the size of the largest member and the smallest quota. */
 function sizesOf(
   members: readonly Member[],
 ): Pick<Cluster, 'dbSizeBytes' | 'dbSizeInUseBytes' | 'quotaBytes' | 'noQuota'> {
@@ -110,7 +113,7 @@ function fullestOf(members: readonly Member[]): Member | undefined {
   return [...members].sort((a, b) => (b.dbSizeBytes ?? -1) - (a.dbSizeBytes ?? -1))[0]
 }
 
-/** What defragmentation would give back on the fullest member. */
+/** The space that defragmentation would free on the largest member. */
 function reclaimable(members: readonly Member[]): number | null {
   const { dbSizeBytes = null, dbSizeInUseBytes = null } = fullestOf(members) ?? {}
   return dbSizeBytes === null || dbSizeInUseBytes === null ? null : Math.max(0, dbSizeBytes - dbSizeInUseBytes)

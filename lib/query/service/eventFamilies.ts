@@ -10,7 +10,7 @@ export const rolloutMetric = 'etcdscope_rollout_start_timestamp_seconds'
 
 /** Long enough for any usual scrape interval, and for a restart of Prometheus. */
 const windowMs = 10 * 60_000
-/** Of each cluster, to bound the number of series. */
+/** The limit per cluster, which bounds the number of series. */
 const maxEvents = 100
 
 export async function eventFamilies(scope: Scope): Promise<Family[]> {

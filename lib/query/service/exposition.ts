@@ -8,7 +8,7 @@ import { health } from './health'
 import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
 import { loopSampleMs, type Serving } from './serving'
 
-/** What etcdscope knows of the clusters and of itself, as Prometheus text. Unknown values are left out, never 0. */
+/** Renders cluster and etcdscope metrics in the Prometheus text format. Unknown values are omitted instead of 0. */
 export async function exposition(scope: Scope, serving: Serving): Promise<string> {
   return printFamilies(await exposedFamilies(scope, serving))
 }
@@ -40,10 +40,12 @@ export async function exposedFamilies(scope: Scope, serving: Serving): Promise<r
   ]
 }
 
-/** More open alerts than this are one great trouble, which the first of them tell. */
+/** Bounds the number of series. More active alerts than this indicate one large incident, which a subset shows too. */
 const alertsLimit = 5_000
 
-/** What fires, as Prometheus writes its own: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */
+/**
+ * The `ALERTS` series follows Prometheus: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
+ */
 async function alertFamilies({ reader }: Scope): Promise<Family[]> {
   const [open, engine] = await Promise.all([
     reader.alerts({ phases: ['pending', 'firing'] }, { limit: alertsLimit, after: null }),
@@ -87,7 +89,7 @@ async function leaderMoves(scope: Scope): Promise<Sample[]> {
 }
 
 const collectorStates = ['backfilling', 'live', 'reconnecting', 'stopped', 'archived'] as const
-/** Of these nothing is known of now. */
+/** In these collector states, the current state of the cluster is unknown. */
 const silentStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'archived'])
 
 function clusterFamilies(clusters: readonly Cluster[]): Family[] {
@@ -203,7 +205,7 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
 
 function processFamilies(scope: Scope, serving: Serving): Family[] {
   const cpu = process.cpuUsage()
-  // Nanoseconds between two ticks of the sampler, which are its resolution apart when nothing delays them.
+  // The histogram measures nanoseconds between sampler ticks, so subtract the sampling interval.
   const delay = (percentile: number) =>
     Math.max(0, serving.loopDelay.percentile(percentile) / 1e9 - loopSampleMs / 1000)
   return [

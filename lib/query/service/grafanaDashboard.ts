@@ -73,7 +73,7 @@ export function grafanaDashboard(exposed: readonly Family[]): object {
   }
 }
 
-/** What Prometheus would answer for each panel, `$cluster` and the interval as Grafana writes them. */
+/** Returns the PromQL query of a panel. Grafana substitutes `$cluster` and the interval. */
 export const queryOf = (family: Family): string => {
   const selector = isOfCluster(family) ? '{cluster=~"$cluster"}' : ''
   if (family.name === 'ALERTS') return `count by (cluster, alertname, severity, alertstate) (ALERTS${selector})`
@@ -82,8 +82,8 @@ export const queryOf = (family: Family): string => {
 }
 
 /**
- * `max_over_time` finds a short-lived series also if the step is longer than its life. `max by` merges the series of
- * several replicas.
+ * `max_over_time` finds a short-lived series even if the step is longer than its lifetime. `max by` merges the series
+ * of several replicas.
  */
 function annotationOf({ name, labelNames }: Family): object {
   return {

@@ -6,7 +6,7 @@ import type { Scope } from '../common/scope'
 
 const wellStates: ReadonlySet<CollectorState> = new Set(['live', 'backfilling', 'archived'])
 
-/** The store and every collector in a few numbers; degraded as soon as one of them is not working. */
+/** Summarizes the store and every collector. The status is degraded if any of them is not working. */
 export async function health(scope: Scope): Promise<AnswerOf<'health'>> {
   const [rows, sizeBytes, error] = await Promise.all([
     scope.reader.clusters(),

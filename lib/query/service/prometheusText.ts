@@ -9,7 +9,7 @@ export interface Family {
   readonly name: string
   readonly type: 'gauge' | 'counter'
   readonly help: string
-  /** Declared so that the Grafana dashboard and the metrics reference know them even without samples. */
+  /** Declared explicitly, because the Grafana dashboard and the metrics reference need them even without samples. */
   readonly labelNames: readonly string[]
   readonly samples: readonly Sample[]
 }
@@ -29,7 +29,7 @@ export function withLabel(name: string, families: readonly Family[]): Family[] {
   return families.map((one) => ({ ...one, labelNames: [name, ...one.labelNames] }))
 }
 
-/** Families without a known value are left out whole. */
+/** Families without any known value are omitted. */
 export function printFamilies(families: readonly Family[]): string {
   return families.map(printFamily).join('')
 }

@@ -2,8 +2,8 @@ import { sentenceOf } from '../../core/errors'
 import { servingIfProvided } from './serving'
 
 /**
- * Ready once the database is open and migrated: the composition root provides the serving only then, and a read now
- * shows that it still answers. A broken collector does not make the web unready: its pages say what is wrong.
+ * The process is ready once the database is open and migrated, and responds to a read. A failed collector does not
+ * affect readiness, because the UI is needed to show that failure.
  */
 export async function readiness(): Promise<{ ready: boolean; text: string }> {
   const serving = servingIfProvided()

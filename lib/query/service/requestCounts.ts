@@ -1,4 +1,6 @@
-/** HTTP answers by endpoint and status, for the exposition. Bounded: names come from the endpoint table alone. */
+/**
+ * Counts HTTP responses by endpoint and status for `/metrics`. The size is bounded, because endpoint names are fixed.
+ */
 export class RequestCounts {
   readonly #counts = new Map<string, { endpoint: string; status: number; count: number }>()
 

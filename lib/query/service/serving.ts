@@ -14,8 +14,8 @@ import type { AuditWebhook, EtcdNow, NotifyAccess, RedactedCluster, WriteScope }
 import { RequestCounts } from './requestCounts'
 
 /**
- * What route handlers work with. The custom server and each route handler are separate bundles with module instances
- * of their own, so the one shared thing hangs on the process's global object under a registered symbol.
+ * The dependencies of route handlers. The custom server and each route handler are separate bundles with their own
+ * module instances, so they share this object through `globalThis`, under a registered symbol.
  */
 export interface ServingInput {
   readonly reader: RecordReader
@@ -23,7 +23,7 @@ export interface ServingInput {
   readonly cancellable?: ServerStores['cancellable']
   readonly operator: OperatorWriter
   readonly notify: NotifyAccess
-  /** Absent: this process takes no audit events. */
+  /** Absent if this process does not accept audit events. */
   readonly audit?: AuditStore
   readonly webhook?: AuditWebhook
   readonly access: Access
@@ -31,7 +31,7 @@ export interface ServingInput {
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
-    /** For people: free of credentials. */
+    /** For display. Credentials are removed. */
     readonly databaseUrl: string
     readonly clusters: readonly ServedCluster[]
     /** The grants in the configuration file. */
@@ -39,31 +39,34 @@ export interface ServingInput {
   }
   /** Absent if this process cannot reload. */
   readonly configuration?: () => ConfigurationStatus
-  /** Under which names requests are let in; absent: those of loopback. */
+  /** The host names that requests may use. Defaults to the loopback names. */
   readonly names?: OwnNames
 }
 
-/** A cluster of the settings, as far as people may see of it. */
+/** The parts of a cluster's configuration that are safe to show to users. */
 export interface ServedCluster extends RedactedCluster {
   readonly name: string
-  /** Free of credentials. */
+  /** Credentials are removed. */
   readonly endpoints: readonly string[]
-  /** Of the configuration file. */
+  /** The policy in the configuration file. */
   readonly retention?: RetentionPolicy | undefined
 }
 
 export interface Serving extends ServingInput {
-  /** Made with the first subscriber; the same for all bundles. */
+  /** Shared by all bundles. It starts with the first subscriber. */
   readonly live: LiveHub
   readonly requests: RequestCounts
   readonly admission: Admission
   readonly loopDelay: IntervalHistogram
 }
 
-/** What one request works with: the record as the one who asks may see it, and changes in their name. */
+/**
+ * The dependencies of one request. Reads are limited to the caller's permissions, and writes are attributed to the
+ * caller.
+ */
 export interface Served extends Serving {
   readonly caller: Caller
-  /** Whether they may still see the same: answers that go on for long ask it again. */
+  /** Whether the caller still has the same permissions. Long-running responses check this periodically. */
   readonly isStillTheirs: () => Promise<boolean>
 }
 
@@ -72,7 +75,7 @@ export const loopSampleMs = 100
 const place = Symbol.for('etcdscope.serving')
 const shared = globalThis as { [place]?: Serving }
 
-/** Called once by the composition root, after the database is open and migrated; returns the undoing of it. */
+/** Called once by the composition root, after the database is open and migrated. Returns a cleanup function. */
 export function provideServing(input: ServingInput): () => void {
   const loopDelay = monitorEventLoopDelay({ resolution: loopSampleMs })
   loopDelay.enable()
@@ -100,7 +103,7 @@ export function servingIfProvided(): Serving | null {
   return shared[place] ?? null
 }
 
-/** Rejects with UNREACHABLE (503) while nothing is provided, as under `next dev` alone. */
+/** Throws UNREACHABLE (503) if no context was provided, as under a plain `next dev`. */
 export function serving(): Serving {
   const provided = shared[place]
   if (!provided) {

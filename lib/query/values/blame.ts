@@ -11,7 +11,7 @@ import { ascribeAll, type BlameNode, blameTree, showOlder } from './blameTree'
 import { blamedVersion, isCreation, relationOf } from './blameVersions'
 import { shownBytesLimit, versionAt } from './value'
 
-/** Older versions than these are not looked at: an answer must come, however long the history. */
+/** These limits bound the response time, regardless of the length of the history. */
 const versionLimit = 500
 const readLimitBytes = 16 * 1024 * 1024
 const pageSize = 100
@@ -23,7 +23,9 @@ interface Origin {
   readonly afterGap: boolean
 }
 
-/** Who last changed each line of a key's value at a moment. NOT_FOUND when it did not exist then. */
+/**
+ * Attributes each line of a value to the change that last modified it. Rejects with NOT_FOUND if the key did not exist.
+ */
 export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answer> {
   const cluster = await clusterOf(scope, input.cluster)
   const { row, revision } = await versionAt(scope, cluster, keyOf(input), input.at, { epoch: input.epoch })
@@ -69,7 +71,7 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answ
   }
 }
 
-/** Shows the tree version after version, newest first, until nothing is left to ascribe or a limit is reached. */
+/** Compares the tree with each older version, newest first, until every node is attributed or a limit is reached. */
 async function walkBack(
   scope: Scope,
   cluster: ClusterRow,
@@ -84,7 +86,7 @@ async function walkBack(
     const page = isCreation(row)
       ? []
       : await scope.reader.history(cluster, row.key, { limit: pageSize, after: { ...row } })
-    // Without a creation at the end, what came before was never recorded.
+    // If the oldest version is not a creation, the earlier versions were never recorded.
     if (page.length === 0) ascribeAll(root, { row, afterGap: !isCreation(row) })
     for (const change of page) {
       scope.signal?.throwIfAborted()
@@ -99,7 +101,7 @@ async function walkBack(
       const found = await scope.reader.valueAt(cluster, change.epoch, row.key, change.revision)
       if (!found || found.revision !== change.revision) throw lost(change.revision)
       const older = blamedVersion(found)
-      // Entries that were there, but not recorded, are as lost as a version.
+      // If the older version's Secret entries were not recorded, treat that like a gap.
       const known = older.withEntries || !newer.withEntries
       const comparable = older.language === newer.language && known
       showOlder(root, newer.value, comparable ? older.value : undefined, known ? origin : { ...origin, afterGap: true })

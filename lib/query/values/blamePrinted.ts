@@ -2,21 +2,21 @@ import { isMap, isScalar, isSeq, LineCounter, type ParsedNode, parseDocument } f
 import { textLines } from './blameText'
 import type { BlameNode, LineBlame } from './blameTree'
 
-/** Which part of the value a printed line shows. */
+/** A printed line and the part of the value that it shows. */
 export interface PrintedLine<Origin> {
   readonly text: string
-  /** Null when the line cannot be told to belong to one part. */
+  /** Null if the line cannot be mapped to one part. */
   readonly node: BlameNode<Origin> | null
-  /** The line of a text with several, where it is one. */
+  /** Set if this is one line of a multi-line string. */
   readonly line: LineBlame<Origin> | null
 }
 
-/** Parsing costs about ten times what printing does: longer texts keep their lines and lose their paths. */
+/** Parsing costs about ten times as much as printing. The lines of longer texts are returned without paths. */
 const parsedLimitChars = 1024 * 1024
 
 /**
- * The lines of a value printed as YAML or JSON with the parts that they show. The printed text itself is parsed, and
- * each part is put at the lines that the parser says it stands on, so that no rule of the printer is guessed.
+ * Maps each line of a value printed as YAML or JSON to the part that it shows. The printed text is parsed to find the
+ * positions, so nothing depends on how the printer formats it.
  */
 export function printedLines<Origin>(
   text: string,
@@ -38,14 +38,14 @@ export function printedLines<Origin>(
   return texts.map((line, i) => ({ text: line, node: null, line: null, ...found[i] }))
 }
 
-/** A value whose lines are what is blamed: text, a hex dump, a redacted one. */
+/** Maps the lines of an unstructured value: plain text, a hex dump or a redacted value. */
 export function plainLines<Origin>(text: string, root: BlameNode<Origin>): PrintedLine<Origin>[] {
   return textLines(text).map((line, i) => ({ text: line, node: root, line: root.lines?.[i] ?? null }))
 }
 
 type Found<Origin> = { node: BlameNode<Origin> | null; line: LineBlame<Origin> | null }[]
 
-/** Parents first: what stands inside takes its lines over. `from` is the line of the field's name. */
+/** Assigns lines to a node and then to its children, which override it. `from` is the line of the field's name. */
 function place<Origin>(
   parsed: ParsedNode,
   node: BlameNode<Origin>,
@@ -70,7 +70,7 @@ function place<Origin>(
   } else if (node.lines !== null) placeText(node, node.lines, from, last, found)
 }
 
-/** Block text: the field's line, then each line of the text on its own. Quoted text has no such lines. */
+/** Maps the lines of a block scalar, which follow the field's line. Quoted strings have no separate lines. */
 function placeText<Origin>(
   node: BlameNode<Origin>,
   lines: readonly LineBlame<Origin>[],

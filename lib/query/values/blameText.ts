@@ -1,6 +1,6 @@
 import { diffArrays } from 'diff'
 
-/** Two texts with more differences than this are taken to differ in everything between their common ends. */
+/** Above this edit distance, all lines between the common prefix and suffix are treated as changed. */
 const editLimit = 1_000
 const timeoutMs = 50
 
@@ -16,14 +16,14 @@ export function firstLines(text: string): string {
   return text.slice(0, end)
 }
 
-/** The line break at the end ends the last line and begins none. */
+/** A trailing newline does not start another line. */
 export function textLines(text: string): string[] {
   const lines = text.split('\n')
   if (lines.at(-1) === '') lines.pop()
   return lines
 }
 
-/** For each line of `newer` the index of the same line in `older`, or -1: a longest common run, within bounds. */
+/** Returns the index in `older` of each line of `newer`, or -1. Uses a diff with a time and size limit. */
 export function matchLines(older: readonly string[], newer: readonly string[]): Int32Array {
   const places = new Int32Array(newer.length).fill(-1)
   const shorter = Math.min(older.length, newer.length)

@@ -2,30 +2,30 @@ import { lineLimit, matchLines, textLines } from './blameText'
 import { element, identityOf, isFields, join, own } from './structuralDiff'
 
 /**
- * Who changed which part of a value last. The newest version is laid out as a tree; older versions are then shown to
- * it one by one, newest first, and every part that an older version has differently, or not at all, is ascribed to
- * the version after it. Invariant: a part without an origin is the same in every version shown so far. Pure.
+ * Tracks which version last changed each part of a value. The newest version is built as a tree and compared with older
+ * versions, newest first. A part that differs or is missing in an older version is attributed to the next newer one.
+ * Invariant: a part without an origin is the same in every version compared so far.
  */
 export interface BlameNode<Origin> {
   readonly path: string
   readonly kind: 'map' | 'list' | 'leaf'
   readonly value: unknown
-  /** By field name, or by index in the value blamed. */
+  /** Keyed by field name, or by list index in the newest version. */
   readonly children: ReadonlyMap<string | number, BlameNode<Origin>>
-  /** Of a text with several lines: each on its own. */
+  /** The individual lines of a multi-line string. Null for any other value. */
   readonly lines: readonly LineBlame<Origin>[] | null
-  /** The version that gave this part its value; of a map or list: since which it is there. */
+  /** The version that set this value. For a map or list, it is the version that added it. */
   origin: Origin | null
-  /** Something in here has no origin yet. */
+  /** True while some part of this subtree has no origin. */
   open: boolean
-  /** Index in the version last shown, of an element of a list. */
+  /** For a list element, its index in the version that was compared last. */
   place: number
 }
 
 export interface LineBlame<Origin> {
   readonly text: string
   origin: Origin | null
-  /** Index of the line in the version last shown. */
+  /** The index of the line in the version that was compared last. */
   place: number
 }
 
@@ -45,7 +45,7 @@ export function blameTree<Origin>(value: unknown, path = '', place = 0): BlameNo
   }
 }
 
-/** Empty maps and lists are leaves: filling them is a change of what they are. */
+/** Empty maps and lists are leaves, so adding the first entry changes their kind. */
 function kindOf(value: unknown): BlameNode<unknown>['kind'] {
   if (Array.isArray(value)) return value.length === 0 ? 'leaf' : 'list'
   return isFields(value) && Object.keys(value).length > 0 ? 'map' : 'leaf'
@@ -70,8 +70,8 @@ function lineBlames<Origin>(text: string): LineBlame<Origin>[] {
 }
 
 /**
- * Shows the next older version: `newer` is this part in the version shown before, `older` the same part in this one,
- * undefined where it has none. What differs is ascribed to `origin`, the newer version.
+ * Compares a node with the next older version. `newer` and `older` are this part in the two versions, and `older` is
+ * undefined if it is missing. Differences are attributed to `origin`, the newer version.
  */
 export function showOlder<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknown, origin: Origin): void {
   if (!node.open) return
@@ -85,7 +85,7 @@ export function showOlder<Origin>(node: BlameNode<Origin>, newer: unknown, older
   }
 }
 
-/** Everything that is still open is as old as this version: the key was created in it, or nothing older is known. */
+/** Attributes all remaining parts to this version. Used if it created the key or nothing older is known. */
 export function ascribeAll<Origin>(node: BlameNode<Origin>, origin: Origin): void {
   if (!node.open) return
   node.origin ??= origin
@@ -132,7 +132,7 @@ function showLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unknow
   node.open = open
 }
 
-/** Leaves are scalars, or empty; two empty ones are the same when both are lists or both are not. */
+/** Leaves are scalars or empty containers. Two empty containers are equal if both are lists or both are maps. */
 function sameLeaf(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true
   return typeof a === 'object' && typeof b === 'object' && a !== null && b !== null

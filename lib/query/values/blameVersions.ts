@@ -3,18 +3,18 @@ import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ChangeRow, ValueRow } from '../../store/store'
 import { redactedEntries, redactedText } from './redactedText'
 
-/** One version of a key as blame compares it: the object, or where there is none the printed text. */
+/** One version of a key as blame compares it: the decoded object, or the printed text if it is unstructured. */
 export interface BlamedVersion {
   readonly row: ValueRow
   readonly language: BlameAnswer['language']
-  /** Of a redacted value its entries are known, which older records do not hold. */
+  /** Whether the entries of a redacted value are known. Older databases did not store them. */
   readonly withEntries: boolean
   readonly value: unknown
   /** Why a structured value is compared as text. */
   readonly note?: string | null
 }
 
-/** The version itself, and its printed text, which only the newest needs. */
+/** The printed text is computed lazily, because only the newest version needs it. */
 export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: () => string } {
   if (row.value === null) {
     const text = redactedText(row)
@@ -37,17 +37,16 @@ export function blamedVersion(row: ValueRow): BlamedVersion & { readonly text: (
 }
 
 /**
- * How an older version stands to the one after it:
- * - `before`: the one that it was made from;
- * - `lost`: versions between the two are not recorded;
- * - `other`: the newer one begins the key, or an epoch: nothing of it is older.
+ * Classifies an older version relative to the next recorded one:
+ * - `before`: it is the direct predecessor.
+ * - `lost`: versions between the two were not recorded.
+ * - `other`: they are unrelated, because the key was re-created or the epoch changed.
  */
 export function relationOf(older: ChangeRow, newer: ChangeRow): 'before' | 'lost' | 'other' {
   if (isCreation(newer) || older.epoch !== newer.epoch || older.createRevision !== newer.createRevision) return 'other'
   return older.version + 1n === newer.version ? 'before' : 'lost'
 }
 
-/** The key's first version: what it holds cannot be older. */
 export function isCreation(row: ChangeRow): boolean {
   return row.version === 1n
 }

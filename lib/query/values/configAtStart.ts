@@ -8,12 +8,12 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 
-/** What the containers of one Pod run on: the version of each ConfigMap and Secret that was in force at their start. */
+/** Determines which version of each ConfigMap and Secret was current when a Pod's containers started. */
 
-/** Of one ConfigMap or Secret, newest first: older starts than these reach are answered as not known. */
+/** The number of versions read per ConfigMap or Secret. The result is unknown for containers older than these. */
 const versionLimit = 500
 
-/** `prefix`: what stands before `pods/` in this cluster's keys. */
+/** `prefix` is the part of this cluster's keys before `pods/`. */
 export async function configItemsOf(
   pod: ValueRow,
   prefix: string,
@@ -86,7 +86,7 @@ const since: Readonly<Record<Exclude<ConfigUse['way'], 'imagePullSecrets'>, stri
   volume: 'the kubelet has since refreshed the mounted files, but the process may still use the old content',
 }
 
-/** ConfigVersions and contents, each read once however many containers use it. */
+/** Caches the versions and contents of ConfigMaps and Secrets, because many containers share them. */
 export class ConfigVersions {
   readonly #scope: Scope
   readonly #cluster: ClusterRow
@@ -100,7 +100,7 @@ export class ConfigVersions {
     this.#moment = moment
   }
 
-  /** Newest first, up to the moment. */
+  /** Returns the versions of a key up to the requested revision, newest first. */
   of(key: string): Promise<ChangeRow[]> {
     const known = this.#rows.get(key)
     if (known !== undefined) return known
@@ -114,14 +114,17 @@ export class ConfigVersions {
     return rows
   }
 
-  /** Between the two nobody wrote anything but labels, or the same content under another key of encryption at rest. */
+  /** Whether the writes between two versions changed only metadata, or re-encrypted the same content. */
   async isOnlyRewritten(from: ChangeRow, to: ChangeRow): Promise<boolean> {
     const rows = await this.of(Buffer.from(to.key).toString())
     const since = rows.filter(({ revision }) => revision > from.revision && revision <= to.revision)
     return since.every(({ op, significance }) => op === 'update' && significance !== 'spec')
   }
 
-  /** Equal for equal content of the entries, null for all: labels and annotations are none. */
+  /**
+   * Returns a comparable string for the given entries, or for all if `keys` is null. Labels and annotations are
+   * ignored.
+   */
   content(row: ChangeRow, keys: readonly string[] | null): Promise<string> {
     const id = `${row.revision} ${Buffer.from(row.key).toString('latin1')} ${stringifyExactJson(keys)}`
     const known = this.#contents.get(id)
@@ -145,7 +148,7 @@ function entriesIn(map: unknown, keys: readonly string[] | null): unknown {
   return keys === null ? map : Object.fromEntries(keys.filter((key) => key in map).map((key) => [key, map[key]]))
 }
 
-/** Where only the whole is known, it stands for each entry. */
+/** If the entries have no fingerprints, the fingerprint of the entire Secret is used. */
 function contentOfSecret(fingerprint: Uint8Array, keys: readonly string[] | null): string {
   const { entries, whole } = readFingerprint(fingerprint)
   if (keys === null || entries === null) return Buffer.from(whole.subarray(0, 8)).toString('hex')

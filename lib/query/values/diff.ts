@@ -21,7 +21,7 @@ interface Side {
   readonly redacted: boolean
 }
 
-/** One key at two moments. NOT_FOUND when the record has nothing of the key at either. */
+/** Compares one key at two points in history. Rejects with NOT_FOUND if it has no version at either. */
 export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
@@ -54,7 +54,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<Answer
   }
 }
 
-/** `isElsewhere`: the other side is of another cluster, so only what people write counts. */
+/** For a comparison across clusters, server-managed fields are removed. */
 function sideOf(row: ValueRow | null, isElsewhere: boolean, noise: readonly string[]): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent
@@ -94,7 +94,7 @@ function stepsOf(before: Side, after: Side): Answer['changes'] {
   return redacted && steps.length === 0 ? structuralDiff(wholeOf(before), wholeOf(after)) : steps
 }
 
-/** The line of the whole: it tells that a Secret was rewritten where its entries are equal or not known. */
+/** Returns the fingerprint line of a redacted value, which shows a rewrite even if its entries are equal or unknown. */
 function wholeOf(side: Side): string | undefined {
   return side.end.exists ? (side.redacted ? side.text.split('\n', 1)[0] : side.text.trimEnd()) : undefined
 }

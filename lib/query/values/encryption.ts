@@ -7,9 +7,9 @@ import { coveredMoment } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
 import { sideBySide } from '../common/sideBySide'
 
-/** With which key each object was written last: a key may leave the apiserver's configuration when no object needs it. */
+/** Reports the key that encrypts each object, so that users know when an old encryption key can be removed. */
 
-/** A resource of which none of the first objects is encrypted is not. */
+/** A resource is treated as unencrypted if none of its first objects is encrypted. */
 const lookedAt = 20
 const readMost = 20_000
 const keysNamed = 50
@@ -34,16 +34,16 @@ export async function encryption(scope: Scope, input: InputOf<'encryption'>): Pr
 }
 
 interface Use extends Omit<EncryptionUse, 'newest'> {
-  /** The start of the keys of the resource. */
+  /** The key prefix of the resource. */
   readonly place: string
   revision: bigint
 }
 
-/** Keys of custom resources have their group before the resource. */
+/** The key of a custom resource has its API group before the resource name. */
 const places = /^\/?[^/]+\/(?:[^/]+\.[^/]+\/)?[^/]+\//
 const placeOf = (key: Uint8Array = new Uint8Array()) => places.exec(textOfBytes(key) ?? '')?.[0] ?? ''
 
-/** Without a row for a key that is passed over singly: it counts towards the limit. */
+/** Yields a null row for each key that is skipped individually, so that it counts towards the limit. */
 async function* objectsOf(
   { reader, signal }: Scope,
   cluster: ClusterRef,
@@ -57,7 +57,7 @@ async function* objectsOf(
   for (;;) {
     const page = await reader.keysAt(cluster, epoch, revision, all, { limit: 10 * lookedAt, afterKey })
     if (page.length === 0) return
-    // Reading thousands of values takes a second, in which others ask too.
+    // Reading thousands of values takes about a second, so let other requests run.
     await new Promise(setImmediate)
     signal?.throwIfAborted()
     for (let from = 0; from < page.length; ) {
@@ -71,7 +71,7 @@ async function* objectsOf(
       const some = page.slice(from, looked < lookedAt ? Math.min(end, from + lookedAt - looked) : end)
       from += some.length
       looked += some.length
-      // No text has this byte: it stands behind all keys of the place. Keys of no place lie anywhere.
+      // 0xff never occurs in UTF-8, so this skips the rest of the resource. Keys without a resource are not contiguous.
       afterKey =
         isPlain && own !== '' ? Buffer.concat([Buffer.from(own), Uint8Array.of(0xff)]) : (some.at(-1)?.key ?? null)
       if (isPlain && own === '') yield* some.map((): [string, null] => [own, null])
@@ -91,7 +91,7 @@ function useOf({ value, fingerprint }: ValueRow): Pick<EncryptionUse, 'state' | 
   return { state: isKnown ? 'plain' : 'unknown', provider: null, key: null }
 }
 
-/** Of resources that have something encrypted, the newest way first. */
+/** Lists only resources with encrypted objects. Within each, the most recently used key comes first. */
 function itemsOf(uses: ReadonlyMap<string, Use>): EncryptionUse[] {
   const all = [...uses.values()]
   const ofPlace = (place: string) => all.filter((use) => use.place === place)

@@ -10,10 +10,10 @@ import { thinnedAt } from '../common/thinned'
 
 type Branch = { prefix: Uint8Array; count: number; valueBytes: number }
 
-/** The cursor pins the moment: pages of `at=now` belong together while writes go on. */
+/** The cursor pins the revision, so that the pages of `at=now` stay consistent during writes. */
 const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
-/** The keys alive under a prefix at a moment, in key order; with a delimiter, grouped into branches. */
+/** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
 export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf<'keys'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const kind = input.delimiter === undefined ? 'keys' : 'tree'
@@ -60,7 +60,7 @@ function keyItemOf(row: Branch | KeyAtRow): KeyItem {
   }
 }
 
-/** A branch has a name to show even when its bytes are not text. */
+/** Gives a branch a display name even if it is not valid UTF-8. */
 function lossyText(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes)
 }

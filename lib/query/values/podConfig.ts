@@ -6,14 +6,14 @@ import { clusterOf, type Scope } from '../common/scope'
 import { sideBySide } from '../common/sideBySide'
 import { ConfigVersions, configItemsOf } from './configAtStart'
 
-/** Looked at and answered at most; a namespace narrows. */
+/** Limits on the Pods examined and the items returned. Filtering by namespace helps to stay within them. */
 const podLimit = 5_000
 const itemLimit = 1_000
 const podsPerPage = 500
 
 /**
- * Config at start: a container reads its configuration when it starts, so the version in force then is what it runs
- * on. Derived from two times, the kubelet's and ours; each item says how.
+ * A container reads its configuration at startup, so it runs with the version that was current then. That version is
+ * inferred by comparing the kubelet's timestamps with recorded ones. Each item explains its result.
  */
 export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<AnswerOf<'podConfig'>> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -40,7 +40,7 @@ export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Prom
   }
 }
 
-/** What stands before `pods/` in this cluster's keys; null when no Pod is recorded. */
+/** Returns the part of this cluster's keys before `pods/`, or null if no Pod is recorded. */
 async function prefixOfPods(scope: Scope, cluster: ClusterRow): Promise<string | null> {
   const [row] = await scope.reader.changes(cluster, { resources: ['pods'] }, { order: 'desc', limit: 1, after: null })
   const key = row === undefined ? '' : Buffer.from(row.key).toString('utf8')

@@ -5,20 +5,20 @@ import { entriesOf, fingerprintOf } from './value'
 type Redacted = NonNullable<AnswerOf<'value'>['redacted']>
 
 /**
- * Says whether a secret changed without saying what it is: equal fingerprints are equal values. A line for the whole,
- * then one for each entry that is known.
+ * Formats a redacted value as fingerprints, which show whether it changed without revealing it. The first line is for
+ * the entire value, followed by one line per known entry.
  */
 export function redactedText(row: ValueRow): string {
   return redactedLines({ fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) })
 }
 
-/** The same of what an answer tells. */
+/** Like `redactedText`, for the `redacted` field of an API response. */
 export function redactedLines({ fingerprint, valueBytes, entries }: Redacted): string {
   const whole = `redacted, ${sizeOf(valueBytes)}, fingerprint ${fingerprint}\n`
   return `${whole}${(entries ?? []).map((entry) => `${entry.name}: ${entryWords(entry)}\n`).join('')}`
 }
 
-/** Each entry of a Secret in words that differ when its value does; null when only the whole is known. */
+/** Maps each entry of a Secret to a text that changes with its value. Null if the entries are unknown. */
 export function redactedEntries(row: ValueRow): Readonly<Record<string, string>> | null {
   const entries = entriesOf(row)
   if (entries === null) return null

@@ -3,12 +3,12 @@ import type { DiffAnswer } from '../../contract'
 type Step = DiffAnswer['changes'][number]
 type Fields = Readonly<Record<string, unknown>>
 
-/** An answer lists at most this many; whoever has more reads the unified diff. */
+/** The maximum number of differences in a response. The unified diff shows any others. */
 export const stepLimit = 2_000
 
 /**
- * What changed between two objects, by path such as `spec.containers[name=app].image`. Lists whose elements all carry
- * one unique identity are matched by it, so that a moved element is not a rewritten list; others by index.
+ * Lists the differences between two objects by path, such as `spec.containers[name=app].image`. List elements are
+ * matched by a unique merge key if they have one, so that reordering is not a change. Otherwise, they match by index.
  */
 export function structuralDiff(before: unknown, after: unknown, limit = stepLimit): Step[] {
   const steps: Steps = { found: [], limit }
@@ -50,7 +50,9 @@ function compareLists(before: readonly unknown[], after: readonly unknown[], pat
   }
 }
 
-/** Kubernetes' merge keys, most telling first; a pair where one field alone may repeat, as a port's protocol. */
+/**
+ * Kubernetes merge keys, in order of preference. A pair is used if one field alone can repeat, as a port number can.
+ */
 const mergeKeys = [
   ['name'],
   ['type'],
@@ -62,7 +64,7 @@ const mergeKeys = [
   ['key'],
 ]
 
-/** How the elements of two lists are told apart; null when only their place does. */
+/** Finds a merge key that is unique in both lists. Returns null if the elements can only be matched by index. */
 export function identityOf(before: readonly unknown[], after: readonly unknown[]) {
   for (const fields of mergeKeys) {
     const of = (item: unknown) => idOf(item, fields)
@@ -102,7 +104,7 @@ export function join(path: string, name: string): string {
 
 export const element = (path: string, selector: string | number): string => shortened(`${path}[${selector}]`)
 
-/** A response repeats a long name in the path of every field below it. */
+/** Paths are truncated, because a response would repeat a long name in the path of every field below it. */
 const maxPathLength = 600
 const keptLength = maxPathLength / 2
 

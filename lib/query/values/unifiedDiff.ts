@@ -1,11 +1,11 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
 
-/** Line diffs are quadratic at worst and run on the server's event loop: past these bounds a plain one is made. */
+/** A line diff can take quadratic time and blocks the event loop. Beyond these limits, `plainDiff` is used. */
 const diffTimeoutMs = 150
 const diffInputLimit = 512 * 1024
 const contextLines = 3
 
-/** Of the two header lines; `version` stands behind a tab, where other programs write a time. */
+/** One of the two header lines. `version` follows a tab, where other tools write a timestamp. */
 export interface DiffSide {
   readonly name: string
   readonly version?: string
@@ -24,7 +24,7 @@ export function unifiedDiff(before: string, after: string, sides: Sides): string
   return plainDiff(before, after, sides)
 }
 
-/** One hunk around everything between the common head and the common tail: correct, not minimal, linear. */
+/** Produces one hunk between the common prefix and suffix, in linear time. It is correct but not minimal. */
 export function plainDiff(before: string, after: string, sides: Sides): string {
   const old = linesOf(before)
   const now = linesOf(after)
@@ -56,7 +56,7 @@ function headerOf({ name, version }: DiffSide): string {
   return version === undefined ? name : `${name}\t${version}`
 }
 
-/** An empty side starts at line 0 by the format's rule. */
+/** The format requires an empty side to start at line 0. */
 function hunkStart(start: number, count: number): number {
   return count === 0 ? start : start + 1
 }

@@ -11,10 +11,10 @@ import { keyFieldsOf, keyOf, keyRange } from '../common/keyBytes'
 import { findMoment } from '../common/moment'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** What an answer shows of one value: beyond it nobody reads, and a browser suffers. */
+/** Values are truncated at this size, because larger ones are unreadable and slow down the browser. */
 export const shownBytesLimit = 2 * 1024 * 1024
 
-/** One key's value at a moment. NOT_FOUND when it did not exist then. */
+/** Returns the value of a key at a point in history. Rejects with NOT_FOUND if the key did not exist. */
 export async function value(scope: Scope, input: InputOf<'value'>): Promise<AnswerOf<'value'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
@@ -36,8 +36,8 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Answ
 }
 
 /**
- * The newest change of the key at the moment. A change recorded at exactly the revision asked for is known even
- * where the whole state is not, inside a gap; otherwise rejects with NOT_COVERED.
+ * Returns the newest change of a key at `at`. Inside a gap, it rejects with NOT_COVERED unless the key has a change
+ * recorded at exactly that revision.
  */
 export async function versionAt(
   scope: Scope,
@@ -63,7 +63,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
       encoding: 'binary',
       redacted: { fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) },
       truncated: false,
-      // kstatus looks at nothing of a Secret but its deletionTimestamp, which is not stored.
+      // For a Secret, kstatus checks only the deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
       note: row.isMasked
         ? 'A redaction rule hides this value. It stays in the database until etcdscope purge removes it.'
@@ -88,14 +88,14 @@ function contentOf(row: ValueRow, raw: boolean): Content {
   }
 }
 
-/** Of the whole value, as hex; empty when there is none. */
+/** Returns the fingerprint of the entire value in hex, or an empty string if there is none. */
 export function fingerprintOf(row: ValueRow): string {
   return row.fingerprint ? Buffer.from(readFingerprint(row.fingerprint).whole).toString('hex') : ''
 }
 
 type RedactedEntry = NonNullable<NonNullable<Content['redacted']>['entries']>[number]
 
-/** The entries of a redacted Secret; null when only the whole is known. */
+/** Returns the entries of a redacted Secret, or null if they were not recorded. */
 export function entriesOf(row: ValueRow): RedactedEntry[] | null {
   const entries = row.fingerprint ? readFingerprint(row.fingerprint).entries : null
   return entries?.map((entry) => ({ ...entry, fingerprint: Buffer.from(entry.fingerprint).toString('hex') })) ?? null

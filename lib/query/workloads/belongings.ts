@@ -3,21 +3,21 @@ import type { KeyName, OwnedRow } from '../../store/workloadStore'
 import type { Scope } from '../common/scope'
 import type { Span } from './span'
 
-/** Everything that belonged to a workload in a range, deleted objects included. */
+/** The objects that a workload owned in a range, directly or indirectly, including deleted ones. */
 export interface Belongings {
-  /** ReplicaSets, Jobs and the like: by start. */
+  /** Intermediate owners, such as ReplicaSets and Jobs, by start revision. */
   readonly between: readonly OwnedRow[]
-  /** Lives of its Pods, by start: the newest of them. */
+  /** The lifetimes of the newest Pods, oldest first. */
   readonly pods: readonly OwnedRow[]
   readonly podsTotal: number
   readonly names: ReadonlyMap<number, KeyName>
 }
 
 const podsShown = 500
-/** Owners looked at on each level: a Deployment keeps some ten ReplicaSets, a busy CronJob makes many Jobs. */
+/** The limit per ownership level. A Deployment keeps about ten ReplicaSets, but a busy CronJob creates many Jobs. */
 const ownersRead = 2_000
 const podsRead = 20_000
-/** CronJob, Job, Pod; a custom resource has one level more. */
+/** Covers CronJob, Job and Pod, plus one level for a custom resource that owns them. */
 const levels = 4
 
 export async function belongingsOf(
@@ -45,7 +45,7 @@ export async function belongingsOf(
   return { between, pods: pods.slice(-podsShown), podsTotal: pods.length, names }
 }
 
-/** As it was at the end of the range: an end that lies behind it has not come yet. */
+/** Whether the ownership had ended by revision `to`. */
 export function endedBy(row: OwnedRow, to: bigint): boolean {
   return row.toRevision !== null && row.toRevision <= to
 }

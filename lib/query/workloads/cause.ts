@@ -11,11 +11,11 @@ import { belongingsOf } from './belongings'
 import { identityOf } from './items'
 import type { Span } from './span'
 
-/** What started a workload's current problem: a change to the workload, or a Node that failed or was drained. */
+/** Finds what started a workload's current problem: a change to the workload, or a Node that failed or was drained. */
 
 /** Kubernetes' default progress deadline. An earlier change is not named as the cause. */
 const lookBackMs = 600_000
-/** An eviction and the change of status that it causes are this close. */
+/** The maximum time between an eviction and the status change that it causes. */
 const evictionMs = 120_000
 const maxWorkloads = 50
 const maxNodes = 10
@@ -101,7 +101,8 @@ export async function causeOf(
   const edits = { key: workload.key, epoch, significances: ['spec'] as const, fromMs, toMs: healthSinceMs }
   const [edit] = await reader.changes(cluster, edits, { ...newest, limit: 1 })
   const { node = null, sinceMs = null } = (await nodeCause()) ?? {}
-  // A version from a snapshot has no known time. A Node that failed after the edit, and before the problem, explains more.
+  // A version from a snapshot has no known time. A Node that failed between the edit and the problem is the likelier
+  // cause.
   const isCause = edit?.origin === 'watch' && (sinceMs === null || sinceMs < edit.atMs || sinceMs > healthSinceMs)
   return { change: await withAuthor(isCause ? edit : undefined), node }
 }

@@ -7,9 +7,9 @@ import { ConfigVersions, configItemsOf } from '../values/configAtStart'
 import { groupedBy } from './items'
 import type { Span } from './span'
 
-/** Config at start, summed over the Pods of a workload that were there at the end of the range. */
+/** Aggregates the startup configuration of the Pods that a workload had at the end of the range. */
 
-/** Pods of one workload run on alike configuration: so many tell. */
+/** The Pods of one workload have similar configuration, so a sample of this size is sufficient. */
 const podsRead = 100
 
 type ConfigItem = WorkloadAnswer['config'][number]
@@ -30,7 +30,7 @@ export async function workloadConfig(
   return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(summed)
 }
 
-/** An insight of the page alone: a list would have to read every Pod for it. */
+/** Only the detail page has this insight, because a list would have to read every Pod to compute it. */
 export function staleConfig(config: readonly ConfigItem[]): Insight[] {
   const stale = config.filter((item) => item.stale === true)
   const [first] = stale
@@ -53,7 +53,7 @@ function namespaceOf(key: string): string | null {
 }
 
 function summed(items: readonly PodConfigItem[]): ConfigItem[] {
-  // One container may read a source in several ways: the first that makes it stale says why.
+  // A container can use one source in several ways. The first stale use provides the reason.
   const first = items.find(({ stale }) => stale === true) ?? items[0]
   if (first === undefined) return []
   const { container, kind, name, key, currentRevision, reason } = first

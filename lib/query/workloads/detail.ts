@@ -17,7 +17,7 @@ import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
 import { workloadServices } from './services'
 import { type Span, spanOf } from './span'
 
-/** One workload over time: everything that a person on call asks of it, from the record alone. */
+/** Builds the detail view of one workload over time, using only the recorded history. */
 
 const stepsShown = 20_000
 
@@ -60,7 +60,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   }
 }
 
-/** Rejects with NOT_FOUND saying which name it did not find. */
+/** Rejects with NOT_FOUND if the workload was never recorded in this epoch. */
 async function findWorkload(
   { reader }: Scope,
   cluster: ClusterRow,
@@ -89,7 +89,7 @@ async function stateAt(scope: Scope, cluster: ClusterRow, span: Span, found: Omi
   return item ?? null
 }
 
-/** Where it is deleted or the record has a gap there are no figures, and the reason says which. */
+/** A step for a deletion or a gap has no replica counts, and its reason is `Deleted` or `NotRecorded`. */
 function timelineStep(step: WorkloadStepRow): AnswerOf<'workload'>['timeline'][number] {
   const reason = step.status === 'gone' ? 'Deleted' : step.status === 'unrecorded' ? 'NotRecorded' : step.reason
   return {

@@ -11,12 +11,12 @@ import type { Scope } from '../common/scope'
 import type { Belongings } from './belongings'
 import type { Span } from './span'
 
-/** Kubernetes' own events about a workload and what belongs to it: also those that have expired since. */
+/** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
 
 type EventItem = WorkloadAnswer['events'][number]
 
 const eventsShown = 200
-/** Names that do not begin like the workload's own are looked for one by one. */
+/** Owned objects whose names do not start with the workload's name need one query each. */
 const otherNames = 40
 
 export async function eventsAbout(
@@ -56,7 +56,7 @@ export async function eventsAbout(
     return { events, eventsCluster: cluster.name }
   }
 
-  // The API server can keep Events in an etcd of their own. A UID proves that another cluster is that etcd.
+  // The API server can store Events in a separate etcd. A matching UID proves that another cluster is that etcd.
   const versions = [workload, ...owned.slice(-otherNames)].map(({ key }) =>
     reader.valueAt(cluster, span.epoch, key, span.to),
   )
@@ -79,14 +79,14 @@ const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && 
 const regardingOf = (event: JsonObject) =>
   objectAt(event, objectAt(event, 'involvedObject').name === undefined ? 'regarding' : 'involvedObject')
 
-/** What stands before the resource in this cluster's keys. */
+/** Returns the part of an object's key before the resource name. */
 export function prefixOf({ key, namespace, name }: Pick<KeyName, 'key' | 'namespace' | 'name'>): string | null {
   const text = Buffer.from(key).toString('utf8')
   const tail = `/${namespace === null ? '' : `${namespace}/`}${name ?? ''}`
   if (!text.endsWith(tail)) return null
   const resource = text.slice(0, text.length - tail.length)
   const [first, second] = resource.split('/').slice(-2)
-  // Custom resources stand one level deeper, under their group.
+  // The key of a custom resource has an extra segment for its API group.
   const depth = first?.includes('.') === true && second !== undefined ? 2 : 1
   return `${resource.split('/').slice(0, -depth).join('/')}/`
 }

@@ -2,11 +2,11 @@ import type { Insight, InsightKind } from '../../contract'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
 import type { KeyName, StoredInsight } from '../../store/workloadStore'
 
-/** Stored insights as sentences for people, with the objects that they are about. */
+/** Converts stored insights to messages, with the objects that they refer to. */
 
 const info: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig'])
 
-/** Those that hold at that time. */
+/** Returns the insights that apply at the given time. */
 export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
   return insights.filter(
     ({ fromMs, untilMs }) => (fromMs === null || fromMs <= atMs) && (untilMs === null || atMs < untilMs),
@@ -25,7 +25,7 @@ export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, Ke
   }
 }
 
-/** What Kubernetes calls it; of a resource that is not known here its own name. */
+/** Returns the kind of a resource, or the resource name if the kind is unknown. */
 export function kindNameOf(resource: string | null): string {
   return kindOfResource(resource ?? '')?.kind ?? resource ?? ''
 }

@@ -17,7 +17,7 @@ import { insightItem, insightsAt, sentenceOf } from './insightItems'
 import { convergedBy, rolloutsBy, spanOfRollout, usualOf } from './rolloutSpans'
 import type { TimedMoment } from './span'
 
-/** Listed workloads as the interface shows them, at one moment. */
+/** Converts tracked workloads at one point in history to their API representation. */
 
 const stepsShown = 200
 
@@ -81,17 +81,17 @@ export function figuresOf({ desired, current, updated, ready, available }: Workl
   return { desired, current, updated, ready, available }
 }
 
-/** A step that tells of no object counts as Unknown. */
+/** A deleted or unrecorded workload is reported as Unknown. */
 export function shownStatus(status: WorkloadStepRow['status']): WorkloadItem['status'] {
   return status === 'gone' || status === 'unrecorded' ? 'Unknown' : status
 }
 
-/** The contract's int64 are not negative; a generation that is counts as not readable. */
+/** The API's int64 values cannot be negative, so a negative generation is treated as unreadable. */
 export function textOrNull(value: number | null): string | null {
   return value === null || value < 0 ? null : String(value)
 }
 
-/** What only the object itself says. */
+/** Reads the fields that are available only in the object itself. */
 async function objectParts(
   { reader }: Scope,
   cluster: ClusterRow,
@@ -114,7 +114,7 @@ async function objectParts(
   }
 }
 
-/** The deepest known cause. A failing Pod explains more than the deadline that it makes the workload miss. */
+/** Describes the root cause. For example, a failing Pod is reported instead of the missed deadline that it causes. */
 function healthMessageOf(
   { resource, step }: TrackedRow,
   object: JsonObject,
@@ -128,7 +128,7 @@ function healthMessageOf(
   if (cause !== undefined) return sentenceOf(cause)
   const own = factsOf(resource ?? '', object, atMs, null)?.health
   if (own?.health === health && own.reason === healthReason) return own.message
-  // A rule in the configuration file has decided.
+  // The health came from a rule in the configuration file.
   const status = objectAt(object, 'status')
   const condition = statusConditions(status).find(
     ({ type, reason }) => reason === healthReason || type === healthReason,
@@ -136,7 +136,9 @@ function healthMessageOf(
   return condition?.message || textAt(status, 'message')
 }
 
-/** What refuses the Pods, a webhook or a quota: how many are missing follows from it. */
+/**
+ * Returns why Pod creation is rejected, such as by a webhook or quota. This explains more than a count of missing Pods.
+ */
 function refusalOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
   const refusal = conditionsOf(object)?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
   return refusal?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null

@@ -12,14 +12,14 @@ import { shownStatus, workloadItems } from './items'
 import { withRefusals } from './refusals'
 import { timedMoment } from './span'
 
-/** The workloads of a cluster at any moment of its record, those first that need somebody. */
+/** Lists the workloads of a cluster at any point in history, unhealthy ones first. */
 
 const positionShape = z.tuple([z.number().int().min(1), digits, z.number().int().min(0)])
 
 export async function workloads(scope: Scope, input: InputOf<'workloads'>): Promise<AnswerOf<'workloads'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const position = readCursor(input.cursor, 'workloads', positionShape)
-  // Every page tells of the same moment.
+  // The cursor pins the revision, so that all pages are consistent.
   const at = position === null ? input.at : position[1]
   const moment = await timedMoment(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
   const { epoch, revision, atMs } = moment
@@ -90,7 +90,7 @@ function holds({ kind, namespace, name, step }: TrackedRow, atMs: number, q: str
 
 const statuses: readonly WorkloadStatus[] = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown']
 
-/** Null: all. Rejects with BAD_REQUEST naming `status`. */
+/** Returns null to match all statuses. Throws BAD_REQUEST for an unknown one. */
 function statusesOf(words: readonly string[] | undefined): ReadonlySet<WorkloadStatus> | null {
   if (words === undefined || words.length === 0) return null
   return new Set(

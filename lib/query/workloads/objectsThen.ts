@@ -5,7 +5,7 @@ import { bytesOfText } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
 import type { Span } from './span'
 
-/** Objects as they were at the end of a range, each read once. */
+/** Reads and caches objects as they were at the end of a range. */
 export interface ObjectsThen {
   read(key: string): Promise<{ row: ValueRow; object: JsonObject } | null>
 }
@@ -15,7 +15,7 @@ export function objectsThen({ reader }: Scope, cluster: ClusterRow, { epoch, to 
   const read = async (text: string) => {
     const key = bytesOfText(text)
     const newest = await reader.valueAt(cluster, epoch, key, to)
-    // Of a deleted object the version before its deletion says what it was.
+    // For a deleted object, use its last version before the deletion.
     const row = newest?.op === 'delete' ? await reader.valueAt(cluster, epoch, key, newest.revision - 1n) : newest
     const object = row?.value ? decodeValue(row.value).object : null
     return row !== null && isJsonObject(object) ? { row, object } : null

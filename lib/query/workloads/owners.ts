@@ -8,7 +8,7 @@ import { textOfKey } from './belongings'
 import type { ObjectsThen } from './objectsThen'
 import type { Span } from './span'
 
-/** The controllers above an object at the end of a range, the nearest first, as its owner references name them. */
+/** Follows an object's controller references at the end of a range, nearest owner first. */
 
 const maxLevels = 4
 
@@ -26,7 +26,7 @@ export async function ownersOf(
     const owner = found === null ? null : controllerOf(found.object)
     if (found === null || owner === null) return owners
     const { kind, group, name } = owner
-    // Owners stand in the namespace of what they own, or in none.
+    // An owner is either in the same namespace or cluster-scoped.
     const { namespace } = workload
     const tracked = await reader.findTracked(cluster, span.epoch, { kind, group, namespace, name })
     const key = textOfKey(tracked ?? undefined)

@@ -10,9 +10,9 @@ import { kindNameOf } from './insightItems'
 import { groupedBy } from './items'
 import type { Span } from './span'
 
-/** A lane for each life of a Pod: what it was doing when, and how it ended. */
+/** Builds one timeline lane per Pod lifetime, with its phases and how it ended. */
 
-/** Sentences come from the objects themselves: read for so many that are not as they should be. */
+/** A status message requires reading the Pod, so it is read only for this many Pods that are not Current. */
 const messagesRead = 50
 
 export async function podLanes(
@@ -51,7 +51,7 @@ export async function podLanes(
   return lanes
 }
 
-/** What held when it began to belong, and what came until it ended. */
+/** Returns the Pod's state when the ownership began, followed by its transitions until the ownership ended. */
 function stepsOf(life: OwnedRow, steps: readonly PodStepRow[]): PodStepRow[] {
   const within = steps.filter(
     ({ revision }) => revision >= life.fromRevision && (life.toRevision === null || revision < life.toRevision),

@@ -4,18 +4,18 @@ import { prefixRange } from '../common/keyBytes'
 import { eventOf, prefixOf } from './events'
 
 /**
- * Why Pods are missing that nobody can create: a quota, a webhook. Deployments say so themselves, which the derivation
- * reads. Of these kinds only the newest Event about a creation tells.
+ * Finds why Pod creation is rejected, such as by a quota or webhook. Deployments report that in their conditions. For
+ * these resources, it appears only in the newest creation Event.
  */
 const silentResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
 
-/** Controllers try again each 17 minutes at most, and the apiserver keeps an Event for an hour. */
+/** Controllers retry at least every 17 minutes, and the API server keeps an Event for an hour. */
 const freshMs = 3_600_000
-/** When a whole namespace is over its quota, one reason is that of all. */
+/** If many workloads are affected, as when a namespace exceeds its quota, they usually share one reason. */
 const workloadsRead = 50
 const eventsRead = 20
 
-/** The same workloads, with what was refused among their insights. */
+/** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
 export async function withRefusals(
   reader: Pick<RecordReader, 'lastVersions'>,
   cluster: ClusterRow,
@@ -42,7 +42,7 @@ export async function withRefusals(
 
 function lacksPods({ resource, step }: TrackedRow): boolean {
   if (!silentResources.has(resource ?? '') || step.status === 'Failed' || step.status === 'Terminating') return false
-  // What a Job has done needs no Pod any more.
+  // Completions of a Job no longer need a Pod.
   const done = resource === 'jobs' ? (step.available ?? 0) : 0
   return (step.current ?? 0) + done < (step.desired ?? 0)
 }

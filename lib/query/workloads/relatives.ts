@@ -15,7 +15,7 @@ import { type ObjectsThen, objectsThen } from './objectsThen'
 import { ownersOf } from './owners'
 import type { Span } from './span'
 
-/** What a workload belongs to, what belongs to it, and what it hangs together with otherwise, deleted objects included. */
+/** Collects a workload's owners, owned objects and other related objects, including deleted ones. */
 
 const objectsRead = 300
 const autoscalersRead = 500
@@ -75,7 +75,7 @@ async function ownedItems(
 
 type Described = Omit<OwnedObject, 'relation' | 'of' | 'from' | 'to'>
 
-/** Who an object is, and its status while it is there. */
+/** Returns an object's identity and, if it still exists, its status. */
 async function described(
   objects: ObjectsThen | null,
   key: string,
@@ -117,7 +117,7 @@ async function relation(
   ]
 }
 
-/** The slices of its Services at the end of the range: their names begin with the Service's. */
+/** Lists the EndpointSlices of the Services at the end of the range. Their names start with the Service's name. */
 async function endpointItems(
   { reader }: Scope,
   cluster: ClusterRow,

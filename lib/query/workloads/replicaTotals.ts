@@ -6,7 +6,9 @@ import { type Move, steppedPoints } from './steppedPoints'
 /** Other kinds either run to completion or own one of these, whose replicas would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
-/** A workload counts at most its desired replicas as available, so that its surplus hides no shortage elsewhere. */
+/**
+ * Available replicas are capped at the desired count, so that one workload's surplus cannot hide another's shortage.
+ */
 export function replicaTotals(
   lanes: readonly StatusLane[],
   span: Pick<Span, 'fromMs' | 'toMs'>,

@@ -7,11 +7,11 @@ import type { Scope } from '../common/scope'
 import { isScaling, spanOfRollout, timesOf, usualOf } from './rolloutSpans'
 import type { Span } from './span'
 
-/** Rollouts of one workload, each compared with those of its kind that had converged before it. Newest first. */
+/** Lists the rollouts of one workload, newest first. Each is compared with similar ones that converged before it. */
 
 const rolloutsShown = 500
 
-/** `rows` as they stood at the end of the range, oldest first. */
+/** `rows` are the rollouts as of the end of the range, oldest first. */
 export async function rolloutItems(
   scope: Scope,
   cluster: ClusterRow,
@@ -67,7 +67,7 @@ const causes: Readonly<Record<RolloutRow['cause'], string>> = {
   run: '',
 }
 
-/** Who changed what; the change itself may have been deleted since by retention. */
+/** Returns the field manager and summary of the rollout's change. Falls back to the cause if retention removed it. */
 async function changeOf(
   { reader }: Scope,
   cluster: ClusterRow,

@@ -3,19 +3,19 @@ import { median } from '../../core/median'
 import type { RolloutRow } from '../../store/workloadStore'
 import { timeOf, timeOrNull } from '../common/instant'
 
-/** Rollouts as they stood at a revision: what ended later had not ended yet. */
+/** Reconstructs rollouts as of a revision. A rollout that ended later is still in progress. */
 
-/** Without templates that were there when the record began, and without the runs of Jobs. */
+/** Excludes Job runs, and the baseline templates that existed when recording began. */
 export function rolloutsBy(rows: readonly RolloutRow[], revision: bigint): RolloutRow[] {
   return rows.filter((row) => isRollout(row) && row.fromRevision <= revision).map((row) => asOf(row, revision))
 }
 
-/** Records of earlier versions hold edits that replace no Pod, such as a pause, as `other`. */
+/** Earlier versions stored edits that replace no Pod, such as a pause, with the cause `other`. */
 function isRollout({ cause, template }: RolloutRow): boolean {
   return cause !== 'baseline' && cause !== 'run' && !(cause === 'other' && template !== null)
 }
 
-/** Scaling takes another time than replacing every Pod: one tells nothing of the other. */
+/** Scaling is measured separately, because its duration is not comparable to replacing every Pod. */
 export function isScaling({ cause }: RolloutRow): boolean {
   return cause === 'scale'
 }
@@ -26,7 +26,7 @@ function asOf(row: RolloutRow, revision: bigint): RolloutRow {
   return { ...row, failures, outcome: 'in-progress', endedRevision: null, endedMs: null, convergedMs: null }
 }
 
-/** Times to converge of those that had by then, without scalings. */
+/** Returns the durations of the rollouts that had converged by the revision, excluding scaling. */
 export function convergedBy(rows: readonly RolloutRow[], revision: bigint): number[] {
   return timesOf(
     rows.filter((row) => !isScaling(row)),
@@ -34,7 +34,7 @@ export function convergedBy(rows: readonly RolloutRow[], revision: bigint): numb
   )
 }
 
-/** The same of the rows as they are. */
+/** Like `convergedBy`, but does not exclude scaling. */
 export function timesOf(rows: readonly RolloutRow[], revision: bigint): number[] {
   return rows.flatMap((row) =>
     row.convergedMs !== null && row.endedRevision !== null && row.endedRevision <= revision ? [row.convergedMs] : [],
@@ -61,17 +61,17 @@ export function spanOfRollout(row: RolloutRow): RolloutSpan {
     endedAt: timeOrNull(row.endedMs),
     convergedMs: row.convergedMs,
     outcome: row.outcome,
-    // Rows of other causes are no rollouts and were left out.
+    // Rows with these causes are not rollouts, and `isRollout` has already removed them.
     cause: row.cause === 'baseline' || row.cause === 'run' ? 'other' : row.cause,
   }
 }
 
-/** What a rollout usually takes: the median; null of nothing. */
+/** Returns the median duration, or null if there are no values. */
 export function usualOf(convergedMs: readonly number[]): number | null {
   return median(convergedMs)
 }
 
-/** The value below which the share `q` lies, by nearest rank; null of nothing. */
+/** Returns the nearest-rank quantile, or null if there are no values. */
 function quantileOf(values: readonly number[], q: number): number | null {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)] ?? null

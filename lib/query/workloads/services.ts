@@ -9,7 +9,7 @@ import { timeOf, timeOrNull } from '../common/instant'
 import type { Scope } from '../common/scope'
 import type { Span } from './span'
 
-/** Services that take a workload's Pods: their endpoints over time, and what took the last ready one away. */
+/** Lists the Services that select a workload's Pods, their endpoints over time, and what removed the last ready one. */
 
 type ServiceItem = WorkloadAnswer['services'][number]
 
@@ -41,7 +41,7 @@ export async function workloadServices(
       name: service.name ?? '',
       key: Buffer.from(service.key).toString('utf8'),
       type: textAt(spec, 'type') ?? 'ClusterIP',
-      // Where the record holds no EndpointSlices there is nothing to count.
+      // There are no counts if no EndpointSlices were recorded.
       steps: steps
         .filter(({ ready, status }) => ready !== null || status === 'gone')
         .map(({ atMs, revision, current, ready }) => ({
@@ -56,7 +56,7 @@ export async function workloadServices(
   return items
 }
 
-/** One that was led elsewhere within the range is where people look for what happened to it. */
+/** Whether the Service selected the Pods earlier in the range. A changed selector can explain lost endpoints. */
 async function hasSelected(
   { reader }: Scope,
   cluster: ClusterRow,
@@ -109,7 +109,7 @@ async function sliceChanged({ reader }: Scope, cluster: ClusterRow, { epoch }: S
 
 type Cause = NonNullable<ServiceItem['emptied'][number]['cause']>
 
-/** An edit after which it can have none: another selector of the Service, or no replicas that are wanted. */
+/** Finds an edit that removed all endpoints: a changed Service selector, or a workload scaled to zero. */
 async function changeAbove(
   { reader }: Scope,
   cluster: ClusterRow,
@@ -133,7 +133,7 @@ async function changeAbove(
   return null
 }
 
-/** Between two versions of a slice there are seldom more. */
+/** There are rarely more edits than this between two versions of an EndpointSlice. */
 const editsRead = 20
 
 async function specAt(
@@ -165,7 +165,7 @@ function causeFrom({ revision, atMs, key, summary, op, manager }: ChangeRow): Ca
   }
 }
 
-/** The newest change of a Pod that was a ready endpoint until then. */
+/** Finds the newest change to a Pod that was a ready endpoint before this revision. */
 async function podChange(
   { reader }: Scope,
   cluster: ClusterRow,

@@ -7,7 +7,7 @@ import { coveredMoment, findMoment, type Moment } from '../common/moment'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 
-/** A moment with its time: what holds then may depend on both. */
+/** A point in history with its time. Workload state can depend on both the revision and the time. */
 export interface TimedMoment extends Moment {
   readonly atMs: number
 }
@@ -26,7 +26,7 @@ export async function timedMoment(
 
 const prefixes = keyPrefixes([])
 
-/** A gap of Events or of one custom resource leaves the state of workloads known. */
+/** A gap that affects only Events or one custom resource does not make the workload state unknown. */
 function isOfWorkloads(gap: Pick<ClusterRow['gaps'][number], 'keyPrefixes'>): boolean {
   return (gap.keyPrefixes ?? ['']).some((prefix) => {
     const parsed = parseKeyText(`${prefix}x/x`, prefixes) ?? parseKeyText(`${prefix}x`, prefixes)
@@ -38,12 +38,12 @@ function isOfWorkloads(gap: Pick<ClusterRow['gaps'][number], 'keyPrefixes'>): bo
 async function timeOfMoment(scope: Scope, cluster: ClusterRow, at: string, moment: Moment): Promise<number> {
   const storedMs = (await scope.reader.timeOf(cluster, moment.epoch, moment.revision)) ?? scope.nowMs
   if (/^\d{1,19}$/.test(at)) return storedMs
-  // Now is as far as the record is known to reach.
+  // `now` is the latest time that the history is known to cover.
   if (at === 'now') return stateCoverage(cluster, snapshotOf(cluster, scope.nowMs)).at(-1)?.toMs ?? storedMs
   return parseInstant(at, scope.nowMs, 'at')
 }
 
-/** A range of one epoch: the state at its end and what led to it. */
+/** A range within one epoch, as both revisions and times. */
 export interface Span {
   readonly epoch: number
   readonly from: bigint
@@ -52,13 +52,13 @@ export interface Span {
   readonly toMs: number
 }
 
-/** Without `from` the range begins with the record of the epoch. */
+/** Without `from`, the range starts at the beginning of the epoch. */
 export async function spanOf(
   scope: Scope,
   cluster: ClusterRow,
   range: { from?: string | undefined; to: string; epoch?: number | undefined },
 ): Promise<Span> {
-  // An instant in epoch milliseconds must not be taken for a revision.
+  // Convert to RFC 3339, so that epoch milliseconds are not mistaken for a revision.
   const to = range.to === 'now' ? 'now' : new Date(parseInstant(range.to, scope.nowMs, 'to')).toISOString()
   const end = await timedMoment(scope, cluster, to, { epoch: range.epoch, parameter: 'to', uncovered: true })
   const epoch = cluster.epochs.find((one) => one.epoch === end.epoch)

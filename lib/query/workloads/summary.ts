@@ -10,7 +10,7 @@ import { convergedBy, percentilesOf, rolloutsBy } from './rolloutSpans'
 import { type Span, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
 
-/** Roll-ups by namespace or kind: how many workloads are not Current, over time, and how long rollouts take. */
+/** Aggregates by namespace or kind: the number of workloads that are not Current over time, and rollout durations. */
 
 interface Tally {
   readonly label: string | null
