@@ -4,11 +4,11 @@ export const clientAuthMethods = ['client_secret_basic', 'client_secret_post'] a
 
 /** An OpenID Connect identity provider. */
 export interface OidcSettings {
-  /** What stands on the button: the provider as people call it. */
+  /** The provider name on the sign-in button. */
   readonly name: string
   readonly issuer: string
   readonly clientId: string
-  /** Null: a public client. */
+  /** This is null for a public client. */
   readonly clientSecret: string | null
   /** If absent, the method is chosen from the provider's metadata. */
   readonly clientAuthMethod?: (typeof clientAuthMethods)[number] | undefined
@@ -16,10 +16,10 @@ export interface OidcSettings {
   readonly groupsClaim: string
 }
 
-/** Headers in which a proxy says who it let in. */
+/** The headers in which a reverse proxy passes the authenticated user. */
 export interface ProxyIdentitySettings {
   readonly userHeader: string
-  /** Null: it tells no groups. */
+  /** This is null if the proxy sends no groups. */
   readonly groupsHeader: string | null
   /** Contains an address that the proxy has verified. */
   readonly emailHeader?: string | undefined
@@ -35,11 +35,11 @@ export interface GroupGrant extends Grant {
 }
 
 export interface AccessSettings {
-  /** False: whoever reaches the pages may do everything. */
+  /** If false, anyone who can reach the web UI has full access. */
   readonly signIn: boolean
-  /** `/metrics` tells everything to anyone. */
+  /** Serves `/metrics` without authentication. */
   readonly openMetrics: boolean
-  /** A session ends when it was not used for this long, and in any case after the second. */
+  /** A session expires after this much inactivity, and at the latest after `sessionMaxMs`. */
   readonly sessionIdleMs: number
   readonly sessionMaxMs: number
   readonly oidc: OidcSettings | null

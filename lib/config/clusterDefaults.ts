@@ -1,4 +1,4 @@
-/** What a cluster gets when nothing else is said, and the bounds of what may be said. */
+/** Defaults and limits of cluster settings. */
 export const clusterDefaults = {
   name: 'default',
   statusIntervalMs: 1000,
@@ -9,7 +9,7 @@ export const clusterDefaults = {
   auditKeepMs: 90 * 86_400_000,
 } as const
 
-/** Polling faster than this loads the members; slower than this and the screens show nothing. */
+/** Shorter intervals overload the members. Longer ones leave the UI without recent data. */
 export const intervalBoundsMs = {
   status: { min: 100, max: 60_000 },
   metrics: { min: 500, max: 600_000 },
@@ -17,19 +17,19 @@ export const intervalBoundsMs = {
   commit: { min: 10, max: 5000 },
 } as const
 
-/** Shorter, and members of a loaded cluster count as down; longer, and an outage is seen minutes late. */
+/** A shorter timeout marks busy members as down. A longer one delays the detection of an outage. */
 export const answerTimeoutBoundsMs = { min: 100, max: 60_000 } as const
 
-/** etcdctl's own default endpoint, used when other ETCDCTL_ names are set but this one is not. */
+/** The default endpoint of etcdctl. It is used if other ETCDCTL_ variables are set, but no endpoint is. */
 export const etcdctlDefaultEndpoint = '127.0.0.1:2379'
 export const maxClusters = 2_000
-/** Names stand in URLs and file names. */
+/** Cluster names appear in URLs and file names. */
 export const clusterNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
-/** As Kubernetes takes them, and a little more. */
+/** Slightly more permissive than Kubernetes label names. */
 export const labelNamePattern = /^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/
 export const maxLabelChars = 100
 export const clusterNameRule = 'letters, digits, ".", "_" and "-", at most 63'
 
-/** Rules are evaluated when something moves that they read, and at least this often, so that silence is noticed. */
+/** Rules are evaluated when their input changes, and at least this often, so that missing data is detected. */
 export const alertIntervalMs = 5_000
 export const alertIntervalBoundsMs = { min: 500, max: 60_000 } as const

@@ -99,7 +99,7 @@ const audit = z.strictObject({
   ),
 })
 
-/** YAML makes numbers and truth values of many a label. */
+/** YAML parses many label values as numbers or booleans. */
 const labelValue = z.preprocess(
   (written) => (typeof written === 'number' || typeof written === 'boolean' ? String(written) : written),
   z

@@ -5,7 +5,7 @@ import { type Environment, readFlag } from './environment'
 import { identitySettings } from './identitySettings'
 import type { AccessSettings } from './settings'
 
-/** The section `access` of the YAML file and what the environment says of signing in. */
+/** Reads the `access` section of the configuration file and the environment variables for sign-in. */
 
 const dayMs = 86_400_000
 const sessionBoundsMs = { min: 60_000, max: 365 * dayMs }

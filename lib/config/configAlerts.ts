@@ -7,7 +7,7 @@ import { type Environment, readFlag } from './environment'
 import type { AlertSettings, NotifySettings } from './settings'
 import { readCertificate } from './tlsFiles'
 
-/** The section `alerts` of the YAML file. What a rule means is checked at the start by those who evaluate it. */
+/** Reads the `alerts` section of the configuration file. lib/alerts validates the contents of rules at startup. */
 export function configAlerts(
   config: ReadConfig | null,
   around: { env: Environment; folder: string; ownUrl: string },

@@ -6,17 +6,17 @@ import { readSecretFile } from './namedFile'
 
 interface Surroundings {
   readonly env: Environment
-  /** Folder of the YAML file: paths in it are relative to it. */
+  /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
 }
 
-/** Each of them may be given as itself, or as `…File` or `…Env` that names where it is. */
+/** Each secret can be given inline, or through a `…File` or `…Env` key. */
 export const secretNames = new Set([
   'url',
   ...channelKindNames.flatMap(fieldsOf).flatMap(({ name, secret }) => (secret === undefined ? [] : [name])),
 ])
 
-/** `alerts.channels` of the YAML file, every secret read and every field checked. */
+/** Validates `alerts.channels` of the configuration file and reads the secrets that it refers to. */
 export function configChannels(config: ReadConfig, around: Surroundings): ChannelInput[] {
   const names = new Set<string>()
   return (config.content.alerts?.channels ?? []).map((written, index) => {

@@ -21,11 +21,11 @@ interface Surroundings {
   /** The file is only being validated, so this process need not be in a Pod. */
   readonly runsElsewhere?: boolean
   readonly env: Environment
-  /** Folder of the YAML file: paths in it are relative to it. */
+  /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
 }
 
-/** The clusters of the YAML file, every file read and every value in bounds. */
+/** Validates the clusters of the configuration file and reads the files that they refer to. */
 export function configClusters(config: ReadConfig, around: Surroundings): ClusterSettings[] {
   const { clusters = [] } = config.content
   if (clusters.length > maxClusters) {
@@ -120,7 +120,7 @@ function clusterKubernetes({ kubernetes }: ConfigCluster, where: Where, around: 
   return kubernetesSource({ kubeconfig, context, inCluster, subject }, around)
 }
 
-/** Two spellings of one prefix would be two prefixes further down. */
+/** Normalizes the prefix, so that `/registry` and `/registry/` are not treated as different prefixes. */
 function withoutSlash(prefix: string): string {
   return prefix.length > 1 ? prefix.replace(/\/+$/, '') : prefix
 }

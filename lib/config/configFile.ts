@@ -8,16 +8,16 @@ import { lengthFault, structureFault, tooDeep, type YamlFault } from './yamlLimi
 
 type Path = readonly (string | number)[]
 
-/** The checked file and a way to say where in it a value stands. */
+/** The validated configuration file. */
 export interface ReadConfig {
   readonly content: ConfigFile
-  /** `file.yaml line 4 column 7, clusters[0].tls.caFile`. */
+  /** Returns the location of a value, such as `file.yaml line 4 column 7, clusters[0].tls.caFile`. */
   where(path: Path): string
 }
 
 /**
- * Parses and checks the YAML text. The first mistake is the one told, with file, line, column and path. Values are
- * never repeated: any of them may be a password put on the wrong line.
+ * Parses and validates the YAML text. It throws the first error with its file, line, column and path. Errors never
+ * quote values, because any value could be a misplaced password.
  */
 export function readConfig(fileName: string, yamlText: string): ReadConfig {
   const { document, value, lines, fault } = parseYaml(yamlText)
@@ -36,15 +36,15 @@ export function readConfig(fileName: string, yamlText: string): ReadConfig {
 export function parseYaml(text: string) {
   const lines = new LineCounter()
   const tooLong = lengthFault(text)
-  // The library's check for duplicate keys takes quadratic time, so `structureFault` does it.
+  // The library's check for duplicate keys takes quadratic time, so `structureError` does it.
   const options = { lineCounter: lines, prettyErrors: false, merge: true, uniqueKeys: false }
   const document = parseDocument(tooLong === null ? text : '', options)
   const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
   if (tooLong !== null) return failed(located(text, tooLong))
-  // A line that begins with % is only a warning, and an error somewhere below it.
+  // The parser reports a line that begins with % only as a warning, which causes an error further down.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
   const fault = broken === undefined ? structureFault(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
-  // Indented with no-break spaces, a list is read as one long text without any error.
+  // A list that is indented with non-breaking spaces is parsed as one string without an error.
   const copied = fault === null && !/^\u00a0/m.test(text) ? null : copiedCharacter(text)
   if (copied !== null) return failed(copied)
   if (fault !== null) return failed(located(text, fault))
@@ -63,7 +63,9 @@ function located(text: string, { offset, reason }: YamlFault) {
   return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
 }
 
-/** What web pages and chats leave in copied YAML, and the parser only stumbles over later. */
+/**
+ * Finds characters that come from copying YAML out of a web page or chat. The parser reports them at the wrong line.
+ */
 function copiedCharacter(text: string): { at: string; reason: string } | null {
   const index = text.split('\n').findIndex((line) => /^```|^[^#'"]*[\u00a0\u200b]/.test(line))
   if (index === -1) return null
@@ -73,7 +75,7 @@ function copiedCharacter(text: string): { at: string; reason: string } | null {
   return { at: `line ${index + 1}`, reason }
 }
 
-/** The first mistake as a sentence with its place; values are not repeated. */
+/** Converts a schema issue to an error with its location. The message does not quote values. */
 export function refuse(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
@@ -122,7 +124,7 @@ function article(expected: string): string {
   return names[expected] ?? expected
 }
 
-/** The last name of a path without list positions: `clusters[1].tls` is the section `tls`. */
+/** Returns the last key of a path. For example, `clusters[1].tls` is in the section `tls`. */
 function sectionOf(path: Path): string {
   return String(path.findLast((part) => typeof part === 'string') ?? '')
 }
@@ -132,7 +134,7 @@ function place(fileName: string, document: Document.Parsed, lines: LineCounter, 
     (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
     '',
   )
-  // A missing value has no place of its own; its nearest present parent has.
+  // A missing value has no position, so the position of its nearest ancestor is used.
   for (let length = path.length; length > 0; length--) {
     const offset = offsetOf(document, path.slice(0, length))
     if (offset === null) continue

@@ -6,8 +6,9 @@ import { clusterKeys, configCluster, retention } from './clusterSchema'
 import { list, may, quantity, text } from './schemaParts'
 
 /**
- * The YAML file as people write it. Strict: an unknown key is a mistake that must not pass in silence. Descriptions and
- * defaults are what `docs/reference/configuration.md` is made of; defaults are applied where the settings are read.
+ * The schema of the configuration file. Unknown keys are errors. `docs/reference/configuration.md` is generated from
+ * the descriptions and defaults. The defaults here are only documentation: the code that reads a setting applies its
+ * default.
  */
 const alerts = z.strictObject({
   interval: may(
@@ -16,7 +17,7 @@ const alerts = z.strictObject({
     '5s',
   ),
   rules: may(z.array(alertRuleInput).max(500), 'Rules in addition to the built-in ones. They are read-only in the UI.'),
-  /** Checked once the files and variables that hold their secrets are read. */
+  /** Channels are validated later, after their secrets have been read from files and variables. */
   channels: may(
     z.array(z.record(z.string(), z.unknown())).max(100),
     'Notification channels. They are read-only in the UI.',
@@ -125,7 +126,7 @@ export const configFile = z.strictObject({
 
 export type ConfigFile = z.infer<typeof configFile>
 
-/** Known keys by the path's last name, so that a mistyped key can be answered with the one that was meant. */
+/** The valid keys of each section, for suggestions after a typing mistake. */
 export const knownKeys: Readonly<Record<string, readonly string[]>> = {
   '': Object.keys(configFile.shape),
   ...clusterKeys,

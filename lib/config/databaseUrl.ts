@@ -4,8 +4,8 @@ import { badSetting } from './badSetting'
 import { localPath } from './namedFile'
 
 /**
- * `file:…` resolved against `cwd`, and the folder that it lies in; beside a server, keys lie in `dataDir`. The sentence
- * never repeats the URL: it may hold a password.
+ * Resolves a `file:` URL against `cwd` and uses its directory as the data directory. PostgreSQL uses the given
+ * `dataDir` for key files. Errors never quote the URL, which may contain a password.
  */
 export function resolveDatabaseUrl(
   subject: string,
@@ -24,7 +24,7 @@ export function resolveDatabaseUrl(
   return { databaseUrl: `file:${absolute}`, dataDir: dirname(absolute) }
 }
 
-/** Several hosts may stand between commas, which no URL allows. */
+/** A PostgreSQL URL can list several hosts, which `URL` cannot parse. */
 const server = /^(?<scheme>postgres(?:ql)?:\/\/)(?:[^/@]*@)?(?<hosts>[^/?#@]*)\/(?<name>[^/?#]+)(?:\?.*)?$/i
 
 function checkServer(subject: string, written: string): string {
@@ -35,7 +35,7 @@ function checkServer(subject: string, written: string): string {
   )
 }
 
-/** Without who signs in to it, and with what. */
+/** Returns the database location without credentials or parameters. */
 export function shownDatabase(databaseUrl: string): string {
   if (databaseUrl.startsWith('file:')) return databaseUrl.slice('file:'.length)
   const { scheme = '', hosts = '', name = '' } = server.exec(databaseUrl)?.groups ?? {}

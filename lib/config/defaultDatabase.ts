@@ -11,9 +11,9 @@ export interface Place {
 }
 
 /**
- * Where the record lies when no setting says so. A checkout keeps it beside its sources. An installed program may not
- * write where it lies, and is run from anywhere: its record has one place for each user, where the system expects data of
- * programs, unless one lies in the working folder already.
+ * Returns the database path if none is configured. A checkout uses `./data`. An installed program can be run from any
+ * directory and may not be able to write to its own. It uses the user's application data directory, unless `./data`
+ * already has a database.
  */
 export function defaultDatabasePath({ cwd, env, platform, home, isCheckout, exists }: Place): string {
   const { join, isAbsolute } = platform === 'win32' ? win32 : posix
@@ -21,6 +21,6 @@ export function defaultDatabasePath({ cwd, env, platform, home, isCheckout, exis
   if (isCheckout || exists(inWorkingFolder)) return inWorkingFolder
   const named = env[platform === 'win32' ? 'LOCALAPPDATA' : 'XDG_DATA_HOME'] ?? ''
   const usual = { win32: 'AppData/Local', darwin: 'Library/Application Support' }[platform as string] ?? '.local/share'
-  // The XDG specification has relative paths ignored.
+  // The XDG specification requires relative paths to be ignored.
   return join(platform !== 'darwin' && isAbsolute(named) ? named : join(home, usual), 'etcdscope', 'etcdscope.db')
 }

@@ -4,10 +4,10 @@ import type { ClusterSettings } from './settings'
 
 export const demoClusterName = 'demo'
 
-/** Below the demo's own folder. */
+/** `folder` is the demo's directory. */
 export const auditLogIn = (folder: string): string => join(folder, 'audit.log')
 
-/** The demo's cluster, once its endpoints are known. `folder`: the demo's own, for who reads its audit log. */
+/** The settings of the demo cluster. If the demo's directory is given as `folder`, its audit log is read too. */
 export function demoCluster(endpoints: readonly string[], folder?: string): ClusterSettings {
   return {
     name: demoClusterName,

@@ -2,15 +2,15 @@ import { ScopeError } from '../core/errors'
 import { badSetting } from './badSetting'
 import type { ClusterSettings, Settings } from './settings'
 
-/** Endpoints from SRV records, as etcd's own client finds them. */
+/** Discovers endpoints from DNS SRV records, like the etcd client. */
 
-/** As node's `dns.promises.resolveSrv`; passed in. */
+/** The signature of Node's `dns.promises.resolveSrv`. */
 export type ResolveSrv = (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>
 
 /**
- * The settings with the endpoints of clusters that are named by a domain: `_etcd-client-ssl._tcp.DOMAIN` for https and
- * `_etcd-client._tcp.DOMAIN` for http, with `-NAME` behind the service where one is given. Where both answer, https is
- * taken: one cluster speaks one of the two. Rejects with UNREACHABLE saying what was looked up: names come and go.
+ * Fills in the endpoints of clusters that use SRV discovery. It looks up `_etcd-client-ssl._tcp.DOMAIN` for https and
+ * `_etcd-client._tcp.DOMAIN` for http, with `-NAME` after the service if a name is set. If both resolve, https is used.
+ * If neither does, it rejects with UNREACHABLE, because DNS failures can be temporary.
  */
 export async function withDiscoveredEndpoints<S extends Pick<Settings, 'clusters'>>(
   settings: S,

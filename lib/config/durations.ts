@@ -1,7 +1,7 @@
 import { readDuration } from '../core/quantity'
 import { badSetting } from './badSetting'
 
-/** A duration of the file in milliseconds, within its bounds; `where` names its place. */
+/** Parses a configured duration to milliseconds and checks its bounds. `where` returns its location for errors. */
 export function boundedDurationMs(
   written: string,
   where: () => string,

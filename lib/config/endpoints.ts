@@ -2,13 +2,13 @@ import { isIPv6 } from 'node:net'
 import { badSetting } from './badSetting'
 
 const maxEndpoints = 32
-/** etcd's own port for clients, where none is written. */
+/** etcd's default client port. */
 const defaultPort = 2379
 
 /**
- * Endpoints as people type and paste them: `host`, `host:port` or URLs, between them commas, semicolons, blanks or line
- * breaks, around them quotes; also the lines of `etcdctl member list`. Answers `http://host:port` or
- * `https://host:port`. `subject` names the setting; what may be a credential is not repeated.
+ * Converts user-entered endpoints to `http://host:port` or `https://host:port`. It accepts `host`, `host:port` and
+ * URLs, optionally quoted and separated by commas, semicolons or whitespace. It also accepts the output of `etcdctl
+ * member list`. Errors name the setting `subject` and never quote a possible credential.
  */
 export function normaliseEndpoints(subject: string, written: readonly string[], tlsGiven: boolean): string[] {
   const entries = written.flatMap(entriesOf)
@@ -31,7 +31,7 @@ function entriesOf(text: string): string[] {
   })
 }
 
-/** The client URLs in a line of `etcdctl member list`, plain or as a table; null when it is another line. */
+/** Returns the client URLs from a line of `etcdctl member list` in plain or table format, and null for other text. */
 function clientUrlsOf(line: string): string | null {
   if (/^\s*\+[-+]+\+\s*$|^\s*\|\s*ID\s*\|/.test(line)) return ''
   const cells = line.includes('|') ? line.split('|').slice(1) : line.split(', ')
@@ -42,7 +42,7 @@ function clientUrlsOf(line: string): string | null {
 function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): string {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(entry)?.[1]?.toLowerCase()
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
-    // Behind k3s stands kine: it speaks too little of etcd's interface, and its address often holds a password.
+    // These schemes indicate kine, which implements too little of the etcd API. Its address often contains a password.
     const instead = /^(unixs?|mysql|postgres(ql)?|sqlite3?|nats)$/.test(scheme)
       ? 'Clusters backed by kine, such as k3s, are recorded through the API server. Set ETCDSCOPE_KUBECONFIG instead'
       : 'Use http or https'
@@ -68,7 +68,7 @@ function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): s
   if (url === null || url.hostname === '' || port === '0') {
     throw badSetting(subject, `${subject} has ${shown}, which is not host:port or a URL.`)
   }
-  // `URL` drops a port that is the scheme's own.
+  // `URL` omits the default port of the scheme.
   return `${url.protocol}//${url.hostname}:${Number(port ?? defaultPort)}`
 }
 
@@ -76,7 +76,7 @@ function parseUrl(text: string): URL | null {
   return URL.canParse(text) ? new URL(text) : null
 }
 
-/** A base URL of `/metrics`: http or https, no credentials, no trailing slash or `/metrics`. */
+/** Returns the base URL without a trailing slash or `/metrics`. It must be http or https and have no credentials. */
 export function normaliseMetricsUrl(subject: string, written: string): string {
   const text = written.trim()
   const url = parseUrl(/^[\w.-]+:\d+(\/|$)/.test(text) ? `http://${text}` : text)

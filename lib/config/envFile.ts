@@ -5,15 +5,15 @@ import type { Environment } from './environment'
 import { readTextFile } from './namedFile'
 
 /**
- * The `.env` file of the working folder. Its names are settings of etcdscope only: one that lies there for another
- * program must not change how node or etcd run. What the real environment has set wins.
+ * The `.env` file of the working directory. Only etcdscope's own variables are applied, so that a file for another
+ * program cannot affect Node or etcd. The process environment takes precedence.
  */
 export interface EnvFile {
-  /** The environment with what the file adds of names that etcdscope knows. */
+  /** The process environment with the etcdscope variables from the file. */
   readonly env: Environment
-  /** All else in it, for settings that name a variable themselves, as `passwordEnv` does. */
+  /** The file's other variables. Settings such as `passwordEnv` can refer to them. */
   readonly others: Environment
-  /** The names that it set, for the start's log. */
+  /** The names of the applied variables, for the startup log. */
   readonly used: readonly string[]
 }
 
@@ -33,8 +33,9 @@ export function readEnvFile(env: Environment, cwd: string): EnvFile {
 }
 
 /**
- * `NAME=value` lines as a shell reads them. node's own `parseEnv` ends a value at any `#`, which cuts passwords, and
- * lets one line without `=` swallow the next. Rejects with BAD_SETTING naming the line, never what it holds.
+ * Parses `NAME=value` lines like a shell. Node's `parseEnv` is unsuitable: it ends a value at any `#`, which truncates
+ * passwords, and it merges a line without `=` into the next. Throws BAD_SETTING with the line number, but not its
+ * contents.
  */
 export function parseEnvText(text: string): [name: string, value: string][] {
   const lines = text.split(/\r\n?|\n/)
@@ -50,7 +51,7 @@ export function parseEnvText(text: string): [name: string, value: string][] {
       found.push([name, rest.replace(/(^|\s+)#.*$/, '')])
       continue
     }
-    // A quoted value may go on over lines, as pasted certificates do.
+    // A quoted value, such as a certificate, can span several lines.
     let value = rest.slice(1)
     let end = endOf(value, quote)
     while (end === -1 && index + 1 < lines.length) {
@@ -66,7 +67,7 @@ export function parseEnvText(text: string): [name: string, value: string][] {
   return found
 }
 
-/** Where the quote closes; in double quotes a backslash takes the next character out. */
+/** Returns the index of the closing quote, or -1. In double quotes, a backslash escapes the next character. */
 function endOf(value: string, quote: string): number {
   for (let at = 0; at < value.length; at++) {
     if (value[at] === '\\' && quote === '"') at++

@@ -4,8 +4,8 @@ import { badSetting } from './badSetting'
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * The variable without surrounding space, and without quotes, which containers' environment files keep; null when it is
- * unset or blank, as shells often leave it.
+ * Returns a variable without surrounding whitespace or quotes, which container environment files keep. Returns null if
+ * it is unset or blank.
  */
 export function readText(env: Environment, name: string): string | null {
   const text = unquoted(env[name] ?? '')
@@ -30,7 +30,7 @@ export function readChoice<T extends string>(env: Environment, name: string, cho
   return choice
 }
 
-/** `a, b or c`. */
+/** Joins names as `a, b or c`. */
 export function listOf(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} or ${names.at(-1)}`
 }

@@ -2,7 +2,7 @@ import { badSetting } from './badSetting'
 import { labelNamePattern, maxLabelChars } from './clusterDefaults'
 import { type Environment, readText } from './environment'
 
-/** `environment=production,region=eu-1`; colons, semicolons and lines between them are understood as well. */
+/** Parses `environment=production,region=eu-1`. It also accepts `:` for `=`, and semicolons or newlines for commas. */
 export function environmentLabels(env: Environment): Readonly<Record<string, string>> | undefined {
   const variable = 'ETCDSCOPE_LABELS'
   const parts = (readText(env, variable) ?? '').split(/[,;\n]/).filter((part) => part.trim() !== '')

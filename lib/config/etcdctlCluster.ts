@@ -7,7 +7,7 @@ import type { NamedFile } from './namedFile'
 import type { ClusterSettings, DiscoverySettings } from './settings'
 import { readTls } from './tlsFiles'
 
-/** Any of these says: there is a cluster, the one that etcdctl would talk to in the same shell. */
+/** Setting any of these defines a cluster: the one that etcdctl would connect to in the same shell. */
 const namesThatMeanACluster = [
   'ETCDCTL_ENDPOINTS',
   'ETCDCTL_DISCOVERY_SRV',
@@ -18,14 +18,14 @@ const namesThatMeanACluster = [
   'ETCDCTL_PASSWORD',
 ] as const
 
-/** The cluster of the `ETCDCTL_*` variables; null when none of them is set. */
+/** Returns the cluster that the `ETCDCTL_*` variables define, or null if none of them is set. */
 export function etcdctlCluster(env: Environment, name: string, cwd: string): ClusterSettings | null {
   if (namesThatMeanACluster.every((variable) => readText(env, variable) === null)) return null
   const skipVerify = readFlag(env, 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY')
   const ca = namedFile(env, 'ETCDCTL_CACERT', 'ETCDCTL_CA_FILE')
   const cert = namedFile(env, 'ETCDCTL_CERT', 'ETCDCTL_CERT_FILE')
   const key = namedFile(env, 'ETCDCTL_KEY', 'ETCDCTL_KEY_FILE')
-  // etcdctl's default is "true", which only says that TLS is not forced.
+  // etcdctl's default is "true", which only means that TLS is not required.
   const isForced = readText(env, 'ETCDCTL_INSECURE_TRANSPORT') !== null && !readFlag(env, 'ETCDCTL_INSECURE_TRANSPORT')
   const tlsGiven = ca !== null || cert !== null || key !== null || skipVerify || isForced
   const discovery = discoveryOf(env)
@@ -55,18 +55,18 @@ export function etcdctlCluster(env: Environment, name: string, cwd: string): Clu
   }
 }
 
-/** What etcdctl gives a command on this cluster is what a member may take to answer. */
+/** etcdctl's command timeout is used as the response timeout of members. */
 function commandTimeoutMs(env: Environment): number | undefined {
   const variable = 'ETCDCTL_COMMAND_TIMEOUT'
   const written = readText(env, variable)
   if (written === null) return undefined
   const read = readDuration(written)
   if ('fault' in read) throw badSetting(variable, `${variable} ${read.fault}.`)
-  // It is set for long commands too: what lies beyond our bounds is no mistake.
+  // Users also set it for long-running commands, so a value out of bounds is clamped instead of rejected.
   return Math.round(Math.min(answerTimeoutBoundsMs.max, Math.max(answerTimeoutBoundsMs.min, read.value)))
 }
 
-/** As etcdctl takes it: the domain goes before endpoints that are named beside it. */
+/** As in etcdctl, the discovery domain takes precedence over ETCDCTL_ENDPOINTS. */
 function discoveryOf(env: Environment): DiscoverySettings | null {
   const domain = readText(env, 'ETCDCTL_DISCOVERY_SRV')
   if (domain === null) return null
@@ -75,16 +75,16 @@ function discoveryOf(env: Environment): DiscoverySettings | null {
   return { domain, name, onlySecure: !insecure, subject: 'ETCDCTL_DISCOVERY_SRV' }
 }
 
-/** The second name is that of etcdctl's version 2, which many shells still set. */
+/** The second name is the variable of etcdctl v2, which many shells still set. */
 function namedFile(env: Environment, ...names: readonly [string, string]): NamedFile | null {
   const subject = names.find((variable) => readText(env, variable) !== null)
   return subject === undefined ? null : { subject, path: readText(env, subject) ?? '' }
 }
 
-/** `user:password` in one variable or in two. etcdctl would ask for a missing password; a server cannot. */
+/** Reads `user:password` from one variable or two. Unlike etcdctl, a server cannot prompt for a missing password. */
 function etcdctlAuth(env: Environment): ClusterSettings['auth'] {
   const written = readText(env, 'ETCDCTL_USER')
-  // A password is taken as it is: spaces at its ends may be part of it.
+  // The password is not trimmed, because surrounding spaces may be part of it.
   const given = env.ETCDCTL_PASSWORD ?? ''
   if (written === null) {
     if (given === '') return null

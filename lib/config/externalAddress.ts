@@ -10,11 +10,11 @@ const proxiesVariable = 'ETCDSCOPE_TRUSTED_PROXIES'
 export interface ExternalAddress {
   /** Such as `https://tools.example/etcdscope`, without a trailing slash. Links use the first. */
   readonly externalUrls: readonly string[]
-  /** Addresses and networks whose `X-Forwarded-…` headers are believed. */
+  /** The addresses and networks whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]
 }
 
-/** Under which addresses people reach the pages, and through which proxies; the environment wins over the file. */
+/** Reads the external URLs and trusted proxies. The environment takes precedence over the file. */
 export function externalAddress(env: Environment, config: ReadConfig | null): ExternalAddress {
   const urls = entries(env, urlVariable, config, 'externalUrl')
   const proxies = entries(env, proxiesVariable, config, 'trustedProxies')
@@ -27,7 +27,7 @@ export function externalAddress(env: Environment, config: ReadConfig | null): Ex
   }
 }
 
-/** Each with the setting that it stands in. */
+/** Returns each entry with the name of the setting that contains it. */
 function entries(
   env: Environment,
   variable: string,

@@ -12,7 +12,7 @@ import type { AccessSettings, OidcSettings } from './settings'
 
 interface Surroundings {
   readonly env: Environment
-  /** Of the YAML file: paths in it are relative to it. */
+  /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
   readonly trustedProxies: readonly string[]
 }

@@ -2,10 +2,13 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Where `package.json`, `.next` and `dist` lie: above this file, wherever it was bundled to. */
+/**
+ * The directory with `package.json`, `.next` and `dist`. It is searched for, because bundling changes this file's
+ * location.
+ */
 export const projectDir = folderAbove(dirname(fileURLToPath(import.meta.url)))
 
-/** A checkout holds the scripts that build it; a package was built before it was packed, and comes without them. */
+/** Only a checkout contains the build scripts. A package is built before it is packed. */
 export const isCheckout = existsSync(join(projectDir, 'scripts/prepare.mjs'))
 
 function folderAbove(folder: string): string {

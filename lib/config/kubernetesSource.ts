@@ -7,7 +7,7 @@ import { localPath, readTextFile } from './namedFile'
 import { nearestName } from './nearestName'
 import type { KubernetesSettings } from './settings'
 
-/** What is said of a cluster's apiserver; `subject` names each setting as the person wrote it. */
+/** The unvalidated API server settings of a cluster. `subject` returns a setting's name or location for errors. */
 export interface WrittenKubernetes {
   readonly kubeconfig: string | null
   readonly context: string | null
@@ -18,7 +18,7 @@ export interface WrittenKubernetes {
 const cluster = z.looseObject({ server: z.string(), 'insecure-skip-tls-verify': z.boolean().optional() })
 const context = z.looseObject({ cluster: z.string(), user: z.string().optional() })
 
-/** The parts that are checked at start; what else a kubeconfig holds is the client library's. */
+/** The parts of a kubeconfig that are validated at startup. The client library reads the rest. */
 const kubeconfigFile = z.object({
   'current-context': z.string().default(''),
   clusters: z.array(z.object({ name: z.string(), cluster })),
@@ -29,8 +29,8 @@ const kubeconfigFile = z.object({
 const accountFolder = '/var/run/secrets/kubernetes.io/serviceaccount'
 
 /**
- * The apiserver of a cluster, checked as far as that is possible without asking it. A kubeconfig is never looked for:
- * one that merely lies in the home folder or in KUBECONFIG may be of any cluster.
+ * Validates the API server settings without connecting. There is no default kubeconfig, because the one in the home
+ * directory or in KUBECONFIG could belong to any cluster.
  */
 export function kubernetesSource(
   written: WrittenKubernetes,
@@ -69,7 +69,7 @@ function checkAccount(at: string, env: Environment): void {
   }
 }
 
-/** The absolute path of a kubeconfig whose context leads to a server. */
+/** Checks that the selected context refers to a valid server, and returns the absolute path of the kubeconfig. */
 function checkedFile(written: WrittenKubernetes, path: string, folder: string): string {
   const { subject } = written
   const at = subject('kubeconfig')

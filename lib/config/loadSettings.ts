@@ -23,9 +23,9 @@ import { withSharedSettings } from './sharedSettings'
 const roles = ['all', 'web', 'collector'] as const
 
 /**
- * Settings from the environment and, where ETCDSCOPE_CONFIG names one, a YAML file; the environment wins. Throws
- * ScopeError BAD_SETTING with one sentence that names the first setting at fault, free of credentials.
- * Without a file and without a cluster in the environment, the demo runs.
+ * Loads the settings from the environment and the optional YAML file in ETCDSCOPE_CONFIG. The environment takes
+ * precedence. Without a file or a cluster, the demo runs. Throws BAD_SETTING for the first invalid setting, without
+ * quoting credentials.
  */
 export function loadSettings(
   env: Environment,
@@ -65,9 +65,9 @@ export function loadSettings(
   const ownUrl =
     external.externalUrls[0] ??
     `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
-  // The address in messages is one under which people come, where they come from elsewhere at all.
+  // If remote access is enabled, the URL in notification links must be accepted as an external URL too.
   const linked = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
-  // Through a proxy on this machine others reach a loopback address, too.
+  // A proxy on this machine makes even a loopback address reachable from other machines.
   const isReachedFromElsewhere =
     !isLoopback(host) ||
     external.trustedProxies.length > 0 ||
@@ -120,7 +120,7 @@ function findClusters(
     )
   }
   const clusters = isInFile ? configClusters(config, { env, ...around }) : environmentClusters(env, cwd)
-  // A file that was cut off before its clusters must not remove them all.
+  // A file that is truncated before `clusters` must not remove all clusters.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])
     throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)
@@ -149,7 +149,7 @@ const kubernetesVariables = {
   inCluster: 'ETCDSCOPE_IN_CLUSTER',
 } as const
 
-/** Only names of our own: a shell's KUBECONFIG is set for other work, and may be production's. */
+/** KUBECONFIG is ignored on purpose. It is set for other work and may point to production. */
 function environmentKubernetes(env: Environment, cwd: string): KubernetesSettings | null {
   const kubeconfig = readText(env, kubernetesVariables.kubeconfig)
   const context = readText(env, kubernetesVariables.context)

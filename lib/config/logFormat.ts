@@ -1,6 +1,6 @@
 import { type Environment, readChoice } from './environment'
 
-/** How processes write their log: sentences, or JSON lines for whatever collects them. */
+/** The log format: plain text, or JSON lines for log collectors. */
 export function logFormat(env: Environment): 'text' | 'json' {
   return readChoice(env, 'ETCDSCOPE_LOG', ['text', 'json']) ?? 'text'
 }

@@ -6,23 +6,23 @@ import { decodeText } from '../core/decodeText'
 import { unquoted } from '../core/jsonPath'
 import { badSetting } from './badSetting'
 
-/** Files that settings name: their paths as people type them, their texts in whatever encoding they were saved. */
+/** A file that a setting refers to. The path is unresolved user input. */
 
 export interface NamedFile {
-  /** The setting that names it. */
+  /** The name or location of the setting, for errors. */
   readonly subject: string
   readonly path: string
 }
 
 /**
- * The absolute path of what was typed: with quotes around it, `~` or `$HOME` in front, or as a `file://` address.
- * Shells resolve these, but settings files, `.env` files and containers do not. Others are relative to `folder`.
+ * Resolves a path against `folder`. It handles quotes, a leading `~` or `$HOME`, and `file://` URLs, because no shell
+ * expands the values in configuration files, `.env` files or containers.
  */
 export function localPath(typed: string, folder: string, home = homedir()): string {
   const path = unquoted(typed).replace(/^(?:~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[\\/])/i, () => home)
   if (!/^file:\/\//i.test(path)) return resolve(folder, path)
   const rest = path.slice('file://'.length)
-  // `file://certs/ca.crt` has a host where the person meant a folder.
+  // In `file://certs/ca.crt`, the host is meant as a directory.
   return /^(localhost)?\//i.test(rest) && URL.canParse(path) ? fileURLToPath(path) : localPath(rest, folder, home)
 }
 
@@ -57,7 +57,7 @@ function contentsOf(path: string): Buffer {
 }
 
 export function readNamedFile(file: NamedFile, folder: string): Buffer {
-  // What stands where a path belongs may be the secret itself: it is told only when it looks like a path.
+  // The value may be the secret itself instead of a path, so errors quote it only if it looks like a path.
   if (/-----BEGIN|[\r\n]/.test(file.path)) {
     throw badSetting(
       file.subject,
@@ -82,7 +82,7 @@ export function readTextFile(file: NamedFile, folder: string): string {
   throw badSetting(file.subject, `${file.subject} points to ${file.path}, which ${text.fault}.`)
 }
 
-/** A password, token or key on its own in a file. Editors and `echo` end it with a newline that is not part of it. */
+/** Reads a file that contains only a secret. It removes the trailing newline that editors and `echo` add. */
 export function readSecretFile(file: NamedFile, folder: string): string {
   const secret = readTextFile(file, folder).replace(/\r?\n$/, '')
   if (secret === '') throw badSetting(file.subject, `${file.subject} points to an empty file.`)
@@ -97,7 +97,7 @@ const reasons: Readonly<Record<string, string>> = {
   ENOTDIR: 'part of the path is not a directory',
 }
 
-/** The system's reason in words; the path is left to the caller. */
+/** Describes a file system error without the path. */
 function reasonOf(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
   return reasons[code] ?? code

@@ -1,4 +1,4 @@
-/** The known name that a mistyped one most likely meant; null when none is close (a third of its length, 2 to 3 edits). */
+/** Returns the known name closest to a mistyped one, or null. It allows 2 or 3 edits, depending on the length. */
 export function nearestName(name: string, known: readonly string[]): string | null {
   let best: string | null = null
   let bestDistance = Math.min(3, Math.max(2, Math.floor(name.length / 3))) + 1
@@ -12,7 +12,7 @@ export function nearestName(name: string, known: readonly string[]): string | nu
   return best
 }
 
-/** Levenshtein with one row; names of settings are short. */
+/** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index)
   for (let i = 1; i <= a.length; i++) {

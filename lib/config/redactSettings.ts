@@ -13,8 +13,8 @@ const prefixExample = 'not a valid prefix. Use a form such as /app/tokens/, with
 const pathExample = "not a valid path. Use a form such as spec.users[*].password or data['db.url']"
 
 /**
- * The `redact` section of a cluster, read as people type it. What cannot be understood ends the start with its place:
- * a rule that matches nothing would store in clear what it was written for.
+ * Parses the `redact` section of a cluster. An invalid rule is an error, because ignoring it would store the data that
+ * it was meant to protect.
  */
 export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where): RedactSettings | undefined {
   if (redact === undefined) return undefined
@@ -67,7 +67,7 @@ function prefixOf(typed: string, place: string): Keys {
   return { resource: null, keyPrefix: understood(parseKeyPrefix(typed), place, prefixExample) }
 }
 
-/** What begins with a slash and is no path of the API, such as `/registry/example.io/tokens`, is where the keys are. */
+/** Input that begins with a slash and is not an API path, such as `/registry/example.io/tokens`, is a key prefix. */
 function resourceOf(typed: string, place: string): Keys {
   const resource = parseResource(typed)
   if (resource === null && /^['"\s]*\//.test(typed)) return prefixOf(typed, place)

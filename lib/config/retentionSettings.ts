@@ -4,9 +4,9 @@ import { badSetting } from './badSetting'
 import type { ConfigRetention } from './clusterSchema'
 import type { RetentionSettings } from './settings'
 
-/** Ages and a size as people write them in the file, within the bounds of a policy set on the screen. */
+/** Parses a retention policy from the configuration file. It has the same limits as a policy set in the UI. */
 
-/** A class that is not named is kept for ever. `where`: the place of a setting in the file. */
+/** A class of changes without a setting is kept forever. `where` returns a setting's location for errors. */
 export function retentionOf(
   written: ConfigRetention | undefined,
   where: (...path: string[]) => string,

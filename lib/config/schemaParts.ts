@@ -1,12 +1,12 @@
 import { z } from 'zod'
 
 export const text = z.string().min(1)
-/** One text is a list of one. */
+/** A single string is accepted as a list with one element. */
 export const list = z.preprocess((written) => (typeof written === 'string' ? [written] : written), z.array(text).min(1))
-/** A duration or a size, read by lib/core/quantity. YAML makes a number of one without its unit. */
+/** A duration or a size, which is parsed later. YAML reads a value without a unit as a number. */
 export const quantity = z.preprocess((written) => (typeof written === 'number' ? String(written) : written), text)
 
-/** An optional key, with what it means and what holds where it is absent, in words. */
+/** An optional key with its description and default for the generated reference. */
 export function may<T extends z.ZodType>(schema: T, description: string, absent?: string): z.ZodOptional<T> {
   return schema.optional().meta({ description, ...(absent === undefined ? {} : { default: absent }) })
 }

@@ -14,7 +14,7 @@ const maxEntries: Readonly<Record<ListName, number>> = {
 }
 const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 
-/** Puts the lists in one form, so that another order or a repeated entry is not a change of scope. */
+/** Normalizes the lists, so that a different order or a duplicate entry does not count as a change of scope. */
 export function scopeOf(lists: Lists, where: (list: ListName) => string): RecordingScope | undefined {
   const read = (name: ListName, normalise: (entry: string, fail: (rule: string) => never) => string) => {
     const entries = (lists[name] ?? []).map((entry) =>

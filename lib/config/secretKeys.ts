@@ -8,8 +8,8 @@ const keyVariable = 'ETCDSCOPE_SECRET_KEY'
 const fingerprintVariable = 'ETCDSCOPE_FINGERPRINT_KEY'
 
 /**
- * The keys under which secrets are stored: the first encrypts, all decrypt, so a new one goes in front of the old until
- * the next start. None: a key that etcdscope makes in its data folder.
+ * The encryption keys for stored secrets. The first key encrypts, and all keys decrypt. To rotate, put the new key
+ * first and restart. If the list is empty, etcdscope generates a key in the data directory.
  */
 export function secretKeys(
   config: ReadConfig | null,
@@ -22,7 +22,10 @@ export function secretKeys(
   return written === undefined ? [] : keysOfFile(written, config?.where(['secretKeyFile']) ?? '', folder)
 }
 
-/** What keys the fingerprints of secret values, the same in all processes of one record; null: the data folder's. */
+/**
+ * The key for fingerprints of secret values. All processes that share a database need the same one. Null selects the
+ * key in the data directory.
+ */
 export function fingerprintKey(env: Environment, cwd: string): Uint8Array | null {
   const [first = null, ...others] = keysIn(env, fingerprintVariable, cwd) ?? []
   if (others.length === 0) return first
@@ -45,7 +48,7 @@ function keysIn(env: Environment, variable: string, cwd: string): Uint8Array[] |
 
 function keysOfFile(path: string, subject: string, folder: string): Uint8Array[] {
   const content = readNamedFile({ subject, path }, folder)
-  // As etcdscope writes its own: such a file may be moved out of the data folder.
+  // Generated key files contain raw bytes, and users may move them out of the data directory.
   return content.length === keyBytes ? [content] : keysOf(content.toString('utf8'), subject)
 }
 

@@ -6,7 +6,7 @@ import type { AccessSettings } from './accessSettings'
 
 export type * from './accessSettings'
 
-/** The settings as the rest of the program sees them: checked, complete, every limit with its unit. */
+/** The TLS settings of a cluster connection or of the web server. */
 
 export interface TlsSettings {
   /** PEM contents. They change when the files do, so read them for each connection. */
@@ -17,45 +17,44 @@ export interface TlsSettings {
   readonly reloadError?: string | undefined
   /** The paths of the CA, certificate and key. A reload must notice a new path, even if the contents are equal. */
   readonly paths?: readonly (string | null)[]
-  /** Name to check in the server's certificate when it is not the endpoint's host. */
+  /** The name to verify in the server certificate, if it differs from the endpoint host. */
   readonly serverName: string | null
-  /** True: the server's certificate is not checked at all, as with etcdctl's own switch. */
+  /** Disables verification of the server certificate, like etcdctl's flag. */
   readonly insecureSkipVerify?: boolean
 }
 
-/** A Kubernetes apiserver that is read, never written. */
+/** A read-only connection to a Kubernetes API server. */
 export interface KubernetesSettings {
-  /** Absolute path of the kubeconfig; null: the service account of the pod that this runs in. */
+  /** The absolute path of the kubeconfig. Null selects the service account of the Pod. */
   readonly kubeconfig: string | null
-  /** Null: the kubeconfig's current one. */
+  /** Null selects the kubeconfig's current context. */
   readonly context: string | null
-  /** Where the service account's folder is mounted, when it is not at the root; for tests. */
+  /** Overrides the file system root of the service account directory in tests. */
   readonly accountRoot?: string | undefined
 }
 
-/** A domain whose SRV records name the endpoints. */
+/** A domain whose SRV records list the endpoints. */
 export interface DiscoverySettings {
   readonly domain: string
-  /** Of one cluster among several of the domain; null: the only one. */
+  /** The service name suffix, if the domain has several clusters. */
   readonly name: string | null
-  /** Endpoints without TLS are left out. */
+  /** Ignores endpoints without TLS. */
   readonly onlySecure: boolean
-  /** The setting that gave it, to name it when nothing is found. */
+  /** The name of the setting, for the error when no endpoint is found. */
   readonly subject: string
 }
 
 export interface ClusterSettings {
   readonly name: string
-  /** Absent: none. */
   readonly labels?: Readonly<Record<string, string>> | undefined
   /**
-   * `http://host:port` or `https://host:port`, normalised. Empty only with {@link kubernetes}: then the apiserver is
-   * the source of the record.
+   * Normalized to `http://host:port` or `https://host:port`. The list can be empty if {@link kubernetes} is set.
+   * History is then recorded from the API server.
    */
   readonly endpoints: readonly string[]
-  /** Looked up at startup and on each reload (lib/config/discovery.ts), which fills in the endpoints. */
+  /** Resolved at startup and on each reload by `withDiscoveredEndpoints`, which fills in the endpoints. */
   readonly discovery?: DiscoverySettings | null
-  /** Null for plain http. */
+  /** Null means plain HTTP. */
   readonly tls: TlsSettings | null
   /** A password from a file is reloaded like the TLS files. */
   readonly auth: {
@@ -64,24 +63,23 @@ export interface ClusterSettings {
     readonly passwordFile?: string | undefined
     readonly reloadError?: string | undefined
   } | null
-  /** Base URLs of `/metrics` when it is not served on the client URLs; empty: the members' client URLs. */
+  /** The base URLs of `/metrics`. If the list is empty, the members' client URLs are used. */
   readonly metricsUrls: readonly string[]
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
   readonly hashIntervalMs: number
-  /** Absent: the default. */
   readonly commitIntervalMs?: number
-  /** How long a member may take to answer; absent: by what it took lately. */
+  /** How long a member may take to respond. By default, it is derived from recent latency. */
   readonly answerTimeoutMs?: number | undefined
-  /** Key prefixes with Kubernetes' layout, e.g. `/registry`; their secrets are redacted. */
+  /** The key prefixes under which Kubernetes stores objects, such as `/registry`. Secrets under them are redacted. */
   readonly kubernetesPrefixes: readonly string[]
-  /** Absent: the whole cluster is recorded. */
+  /** If absent, the entire cluster is recorded. */
   readonly scope?: RecordingScope | undefined
-  /** What is redacted beside Secrets; absent: nothing. */
+  /** Data to redact in addition to Secrets. */
   readonly redact?: RedactSettings | undefined
-  /** Its apiserver; beside etcd endpoints it only adds what discovery tells. Absent or null: none. */
+  /** The cluster's API server. If there are etcd endpoints, it is used only for resource discovery. */
   readonly kubernetes?: KubernetesSettings | null
-  /** As the file says; absent: what is set on the screen holds, and otherwise everything is kept. */
+  /** The policy from the configuration file. If absent, the policy from the UI applies, or else everything is kept. */
   readonly retention?: RetentionSettings | undefined
   readonly audit?: AuditSettings | undefined
   readonly healthRules?: readonly HealthRule[] | undefined
@@ -90,23 +88,23 @@ export interface ClusterSettings {
   readonly demo: boolean
 }
 
-/** The apiserver's audit log. */
+/** Ingestion of the API server's audit log. */
 export interface AuditSettings {
-  /** Absolute; null: it comes another way, or not at all. */
+  /** The absolute path of the file to follow. It is null if events arrive another way or not at all. */
   readonly logFile: string | null
   readonly keepMs: number
-  /** What is stored of the addresses that requests come from. */
+  /** How much of each client IP address is stored. */
   readonly addresses: AddressRule
 }
 export type AddressRule = (typeof addressRules)[number]
 export const addressRules = ['whole', 'network', 'none'] as const
 
-/** Whose word the record is: etcd's where it can be reached. */
+/** Where history is recorded from. etcd is preferred if it has endpoints. */
 export function sourceOf({ endpoints }: Pick<ClusterSettings, 'endpoints'>): 'etcd' | 'apiserver' {
   return endpoints.length > 0 ? 'etcd' : 'apiserver'
 }
 
-/** How long each class of changes is kept, and how large the database may grow; null: for ever, without a bound. */
+/** The retention period of each class of changes, and the database size limit. Null means unlimited. */
 export interface RetentionSettings {
   readonly heartbeatsMs: number | null
   readonly eventsMs: number | null
@@ -117,56 +115,56 @@ export interface RetentionSettings {
 
 export interface RedactSettings {
   readonly rules: readonly RedactionRule[]
-  /** ConfigMaps with an entry whose name or value looks like a credential. */
+  /** Redacts ConfigMaps with an entry whose name or value looks like a credential. */
   readonly credentialConfigMaps: boolean
   readonly disabledDefaults?: readonly RedactionDefault[]
 }
 
 export interface AlertSettings {
   readonly intervalMs: number
-  /** Each with where it stands in the file, to name it when it is refused. */
+  /** `at` is the rule's location in the file, for errors. */
   readonly rules: readonly { readonly rule: AlertRuleInput; readonly at: string }[]
   readonly notify: NotifySettings
 }
 
 export interface NotifySettings {
-  /** Of the settings file, secrets included: read-only on screen. */
+  /** The channels from the configuration file, including their secrets. They are read-only in the UI. */
   readonly channels: readonly ChannelInput[]
   /** Channels may connect to private, local and reserved addresses. */
   readonly allowPrivateTargets: boolean
-  /** Hosts, addresses and networks that they may connect to beside public ones. */
+  /** The non-public hosts, addresses and networks that channels may connect to. */
   readonly allowTargets: readonly string[]
-  /** PEM of an authority that receivers are trusted by, beside the public ones. */
+  /** An additional CA certificate in PEM format for verifying receivers. */
   readonly ca: string | null
-  /** Where people open etcdscope, for links in messages; no slash at the end. */
+  /** The base URL for links in notifications, without a trailing slash. */
   readonly externalUrl: string
 }
 
 export interface Settings {
   readonly clusters: readonly ClusterSettings[]
-  /** True when nothing is configured (or ETCDSCOPE_DEMO=1): the clusters are the demo's, known once it runs. */
+  /** True if nothing is configured or ETCDSCOPE_DEMO=1. The demo's cluster is known only after it has started. */
   readonly demo: boolean
   readonly alerts: AlertSettings
   readonly access: AccessSettings
   readonly host: string
-  /** 0: any free port. */
+  /** Zero selects any free port. */
   readonly port: number
-  /** False: the default, and the next free port will do when it is taken. */
+  /** If false, `port` is the default, and the next free port is used if it is taken. */
   readonly portGiven: boolean
   readonly insecure: boolean
   /** The web server's certificate. Null means plain HTTP. */
   readonly tls: TlsSettings | null
-  /** Addresses that people open beside HOST, as `https://etcdscope.example`. */
+  /** The URLs at which users reach the web UI in addition to HOST, such as `https://etcdscope.example`. */
   readonly externalUrls: readonly string[]
-  /** Addresses and networks of proxies in front, whose `X-Forwarded-…` headers are believed. */
+  /** The addresses and networks of reverse proxies whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]
-  /** Of 32 bytes each; none: the data folder's. */
+  /** Keys of 32 bytes. If there are none, the key in the data directory is used. */
   readonly secretKeys: readonly Uint8Array[]
-  /** Of 32 bytes; null: the data folder's. */
+  /** A key of 32 bytes. If it is null, the key in the data directory is used. */
   readonly fingerprintKey: Uint8Array | null
   readonly role: 'all' | 'web' | 'collector'
-  /** `file:…` resolved to an absolute path, or the address of a PostgreSQL server's database. */
+  /** A `file:` URL with an absolute path, or a PostgreSQL URL. */
   readonly databaseUrl: string
-  /** Absolute folder of the database file, the keys and the demo's files. */
+  /** The absolute path of the directory for the database file, the keys and the demo's files. */
   readonly dataDir: string
 }

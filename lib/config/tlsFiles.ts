@@ -13,7 +13,7 @@ export interface TlsFiles {
   readonly insecureSkipVerify: boolean
 }
 
-/** Reads and checks the files now, so that a wrong one stops the start and not the first connection. */
+/** Validates the files immediately, so that an invalid one fails startup instead of the first connection. */
 export function readTls(files: TlsFiles, folder: string): TlsSettings {
   const current = reloading(() => readPems(files, folder))
   return {
@@ -56,7 +56,7 @@ function readPems(files: TlsFiles, folder: string): Pick<TlsSettings, 'ca' | 'ce
   }
 }
 
-/** A certificate, or several, as PEM; one in DER is converted. */
+/** Reads a certificate or a bundle as PEM. DER is converted. */
 export function readCertificate(file: NamedFile, folder: string): { pem: Buffer; certificate: X509Certificate } {
   const bytes = readNamedFile(file, folder)
   const text = pemTextOf(bytes)
@@ -96,13 +96,13 @@ function readPrivateKey(file: NamedFile, folder: string): { pem: Buffer; private
       const privateKey = read()
       return { pem: Buffer.from(text ?? privateKey.export({ type: 'pkcs8', format: 'pem' })), privateKey }
     } catch {
-      // The next form may be the right one; none is told below.
+      // Try the next format. If none works, the error is thrown below.
     }
   }
   throw wrong(file, 'does not contain a readable PEM private key')
 }
 
-/** The file as PEM text in UTF-8; null when it is none. Kubernetes Secrets and kubeconfigs hold it once more in base64. */
+/** Returns the PEM text of a file, or null. It also accepts base64-encoded PEM, as found in Secrets and kubeconfigs. */
 function pemTextOf(bytes: Buffer): string | null {
   const decoded = decodeText(bytes)
   if ('fault' in decoded) return null
@@ -112,7 +112,7 @@ function pemTextOf(bytes: Buffer): string | null {
 
 const pkcs12 = 'is a PKCS#12 bundle. Convert it to PEM with openssl pkcs12 -nodes'
 
-/** A sequence that begins with the version 3. */
+/** PKCS#12 is an ASN.1 sequence that begins with the version 3. */
 function isPkcs12(bytes: Buffer): boolean {
   return bytes[0] === 0x30 && bytes.subarray(2, 8).includes(Buffer.from([2, 1, 3, 0x30]))
 }

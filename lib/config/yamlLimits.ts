@@ -30,7 +30,7 @@ export function lengthFault(text: string): YamlFault | null {
 
 export const tooDeep = `the content is nested more than ${maxDepth} levels deep`
 
-/** What a node amounts to when its aliases are expanded. */
+/** The size of a node after its aliases are expanded. */
 interface Extent {
   readonly values: number
   readonly depth: number

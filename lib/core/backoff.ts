@@ -1,6 +1,6 @@
-/** Delays for retries: exponential with full jitter, so that many collectors do not return in step. */
+/** Exponential retry delays with jitter, so that many collectors do not retry at the same time. */
 export interface Backoff {
-  /** Milliseconds to wait before the next try; grows with each call. */
+  /** Returns the milliseconds to wait before the next attempt. The delay grows with each call. */
   next(): number
   reset(): void
 }

@@ -1,4 +1,4 @@
-/** What was used lately, by some key, bounded by its bytes. */
+/** A cache of recently used values with a size limit in bytes. */
 export interface BoundedCache<K, V> {
   get(key: K): V | undefined
   set(key: K, value: V, bytes: number): void
@@ -6,7 +6,7 @@ export interface BoundedCache<K, V> {
   clear(): void
 }
 
-/** What an entry costs beside its bytes: key, map slot, objects. */
+/** The estimated memory of an entry's key, map slot and objects. */
 const entryOverheadBytes = 200
 
 interface Entry<V> {
@@ -15,8 +15,9 @@ interface Entry<V> {
 }
 
 /**
- * Two generations: what is used moves to the young one, and when that holds half of the limit the old one is dropped
- * whole. Nothing is deleted from a Map one by one on the way, which costs more than everything else in an LRU.
+ * Approximates an LRU cache with two generations. An entry moves to the young generation when it is used. When that
+ * generation reaches half of the limit, the old one is dropped. This avoids deleting single entries from a Map, which
+ * is the main cost of an exact LRU cache.
  */
 export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V> {
   let young = new Map<K, Entry<V>>()
@@ -49,7 +50,7 @@ export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V>
     },
     set(key, value, bytes) {
       const cost = bytes + entryOverheadBytes
-      // One entry must not push out all others.
+      // One large entry must not evict all the others.
       if (cost > limitBytes / 2) forget(key)
       else keep(key, { value, cost })
     },

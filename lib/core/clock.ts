@@ -1,10 +1,10 @@
-/** Time as an effect: everything that asks for the time or waits takes a Clock, so that tests own it. */
+/** Code that reads the time or sleeps takes a Clock, so that tests can control time. */
 export interface Clock {
   /** Epoch milliseconds. */
   nowMs(): number
-  /** The time was set and it is not known yet which one is right; absent: never. */
+  /** True while a jump of the system clock has not been accepted yet. Clocks that do not detect jumps omit it. */
   isDoubted?(): boolean
-  /** Resolves after `ms`, or at once when the signal aborts (never rejects: the caller checks the signal). */
+  /** Resolves after `ms`, or as soon as the signal aborts. It never rejects, so the caller must check the signal. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 

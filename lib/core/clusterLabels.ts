@@ -1,17 +1,14 @@
-/**
- * Labels of clusters, `environment=production`: what the settings call a cluster by, and what narrows a question about
- * all of them. Pure.
- */
+/** Labels such as `environment=production`. They are set in the configuration and used to filter clusters. */
 
 export type ClusterLabels = Readonly<Record<string, string>>
 
 export const labelText = (name: string, value: string): string => `${name}=${value}`
 
-/** Values say enough by themselves, but for figures. */
+/** Returns the labels for display. A value without a word in it, such as a number, is prefixed with its name. */
 export const labelWords = (labels: ClusterLabels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => (/[a-z]{2}/i.test(value) ? value : `${name} ${value}`))
 
-/** Whether a cluster is meant: of several values of one name any will do, and each name that is asked for must fit. */
+/** Whether the labels match a filter. Every name in the filter must match one of the values given for it. */
 export function hasLabels(labels: ClusterLabels, wanted: readonly string[]): boolean {
   const byName = new Map<string, string[]>()
   for (const text of wanted) {
@@ -24,7 +21,7 @@ export function hasLabels(labels: ClusterLabels, wanted: readonly string[]): boo
   })
 }
 
-/** At the first `=`: a value may hold others. Without a value any will do. */
+/** Splits at the first `=`, because a value may contain more. An empty value matches any value. */
 function splitLabel(text: string): readonly [string, string] {
   const at = text.indexOf('=')
   return at < 0 ? [text.trim(), ''] : [text.slice(0, at).trim(), text.slice(at + 1).trim()]

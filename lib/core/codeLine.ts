@@ -1,4 +1,4 @@
-/** Printed values as lines of tokens: the printer knows what each part is, so nothing has to be guessed afterwards. */
+/** Printers return lines of typed tokens, so that syntax highlighting does not have to parse their output. */
 
 export type TokenKind = 'plain' | 'key' | 'string' | 'number' | 'word' | 'mark'
 export type Token = readonly [kind: TokenKind, text: string]
@@ -7,7 +7,7 @@ export interface CodeLine {
   /** Spaces before the first token. */
   readonly indent: number
   readonly tokens: readonly Token[]
-  /** The line above was cut here: it goes on. */
+  /** This line continues the previous one, which was wrapped. */
   readonly goesOn?: boolean
 }
 
@@ -17,7 +17,7 @@ export function lineText(line: CodeLine): string {
   return text
 }
 
-/** The whole text, as it is copied. */
+/** Returns the text for the clipboard, with wrapped lines joined again. */
 export function codeText(lines: readonly CodeLine[]): string {
   const parts: string[] = []
   lines.forEach((line, index) => {

@@ -1,4 +1,7 @@
-/** One line of RFC 4180, without its end. A cell that a spreadsheet could run as a formula gets a leading apostrophe. */
+/**
+ * Formats an RFC 4180 line without the line break. A cell that a spreadsheet could run as a formula gets a leading
+ * apostrophe.
+ */
 export function csvLine(cells: readonly string[]): string {
   return cells
     .map((text) => {

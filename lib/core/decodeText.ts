@@ -1,6 +1,6 @@
 import type { Typed } from './quantity'
 
-/** The byte order that every zero byte speaks for: in a text there are none but as halves of UTF-16's characters. */
+/** Detects UTF-16 from a byte-order mark or from the positions of zero bytes, which UTF-8 text does not contain. */
 function utf16Of(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
@@ -11,8 +11,8 @@ function utf16Of(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
 }
 
 /**
- * A text file as editors, PowerShell and spreadsheets save it: UTF-8 or UTF-16, with or without a byte-order mark,
- * which is left out. A Windows code page is refused with its line: guessed, a password would be another one. Pure.
+ * Decodes a UTF-8 or UTF-16 text file and removes its byte-order mark. Other encodings, such as Windows code pages, are
+ * rejected with the line number, because a wrong guess would corrupt a password.
  */
 export function decodeText(bytes: Uint8Array): Typed<string> {
   const encoding = utf16Of(bytes)
@@ -32,6 +32,6 @@ function decoded(bytes: Uint8Array, encoding: string): string | null {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    return null // the decoder's only way to say that the bytes are not of its encoding
+    return null // The bytes are not valid in this encoding.
   }
 }

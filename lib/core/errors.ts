@@ -1,35 +1,34 @@
 /**
- * The closed set of errors that cross a boundary. A code decides what happens: transient ones are retried by the
- * supervisor, permanent ones are shown with what to do, and the HTTP layer maps each to one status in one place.
+ * The codes of errors that cross module boundaries. The supervisor retries transient errors. Permanent errors are shown
+ * to the user. The HTTP layer maps each code to one status.
  */
 export const errorCodes = [
-  'BAD_SETTING', // a setting is missing, malformed or contradictory: the start stops, naming it
-  'BAD_REQUEST', // a request parameter is wrong: `parameter` names it
-  'NOT_FOUND', // no such cluster, key, member
-  'NOT_COVERED', // the record does not hold that moment: `nearest` says what it does hold
-  'UNREACHABLE', // transient: the peer does not answer
-  'UNAUTHENTICATED', // wrong user or password, or an expired token that could not be renewed
-  'PERMISSION_DENIED', // the user lacks a role
-  'TOO_MANY_REQUESTS', // slowed down: `retryAfterS` in the detail says until when
-  'TLS', // certificate, CA or name mismatch
-  'STORE_UNWRITABLE', // data folder or database cannot be written
-  'STORE_NEWER', // database written by a newer version
-  'NOT_OWNER', // another collector has taken the cluster over: this one must stop writing
-  'UNSUPPORTED', // the peer or build lacks a feature
-  'INTERNAL', // ours: a bug; the message stays in the log
+  'BAD_SETTING', // A setting is missing, malformed or contradictory. Startup fails.
+  'BAD_REQUEST', // A request parameter is invalid. `parameter` names it.
+  'NOT_FOUND', // The cluster, key or member does not exist.
+  'NOT_COVERED', // History does not cover the requested time. `nearest` gives what it does cover.
+  'UNREACHABLE', // The peer does not respond. This error is transient.
+  'UNAUTHENTICATED', // The user or password is wrong, or an expired token could not be renewed.
+  'PERMISSION_DENIED', // The user lacks a role.
+  'TOO_MANY_REQUESTS', // The caller is rate limited. `detail.retryAfterS` gives the delay.
+  'TLS', // A certificate, CA or host name does not match.
+  'STORE_UNWRITABLE', // The data directory or the database is not writable.
+  'STORE_NEWER', // A newer version wrote the database.
+  'NOT_OWNER', // Another collector has taken over the cluster. This one must stop writing.
+  'UNSUPPORTED', // The peer or the build lacks a feature.
+  'INTERNAL', // A bug in etcdscope. The message appears only in the log.
 ] as const
 
-/** One of {@link errorCodes}. */
 export type ErrorCode = (typeof errorCodes)[number]
 
 export class ScopeError extends Error {
   readonly code: ErrorCode
-  /** The request parameter or setting at fault, when there is one. */
+  /** The request parameter or setting that caused the error, if any. */
   readonly subject: string | undefined
-  /** Extra members for the answer, JSON-safe. */
+  /** Additional fields for the API response. They must be serializable as JSON. */
   readonly detail: Readonly<Record<string, unknown>> | undefined
 
-  /** `message` is one sentence a person can act on, free of credentials. */
+  /** `message` is one sentence that the user can act on. It must not contain credentials. */
   constructor(
     code: ErrorCode,
     message: string,
@@ -43,12 +42,12 @@ export class ScopeError extends Error {
   }
 }
 
-/** Worth another try without a person's help. */
+/** Whether a retry can succeed without user action. */
 export function isTransient(error: unknown): boolean {
   return error instanceof ScopeError && error.code === 'UNREACHABLE'
 }
 
-/** One sentence for a log line or a status field; never a stack. */
+/** Returns the message for a log line or a status field, without the stack. */
 export function sentenceOf(error: unknown): string {
   if (error instanceof Error) return error.message
   return String(error)

@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
-/** Full path of the program that a shell with this PATH would run; null when there is none. */
+/** Returns the full path of the program that a shell with this PATH would run, or null. */
 export function findProgram(name: string, path: string | undefined): string | null {
   const file = process.platform === 'win32' ? `${name}.exe` : name
   const folders = (path ?? '').split(delimiter).filter((folder) => folder !== '')
@@ -13,6 +13,6 @@ export function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK)
     return true
   } catch {
-    return false // not there or not ours to run: both mean that it cannot be used
+    return false // The file is missing or not executable by this user.
   }
 }

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:net'
 
 const host = '127.0.0.1'
 
-/** Ports that the system gives out as free; all are held at once, so that none comes twice. */
+/** Gets free ports from the operating system. They are all opened at once, so that none is returned twice. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, () => open(0)))
   const ports = servers.map((server) => {

@@ -1,4 +1,4 @@
-/** Health rules as the configuration file and the built-in table write them. */
+/** The health statuses that rules can assign, both built in and from the configuration file. */
 
 export const healthWords = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
 export type HealthWord = (typeof healthWords)[number]

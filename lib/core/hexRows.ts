@@ -1,4 +1,4 @@
-/** Bytes as `xxd` prints them, a row at a time: offset, sixteen bytes in pairs, their ASCII. */
+/** Rows have the format of `xxd`: the offset, 16 bytes in pairs, and their ASCII characters. */
 const rowBytes = 16
 
 interface HexRow {

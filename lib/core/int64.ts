@@ -1,9 +1,9 @@
 /**
- * int64 values (revisions, ids, raft numbers) are `bigint` inside and decimal strings outside, never `number`:
- * a member id does not fit in a double.
+ * Revisions, IDs and raft counters are `bigint` in memory and decimal strings in JSON. They are never `number`, because
+ * a member ID does not fit in a double.
  */
 
-/** Unsigned 64-bit id as lower-case hex without leading zeros, as etcdctl prints it. */
+/** Formats an unsigned 64-bit ID like etcdctl: lower-case hex without leading zeros. */
 export function hexOfId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16)
 }

@@ -1,11 +1,13 @@
 /**
- * Where in a value something stands, as people type it: JSONPath as kubectl takes it (`{.spec.password}`,
- * `$.data['db.url']`, `data.tls\.crt`), a JSON pointer (`/spec/password`, with `~1` for a slash), jq's form
- * (`.spec.users[].password`) and kustomize's (`spec/password`). The only filter selects a list element by its name:
- * `env[name=X]` or `env[?(@.name=="X")]`. There is no recursive descent.
+ * Parses field paths in these syntaxes:
+ * - kubectl JSONPath: `{.spec.password}`, `$.data['db.url']`, `data.tls\.crt`
+ * - JSON Pointer: `/spec/password`, with `~1` for a slash
+ * - jq and kustomize: `.spec.users[].password`, `spec/password`
+ * The only filter selects a list element by name: `env[name=X]` or `env[?(@.name=="X")]`. There is no recursive
+ * descent.
  */
 
-/** A step into a value: a field's name, an index, everything at this level, or the element with a name. */
+/** A path segment: a field name, an index, a wildcard or the name of a list element. */
 export type PathStep = string | number | { readonly every: true } | { readonly name: string }
 
 const quoted = String.raw`'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"`
@@ -16,10 +18,10 @@ const step = new RegExp(
 const byName = /\.?\[(?:name=['"]?([^\]'"]+)['"]?|\?\(@\.name ?== ?['"]([^'"]+)['"]\))\]/y
 const maxSteps = 32
 
-/** Null when the text is no path of these forms. */
+/** Returns null if the text is not a path in a supported syntax. */
 export function parseJsonPath(text: string): readonly PathStep[] | null {
   const path = withoutBraces(unquoted(text)).replace(/^[$#]/, '')
-  // Only where slashes part the steps does a slash inside a name have to be written otherwise.
+  // The `~1` escape applies only to paths that are separated by slashes.
   const isPointer = path.includes('/') && !path.startsWith('.')
   const end = path.length > 1 && path.endsWith('/') ? path.length - 1 : path.length
   const steps: PathStep[] = []
@@ -38,7 +40,7 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
     const name = single ?? double ?? single2 ?? double2
     if (index !== undefined) steps.push(Number(index))
     else if (name !== undefined) steps.push(name.replace(/\\(.)/g, '$1'))
-    // "-" is the place behind the last element of a list: whoever names it means its elements.
+    // In JSON Pointer, "-" is the position after the last list element. It is treated as a wildcard.
     else if (bare === undefined || (isPointer && bare === '-')) steps.push({ every: true })
     else steps.push(isPointer ? plain(bare).replaceAll('~1', '/').replaceAll('~0', '~') : plain(bare))
   }
@@ -47,7 +49,7 @@ export function parseJsonPath(text: string): readonly PathStep[] | null {
 
 const plain = (name: string): string => name.replace(/\\(.)/g, '$1')
 
-/** `spec.users[*].password`, `data['db.url']`. */
+/** Formats a path, such as `spec.users[*].password` or `data['db.url']`. */
 export function pathText(steps: readonly PathStep[]): string {
   const text = steps.map((each) => {
     if (typeof each === 'object') return 'name' in each ? `[name=${each.name}]` : '[*]'
@@ -57,7 +59,7 @@ export function pathText(steps: readonly PathStep[]): string {
   return text.join('').replace(/^\./, '')
 }
 
-/** Without blanks around, and without quotes that were meant for a shell or for YAML. */
+/** Removes surrounding whitespace, and quotes that were meant for a shell or for YAML. */
 export function unquoted(text: string): string {
   const bare = text.trim()
   const inner = /^(['"`])((?:(?!\1).)*)\1$/s.exec(bare)?.[2] ?? /^[“”„‘’‚«]([^“”„‘’‚«»]*)[“”‘’»]$/s.exec(bare)?.[1]

@@ -1,31 +1,31 @@
 import { RE2JS, RE2JSException } from 're2js'
 
 /**
- * Regular expressions of people as Prometheus has them: RE2, which takes time linear in the text. The engine of the
- * language itself may take hours over `(a+)+$`.
+ * A user-supplied regular expression in RE2 syntax, as in Prometheus. RE2 matches in linear time, whereas the
+ * JavaScript engine can take hours for `(a+)+$`.
  */
 export interface LinearRegex {
   /** Whether the whole text matches. */
   matches(text: string): boolean
 }
 
-/** A pattern that cannot be used, with the reason as the end of a sentence. */
+/** The pattern is invalid. The message is a clause that the caller embeds in its own sentence. */
 export class RegexRefusal extends Error {}
 
-/** Throws RegexRefusal. */
+/** Throws InvalidRegexError if the pattern is invalid. */
 export function compileLinearRegex(pattern: string): LinearRegex {
   try {
     const regex = RE2JS.compile(pattern, RE2JS.DOTALL)
     return { matches: (text) => regex.matches(text) }
   } catch (error) {
-    // Flags are put before the pattern, which the message then quotes.
+    // RE2JS prepends the flags to the pattern that its message quotes.
     const told = (said: string) => said.replace('error parsing regexp: ', '').replace('`(?s)', '`')
     if (error instanceof RE2JSException) throw new RegexRefusal(told(error.message))
     throw error
   }
 }
 
-/** Null when the pattern can be used; otherwise why not. */
+/** Returns the reason why the pattern is invalid, or null if it is valid. */
 export function regexFault(pattern: string): string | null {
   try {
     compileLinearRegex(pattern)

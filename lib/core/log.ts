@@ -2,33 +2,32 @@ import { format, stripVTControlCharacters } from 'node:util'
 import { ScopeError } from './errors'
 
 export type LogLevel = 'info' | 'warn' | 'error'
-/** One sentence; `info` unless it says otherwise. */
+/** Logs a message. The default level is `info`. */
 export type Log = (message: string, level?: LogLevel) => void
 
-/** The processes of one start, as their lines name them. */
+/** The process names that appear in log lines. */
 export type LoggingProcess = 'web' | 'collector' | 'alerts' | 'demo'
 
-/** Sentences for a terminal, until a process says otherwise. */
+/** The log is plain text until the process calls `openLog`. */
 let current: { readonly line: Log; readonly failure: (message: string) => void } = {
   line: (message) => void process.stdout.write(`${message}\n`),
   failure: (message: string) => void process.stderr.write(`etcdscope: ${message}\n`),
 }
 
-/** A line of this process's log. */
 export const logLine: Log = (message, level) => current.line(message, level)
 
-/** Why the process cannot go on: one sentence for whoever started it. */
+/** Reports a fatal error to the user who started the process. */
 export function logFailure(message: string): void {
   current.failure(message)
 }
 
 /**
- * Called once, before a process says anything. As JSON everything that it prints becomes a record, also what its
- * packages write to the console and what ends it.
+ * Call this once, before the process logs anything. In JSON format, console output of dependencies and uncaught
+ * exceptions also become log records.
  */
 export function openLog(name: LoggingProcess, as: 'text' | 'json'): void {
   if (as === 'text') {
-    // At a terminal the web process speaks for the whole.
+    // Lines of the web process have no prefix, because it represents the whole program.
     const prefix = name === 'collector' || name === 'alerts' ? `${name}: ` : ''
     current = { ...current, line: (message) => void process.stdout.write(`${prefix}${message}\n`) }
     return
@@ -50,7 +49,7 @@ export function openLog(name: LoggingProcess, as: 'text' | 'json'): void {
   })
 }
 
-/** Lines for a terminal are set in columns and say which process they are of. */
+/** Removes the colours, column padding and process prefix that are meant for a terminal. */
 function sentenceFrom(message: string, name: LoggingProcess): string {
   const text = stripVTControlCharacters(message).trim().replace(/ {2,}/g, ' ')
   return text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text
@@ -60,10 +59,10 @@ function consoleWords(parts: readonly unknown[]): string {
   return format(...parts.map((part) => (part instanceof Error ? faultWords(part) : part)))
 }
 
-/** Their messages speak of code; those of all others may quote what they were given, which may be a secret. */
+/** The messages of these errors describe code. Other messages may quote input, which may contain a secret. */
 const ownWords: readonly string[] = ['ScopeError', 'TypeError', 'RangeError', 'ReferenceError', 'AssertionError']
 
-/** An error for a log: what failed and where, never what was stored or sent. */
+/** Formats the type and stack of an error for the log. It never includes stored or transmitted data. */
 function faultWords(error: unknown): string {
   if (!(error instanceof Error)) return `A non-Error value was thrown: ${typeof error}`
   if (error instanceof ScopeError) return error.message

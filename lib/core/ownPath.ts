@@ -1,6 +1,6 @@
 import { withoutBasePath } from './basePath'
 
-/** The page to return to after sign-in, without the base path. Anything but a page of etcdscope gives the first page. */
+/** Returns the page to open after sign-in, without the base path. External URLs and the sign-in page become `/`. */
 export function ownPath(to: string | null): string {
   const origin = 'http://own.invalid'
   if (to === null || !URL.canParse(to, origin)) return '/'

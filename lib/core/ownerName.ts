@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 
 /**
- * Who holds a cluster's lease: machine, process, and a random part, since process ids come again. The machine is
- * named by its boot as well, so that a container that was restarted under the same name is not taken for itself.
+ * The owner name in a cluster lease consists of the machine, the PID and a random suffix, because PIDs are reused. The
+ * machine includes the boot ID, to distinguish a container that was restarted with the same host name.
  */
 const machine = `${hostname()}/${bootId()}`
 
@@ -12,7 +12,7 @@ export function ownerName(): string {
   return `${machine}:${process.pid}:${randomUUID().slice(0, 8)}`
 }
 
-/** True only when the owner ran on this machine and its process has ended. Elsewhere, or in doubt: false. */
+/** True only if the owner ran on this machine and its process has exited. In all other cases it is false. */
 export function isOwnerGone(owner: string, isRunning: (pid: number) => boolean = processRuns): boolean {
   const match = /^(.*):(\d+):[0-9a-f]+$/.exec(owner)
   if (match === null || match[1] !== machine) return false
@@ -24,12 +24,15 @@ function processRuns(pid: number): boolean {
     process.kill(pid, 0)
     return true
   } catch (error) {
-    // EPERM: it runs, as somebody else.
+    // EPERM means that the process runs as another user.
     return (error as NodeJS.ErrnoException).code !== 'ESRCH'
   }
 }
 
-/** Process ids mean the same only within one boot and one pid namespace; without both, nobody is called dead. */
+/**
+ * PIDs are comparable only within one boot and PID namespace. If either is unknown, the ID is random, so no owner is
+ * considered dead.
+ */
 function bootId(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().slice(0, 8)

@@ -1,8 +1,8 @@
 import type { CodeLine, Token } from './codeLine'
 
 /**
- * JSON laid out with two spaces from its own tokens, not from a parsed value: numbers beyond 2^53, repeated names and
- * the order of names stay as they were written. The text must be valid JSON; one that was cut gives what is there.
+ * Indents JSON by two spaces without parsing it, which preserves numbers above 2^53, duplicate keys and key order. The
+ * text must be valid JSON, but it may be truncated.
  */
 export function printJson(text: string): readonly CodeLine[] {
   const tokens = text.match(/"[^"\\]*(?:\\.[^"\\]*)*"?|[[\]{}:,]|[^\s[\]{}:,"]+/g) ?? []

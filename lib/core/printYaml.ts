@@ -1,8 +1,8 @@
 import { type CodeLine, codeText, type Token } from './codeLine'
 
 /**
- * A plain value as YAML that kubectl, Prometheus and people read as it was meant: two spaces, lists indented, block text
- * for text of several lines. Whatever a reader of YAML 1.1 or 1.2 would take for something else than a text is quoted.
+ * Prints a value as YAML with two-space indentation, indented lists and block scalars for multi-line strings. A string
+ * is quoted if a YAML 1.1 or 1.2 parser would read it as another type.
  */
 export const printYaml = (value: unknown): string => `${codeText(yamlLines(value))}\n`
 
@@ -46,7 +46,7 @@ function entryLines([name, value]: readonly [string, unknown], indent: number): 
   return [{ indent, tokens: [...lead, ['plain', ' '], ...(first?.tokens ?? [])] }, ...rest]
 }
 
-/** The lines behind the first stand two spaces inside `parent`. */
+/** Lines after the first are indented two spaces more than `parent`. */
 function scalarLines(value: unknown, indent: number, parent: number): CodeLine[] {
   if (typeof value === 'number') return [one(indent, 'number', numberText(value))]
   if (typeof value === 'bigint') return [one(indent, 'number', String(value))]
@@ -62,10 +62,10 @@ function numberText(value: number): string {
   return Object.is(value, -0) ? '-0' : String(value)
 }
 
-/** Characters that YAML allows as they are and that a screen shows. */
+/** Printable characters that YAML allows without an escape. */
 const printable = /^[\t\n\x20-\x7e\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\u{10000}-\u{10ffff}]*$/u
 
-/** Text of several lines reads better as it is than with `\n` in quotes. */
+/** Multi-line strings are easier to read as block scalars than with `\n` escapes. */
 function isBlockText(text: string): boolean {
   return text.includes('\n') && /\S/.test(text) && printable.test(text)
 }
@@ -80,7 +80,7 @@ function blockLines(text: string, indent: number, inner: number): CodeLine[] {
   ]
 }
 
-/** What plain text would be read as, in YAML 1.1 or 1.2: nothing, truth, a number, a time, a merge. */
+/** Unquoted scalars that YAML 1.1 or 1.2 reads as null, a boolean, a number, a timestamp or a merge key. */
 const notText = [
   /^(~|null|true|false|yes|no|on|off|y|n|<<|=)$/i,
   /^[-+]?(0b[01_]+|0o?[0-7_]+|0x[\da-f_]+|\d[\d_]*)$/i,
@@ -91,17 +91,17 @@ const notText = [
   /^\d{4}-\d\d?-\d\d?([Tt ]|$)/,
 ] as const
 
-/** Whichever marks need no escapes. */
+/** Uses single quotes if that avoids escapes. */
 function quoted(text: string): string {
   const isSingle = text.includes('"') && !text.includes("'") && !text.includes('\n') && printable.test(text)
   return isSingle ? `'${text}'` : JSON.stringify(text).replace(unescaped, escaped)
 }
 
-/** What JSON leaves as it is and YAML does not allow, or takes for the end of a line. */
+/** Characters that JSON does not escape, but that YAML forbids or treats as line breaks. */
 const unescaped = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g
 const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 
-/** Most names and values: nothing in them needs a closer look. */
+/** A fast path for most names and values, which never need quotes. */
 const surelyPlain = /^[A-Za-z][\w./-]{5,}$/
 
 function isPlain(text: string): boolean {

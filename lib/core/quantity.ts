@@ -1,11 +1,11 @@
 /**
- * Durations and sizes as people type them, read in this one place for settings, the HTTP interface and the screens.
- * Pure. What can mean two things is refused with the reason, never guessed.
+ * Parses user-entered durations and sizes for the configuration, the API and the UI. Ambiguous input is rejected with a
+ * reason.
  */
 
 /**
- * What was read, or why not: `fault` ends a sentence that begins with the name of the setting, parameter or field. It
- * never repeats what was typed, which may be a password on the wrong line.
+ * A parsed value or an error. `fault` completes a sentence that begins with the name of the setting, parameter or
+ * field. It never repeats the input, which could be a misplaced password.
  */
 export type Typed<T> = { readonly value: T } | { readonly fault: string }
 
@@ -14,7 +14,9 @@ const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
 const dayMs = 24 * hourMs
 
-/** Each unit with all its spellings, lower-case. A year is 365 days; a month has no fixed length and is not here. */
+/**
+ * Milliseconds per unit, by lower-case spelling. A year is 365 days. Months have no fixed length and are not supported.
+ */
 const durationUnits = new Map<string, number>(
   (
     [
@@ -35,7 +37,7 @@ const durationExamples = '90s, 5 min, 1h30m or 7d'
 const noDuration = { fault: `must be a duration such as ${durationExamples}` }
 const ambiguousComma = 'has an ambiguous comma: use a number such as 1500 or 1.5'
 
-/** `90s`, `5 min`, `1h30m`, `2 days`, `1,5h`, `PT5M` in milliseconds. A plain number has no unit and is refused. */
+/** Parses `90s`, `5 min`, `1h30m`, `2 days`, `1,5h` or `PT5M` to milliseconds. A number without a unit is rejected. */
 export function readDuration(typed: string): Typed<number> {
   const text = plainSpaces(typed)
   if (text.length > 100) return noDuration
@@ -49,7 +51,7 @@ export function readDuration(typed: string): Typed<number> {
   let [totalMs, finerThanMs, end] = [0, Number.POSITIVE_INFINITY, 0]
   for (const part of spoken.matchAll(/(\d{1,15}(?:[.,]\d{1,9})?) ?([a-zµμ]+) ?/gi)) {
     const unitMs = durationUnits.get((part[2] ?? '').toLowerCase())
-    // Each unit stands once, the larger ones first; anything else is a slip of the hand.
+    // Each unit may appear once, in descending order. Anything else is probably a typo.
     if (part.index !== end || unitMs === undefined || unitMs >= finerThanMs) return noDuration
     const figure = readFigure(part[1] ?? '')
     if (figure === null) return { fault: ambiguousComma }
@@ -60,12 +62,15 @@ export function readDuration(typed: string): Typed<number> {
   return end === 0 || end !== spoken.length ? noDuration : { value: exact(totalMs) }
 }
 
-/** An age to keep something for; null: for ever. */
+/** Parses a retention period. The value null means forever. */
 export function readAge(typed: string): Typed<number | null> {
   return /^(for ?ever|unlimited|infinite)$/i.test(plainSpaces(typed)) ? { value: null } : readDuration(typed)
 }
 
-/** `PT1H30M` (ISO 8601) as `1h30m`; null when it is none. M means months before the T and minutes behind it. */
+/**
+ * Converts an ISO 8601 duration such as `PT1H30M` to `1h30m`, or returns null. M means months before the T and minutes
+ * after it.
+ */
 function isoParts(text: string): string | null {
   const [, date, time = ''] = /^P((?:[\d.,]+[YMWD])*)(?:T((?:[\d.,]+[HMS])+))?$/i.exec(text) ?? []
   if (date === undefined || date + time === '') return null
@@ -85,9 +90,7 @@ const sizeUnits = new Map<string, number>([
 
 const sizeExamples = '500MiB or 50GB'
 
-/**
- * A size in bytes. GB and G are 1000³ bytes, GiB and Gi 1024³: as the standards have it, and Kubernetes' quantities.
- */
+/** Parses a size to bytes. As in Kubernetes quantities, GB and G are 1000³ bytes, and GiB and Gi are 1024³. */
 export function readSize(typed: string): Typed<number> {
   const match = /^(\d{1,15}(?:[.,]\d{1,9})?) ?([a-z]*)$/i.exec(plainSpaces(typed))
   const unit = (match?.[2] ?? '').toLowerCase()
@@ -100,17 +103,17 @@ export function readSize(typed: string): Typed<number> {
   return figure === null ? { fault: ambiguousComma } : { value: Math.round(exact(figure * factor)) }
 }
 
-/** Decimals behind a point or a comma. Null for `1,500`: a comma before three digits may part thousands as well. */
+/** Accepts a decimal point or comma. Returns null for `1,500`, where the comma could be a thousands separator. */
 function readFigure(text: string): number | null {
   return /^[1-9]\d{0,2},\d{3}$/.test(text) ? null : Number(text.replace(',', '.'))
 }
 
-/** 1.1 s is 1100 ms and not 1100.0000000000002. */
+/** Removes floating-point error, so that 1.1 s is 1100 ms and not 1100.0000000000002. */
 function exact(figure: number): number {
   return Number(figure.toPrecision(15))
 }
 
-/** Trimmed, every kind of space (also the narrow ones that word processors and spreadsheets put) as one blank. */
+/** Trims the text and replaces each run of whitespace, including Unicode spaces, with one space. */
 export function plainSpaces(typed: string): string {
   return typed.replace(/[\s\u200b\u2060]+/g, ' ').trim()
 }

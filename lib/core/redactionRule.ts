@@ -1,14 +1,14 @@
 import type { PathStep } from './jsonPath'
 import type { TypedResource } from './typedNames'
 
-/** One rule of what is redacted beside Secrets: of a resource's objects or of the keys under a prefix, never both. */
+/** A rule for data to redact in addition to Secrets. It applies to either a resource or a key prefix. */
 export interface RedactionRule {
-  /** As it stands in the settings. */
+  /** The rule as it is written in the configuration. */
   readonly typed: string
   readonly resource: TypedResource | null
-  /** Without slashes before it; empty: every key. */
+  /** The prefix has no leading slashes. An empty prefix matches every key. */
   readonly keyPrefix: string | null
-  /** The part of the values that is redacted; null: all of them. */
+  /** The field to redact. Null redacts the entire value. */
   readonly path: readonly PathStep[] | null
 }
 

@@ -1,6 +1,6 @@
 /**
- * A simulated etcd says so in the version that its members report, where a pre-release says `-rc.0`: whoever shows the
- * version shows this too. The number is that of the etcd whose answers it gives.
+ * Simulated members report a pre-release suffix, so that every display of the version shows that they are simulated.
+ * The number is the etcd version whose behaviour they imitate.
  */
 export const simulatedVersion = '3.5.33-simulated'
 

@@ -2,24 +2,24 @@ import { uptime } from 'node:os'
 import { type Clock, systemClock } from './clock'
 
 /**
- * The time of a machine whose clock may be set wrong for a while: a virtual machine that was moved, a slip of a person,
- * a time service that was fooled. One change that carries a time two days ahead would date all that follow.
+ * A clock that ignores temporary jumps of the system clock, such as after a VM migration or an operator error. Recorded
+ * times never decrease, so one timestamp that is two days ahead would affect all later changes.
  *
- * A clock that drifts is followed, and so is one that went on while the machine slept. One that was set is believed
- * once it has stood for `believeAfterMs`; until then this clock goes on as before.
+ * Drift and time spent suspended are followed immediately. A jump is accepted only after it has persisted for
+ * `acceptJumpAfterMs`. Until then, this clock continues from the previous time.
  */
 
-/** A difference between two looks that no reader of the record notices; time services mend larger ones in steps. */
+/** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */
 const followWithinMs = 1_000
-/** Two looks of a time service, which come 64 s apart at the most frequent: what it would mend is gone by then. */
+/** Two NTP polls at the minimum interval of 64 s. By then, NTP has corrected a wrong time. */
 const believeAfterMs = 128_000
 
 export interface TimeSources {
-  /** Epoch milliseconds, as the machine is set. */
+  /** The system clock in epoch milliseconds. */
   readonly wallMs: () => number
-  /** Milliseconds that nobody can set; they stand still while the machine sleeps. */
+  /** Monotonic milliseconds that stop while the machine is suspended. */
   readonly awakeMs: () => number
-  /** The same, but going on during sleep. Asked only in doubt. */
+  /** Monotonic milliseconds that include suspended time. They are read only at startup and after an apparent jump. */
   readonly uptimeMs: () => number
 }
 
@@ -29,14 +29,14 @@ const machine: TimeSources = {
   uptimeMs: () => uptime() * 1000,
 }
 
-/** `onJump` is told once of each step that is in doubt, and by how much. */
+/** `onJump` is called once for each detected jump, with its size. */
 export function createSteadyClock(
   { wallMs, awakeMs, uptimeMs }: TimeSources = machine,
   onJump: (byMs: number) => void = () => undefined,
 ): Clock {
   const sleptMs = () => uptimeMs() - awakeMs()
   let slept = sleptMs()
-  /** What to add to `awakeMs` for the time of day. */
+  /** Adding this offset to `awakeMs` gives the time of day. */
   let offsetMs = wallMs() - awakeMs()
   let doubted: { offsetMs: number; readonly sinceMs: number } | null = null
 
@@ -44,7 +44,7 @@ export function createSteadyClock(
     const awake = awakeMs()
     const wall = wallMs()
     if (!isNear(wall - awake, offsetMs)) {
-      // Time that passed asleep is no step.
+      // Time spent suspended is not a jump.
       const now = sleptMs()
       offsetMs += now - slept
       slept = now
@@ -78,5 +78,5 @@ function isNear(a: number, b: number): boolean {
   return Math.abs(a - b) <= followWithinMs
 }
 
-/** For whatever is compared with the record; the collector has one that tells of jumps. */
+/** The clock for times that are compared with history. The collector has its own instance, which reports jumps. */
 export const steadyClock: Clock = createSteadyClock()

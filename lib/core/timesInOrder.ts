@@ -1,20 +1,19 @@
 /**
- * Times for writes whose order is certain and whose clocks are not: each may claim the time at which it was made, and
- * some claims are wrong (a clock that was ahead, a time that lies before the write). Time does not run backwards, so
- * claims that contradict each other cannot all be true. The heaviest set of claims that never decrease is believed;
- * whatever does not fit counts as unsaid. One wrong time so moves nothing but itself.
+ * A timestamp that a write claims for itself. The order of writes is certain, but a claim can be wrong, for example
+ * because a clock was ahead. The non-decreasing subsequence of claims with the greatest total weight is accepted, and
+ * the other claims are ignored. One wrong timestamp therefore affects only its own write.
  */
 
 export interface TimeClaim {
   readonly ms: number
-  /** How much it counts against claims that contradict it; above zero. */
+  /** The weight against contradicting claims. It must be positive. */
   readonly weight: number
 }
 
 /**
- * One time for each write, never decreasing and never before `floorMs`. A write without a believed claim has the time
- * of the one before it; at the beginning, without a floor, that of the first believed one. Null when nothing is
- * claimed at all and there is no floor.
+ * Returns one time per write. The times never decrease and are at least `floorMs`. A write without an accepted claim
+ * gets the time of the previous write. Without a floor, leading writes get the first accepted time. Returns null if
+ * there is neither a claim nor a floor.
  */
 export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: number | null): number[] | null {
   const believed = believedTimes(claims)
@@ -30,11 +29,14 @@ export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: num
   return times
 }
 
-/** The claims of the heaviest non-decreasing subsequence, NaN elsewhere. Of two as heavy the earlier times win. */
+/**
+ * Returns the times of the maximum-weight non-decreasing subsequence, and NaN for other claims. Earlier times win a
+ * tie.
+ */
 export function believedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
   const values = Float64Array.from(new Set(claims.flatMap((claim) => (claim === null ? [] : [claim.ms])))).sort()
   const rankOf = new Map(Array.from(values, (ms, rank) => [ms, rank]))
-  // A Fenwick tree over the ranks: at each node the end of the heaviest rise among the values that it covers.
+  // A Fenwick tree over the ranks. Each node stores the last index of the heaviest subsequence that ends in its range.
   const bestEnd = new Int32Array(values.length + 1).fill(-1)
   const weight = new Float64Array(claims.length)
   const before = new Int32Array(claims.length).fill(-1)

@@ -2,19 +2,19 @@ import { ScopeError, sentenceOf } from './errors'
 import type { Log } from './log'
 
 /**
- * What fails again at every try, in a log that stays readable: each trouble is said when it begins, when it changes and
- * when it is over. One cause that several parts suffer from, as a full disk, is said once.
+ * Logs recurring failures without flooding the log. A failure is logged when it begins, changes and ends. A cause that
+ * affects several operations, such as a full disk, is logged once.
  */
 export class Troubles {
   readonly #log: Log
-  /** By the part that fails. */
+  /** The current failure message of each failing operation. */
   readonly #open = new Map<string, string>()
 
   constructor(log: Log) {
     this.#log = log
   }
 
-  /** `part` is what does not happen, in words: of an error that explains itself only its own sentence is said. */
+  /** `operation` is the prefix of the log message. It is omitted for a ScopeError, whose message is self-contained. */
   failed(part: string, error: unknown): void {
     const isExplained = error instanceof ScopeError
     const sentence = isExplained ? error.message : `${part}: ${sentenceOf(error)}`
@@ -22,11 +22,11 @@ export class Troubles {
     this.#open.set(part, sentence)
     if (isSaid) return
     this.#log(sentence, 'warn')
-    // Nobody expected it, so the place in our code matters.
+    // The error is unexpected, so its stack is useful.
     if (!isExplained && error instanceof Error && error.stack !== undefined) this.#log(error.stack, 'warn')
   }
 
-  /** Call it when the part has done what it failed to do, however often it does. */
+  /** Call this whenever the operation succeeds. It logs only if the operation was failing. */
   over(part: string): void {
     const sentence = this.#open.get(part)
     if (sentence === undefined) return
@@ -34,7 +34,7 @@ export class Troubles {
     if (!this.#isOpen(sentence)) this.#log(`resolved: ${sentence}`)
   }
 
-  /** Does the part's work, whose failure is said and swallowed. */
+  /** Runs an operation and logs its failure instead of throwing it. */
   async during(part: string, work: () => Promise<unknown>): Promise<void> {
     try {
       await work()

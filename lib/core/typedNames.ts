@@ -1,14 +1,13 @@
 /**
- * How people write which keys they mean: a resource as kubectl, an API path, a manifest or an error message has it,
- * and a prefix of keys with or without slash and star. Only the form is judged here: what a name means is told by the
- * tables of kinds (lib/kubernetes/typedResource.ts).
+ * Parses user-entered resource names and key prefixes. A resource can be written as in kubectl, an API path, a manifest
+ * or an error message. Only the syntax is checked here. lib/kubernetes resolves the names to kinds.
  */
 import { unquoted } from './jsonPath'
 
 export interface TypedResource {
-  /** In lower case: plural, kind or short name; `*` for every one. */
+  /** The plural, kind or short name in lower case. `*` matches all resources. */
   readonly name: string
-  /** In lower case, without a version; null: that name in every group. */
+  /** The API group in lower case, without a version. Null matches every group. */
   readonly group: string | null
 }
 
@@ -19,8 +18,8 @@ const validName = /^(?:\*|[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)$/
 const validGroup = /^[a-z0-9](?:[-.a-z0-9]*[a-z0-9])?$/
 
 /**
- * `Token`, `tokens`, `tokens.example.io`, `tokens.v1.example.io`, `example.io/tokens`, `example.io/v1/Token`,
- * `/apis/example.io/v1/tokens`, `example.io/v1, Kind=Token`. Null when it is none of these.
+ * Accepts `Token`, `tokens`, `tokens.example.io`, `tokens.v1.example.io`, `example.io/tokens`, `example.io/v1/Token`,
+ * `/apis/example.io/v1/tokens` and `example.io/v1, Kind=Token`. Returns null for anything else.
  */
 export function parseResource(text: string): TypedResource | null {
   const typed = unquoted(text).toLowerCase()
@@ -35,7 +34,7 @@ export function parseResource(text: string): TypedResource | null {
     const dot = first.indexOf('.')
     return dot < 0 ? resourceOf(first, null) : resourceOf(first.slice(0, dot), first.slice(dot + 1))
   }
-  // "pod/web" names one object, "pods/log" a part of one.
+  // "pod/web" is an object and "pods/log" is a subresource.
   if (!first.includes('.') && !groupsWithoutDot.has(first)) return null
   return resourceOf(second, first)
 }
@@ -46,7 +45,7 @@ function resourceOf(name: string, written: string | null): TypedResource | null 
   return { name, group: group === 'core' ? null : group }
 }
 
-/** Null when nothing but a version, a dot or a star is left. */
+/** Returns null if the group consists of only a version, a dot or `*`. */
 function withoutVersion(group: string): string | null {
   const parts = group.split('.')
   const rest = (version.test(parts[0] ?? '') ? parts.slice(1) : parts).join('.')
@@ -54,8 +53,8 @@ function withoutVersion(group: string): string | null {
 }
 
 /**
- * The prefix without slashes before it: `/app/tokens/`, `app/tokens/*`, `"/app/tokens/**"` are one. Empty for every
- * key; null when a star stands inside.
+ * Removes quotes, leading slashes and trailing wildcards, so `/app/tokens/`, `app/tokens/*` and `"/app/tokens/**"` are
+ * equivalent. An empty result matches every key. Returns null if there is a wildcard in the middle.
  */
 export function parseKeyPrefix(text: string): string | null {
   const prefix = unquoted(text)

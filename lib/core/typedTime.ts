@@ -1,21 +1,24 @@
 import { greatestInt64 } from './int64'
 import { plainSpaces, readDuration, type Typed } from './quantity'
 
-/** Times and revisions as people and scripts write them. Pure. */
+/** Parses user-entered times and revisions. */
 
 export interface TimeContext {
   readonly nowMs: number
-  /** Whose clock a time without a zone is read by: the interface's is UTC, a screen's the reader's own. */
+  /** The zone of a time that specifies none. The API uses UTC, and the UI uses local time. */
   readonly zone: 'utc' | 'local'
-  /** The end of a range: a date alone means the end of that day, otherwise its start. */
+  /** If true, a date without a time means the end of that day instead of its start. */
   readonly isEnd?: boolean
 }
 
 const example = 'such as 2026-01-31T12:00:00Z, 2026-01-31, "now" or "1h"'
 
 /**
- * `now`, `-1h`, `now-1h`, `1h`, `10 min ago`, `yesterday`, `14:02` (the last time it was that late), a date, a date and time with or without zone, or seconds,
- * milliseconds, microseconds or nanoseconds since 1970, told apart by their length. Milliseconds since 1970.
+ * Parses a time to epoch milliseconds. It accepts:
+ * - `now`, `-1h`, `now-1h`, `1h`, `10 min ago` and `yesterday`
+ * - `14:02`, which means its most recent occurrence
+ * - a date with an optional time and zone
+ * - a Unix timestamp in s, ms, µs or ns, depending on its length
  */
 export function readTime(typed: string, context: TimeContext): Typed<number> {
   const text = plainSpaces(typed)
@@ -30,7 +33,7 @@ export function readTime(typed: string, context: TimeContext): Typed<number> {
   return isFar ? { fault: 'must be a time within the supported date range' } : read
 }
 
-/** From 1970: beyond it, JavaScript has no dates. */
+/** The limit of a JavaScript Date. */
 const furthestMs = 8.64e15
 
 function readRelative(text: string, { nowMs, ...context }: TimeContext): Typed<number> | null {
@@ -55,14 +58,14 @@ function readClock(text: string, { nowMs, zone }: TimeContext): Typed<number> | 
   return { value: on(0) <= nowMs ? on(0) : on(-1) }
 }
 
-/** A duration alone means that long ago. A figure alone is none: `0` may mean 1970. */
+/** A duration means that long ago. A number without a unit is rejected, because `0` could mean 1970. */
 function readAgo(text: string, { nowMs }: TimeContext): Typed<number> {
   if (!/^\d.*[a-z]/i.test(text)) return { fault: `must be a time ${example}` }
   const read = readDuration(text.replace(/ ago$/i, ''))
   return 'fault' in read ? read : { value: nowMs - read.value }
 }
 
-/** Milliseconds of one unit, by the number of digits that it has between 1973 or 2001 and 2286. */
+/** Milliseconds per unit, by the number of digits of a present-day timestamp. Other lengths are milliseconds. */
 const epochUnitMs: Readonly<Record<number, number>> = { 10: 1000, 16: 1e-3, 19: 1e-6 }
 
 function readEpoch(text: string): Typed<number> | null {
@@ -73,7 +76,7 @@ function readEpoch(text: string): Typed<number> | null {
   return ms <= furthestMs ? { value: ms } : null
 }
 
-/** Of the digits behind a second's point. */
+/** Converts the fractional digits of a second. */
 function millisecondsOf(fraction = ''): number {
   return Number(fraction.slice(0, 3).padEnd(3, '0'))
 }
@@ -82,7 +85,7 @@ const dateAndTime =
   /^(\d{4})([-/])(\d\d?)\2(\d\d?)(?:(?:T| |, )(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?(?: ?(Z|UTC|GMT)| ?([+-])(\d\d):?(\d\d)?)?)?$/i
 
 function readDate(text: string, { zone, isEnd = false }: TimeContext): Typed<number> | null {
-  // An unescaped plus of a zone arrives as a blank when it comes in an address.
+  // In a URL, the unescaped plus sign of a zone offset is decoded as a space.
   const match = dateAndTime.exec(text.replace(/(:\d\d(?:[.,]\d+)?) (\d\d:\d\d)$/, '$1+$2'))
   if (match === null) return null
   const figure = (index: number) => Number(match[index] ?? 0)
@@ -90,7 +93,7 @@ function readDate(text: string, { zone, isEnd = false }: TimeContext): Typed<num
   const isReal =
     year >= 100 && month >= 1 && month <= 12 && day >= 1 && day <= new Date(Date.UTC(year, month, 0)).getUTCDate()
   if (!isReal) return { fault: 'is not a valid calendar date' }
-  // RFC 3339 has a second 60, once in some years; it is the next minute's first.
+  // RFC 3339 allows the leap second 60. It becomes the first second of the next minute.
   if (hour > 23 || minute > 59 || second > 60) return { fault: 'is not a valid time of day' }
   const isDay = match[5] === undefined
   const parts = [
@@ -115,8 +118,8 @@ function startOfDay(nowMs: number, zone: TimeContext['zone'], daysOn: number): n
 }
 
 /**
- * A revision as decimal digits: `12345`, also with separators between thousands (`12,345`, `12 345`, `12_345`,
- * `12.345`) and marked as one (`r123`, `#123`, `revision 123`). Null when it is none.
+ * Parses a revision to decimal digits, or returns null. It accepts thousands separators (`12,345`, `12 345`, `12_345`,
+ * `12.345`) and prefixes (`r123`, `#123`, `revision 123`).
  */
 export function readRevision(typed: string): string | null {
   const text = plainSpaces(typed)

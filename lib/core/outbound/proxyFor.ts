@@ -12,7 +12,7 @@ export interface OutboundProxy {
   readonly authorization: string | null
 }
 
-/** The proxy is at fault, not the target. The message completes "X cannot be reached: " and contains no credentials. */
+/** The proxy failed, not the target. The message completes "X cannot be reached: " and contains no credentials. */
 export class ProxyFailure extends Error {}
 
 /**
