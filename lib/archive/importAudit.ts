@@ -7,7 +7,7 @@ import type { Log } from '../core/log'
 import type { AuditRequest, AuditStore, RecordReader } from '../store'
 import { auditRuns } from './auditFile'
 
-/** Takes a saved audit log into the record of a cluster, and joins it to the changes of an archived one. */
+/** Imports a saved audit log. For an archived cluster, it also attributes the recorded changes to the requests. */
 
 export interface AuditImportOptions {
   readonly file: string
@@ -24,12 +24,12 @@ export interface AuditImportResult {
   readonly stored: number
   readonly doubles: number
   readonly leftOut: number
-  /** False: the collector joins them, once the record is as far. */
+  /** If false, the collector attributes the changes later, when history has caught up. */
   readonly isJoined: boolean
 }
 
 const progressEveryMs = 2_000
-/** Whole pages of the store, which are smaller and quicker than many small ones. */
+/** Large batches fill the store's pages, which is smaller and faster than many partial pages. */
 const requestsAtOnce = 10_000
 
 export async function importAudit(options: AuditImportOptions): Promise<AuditImportResult> {

@@ -15,11 +15,11 @@ import { type ImportedMember, scrapesOf } from './metrics/targetScrapes'
 import type { OpenEnd } from './textLines'
 
 /**
- * What a Prometheus measured of etcd members, into the metric history, from OpenMetrics or Prometheus' text with times,
- * in any order. Every line is checked before anything is written. What memory holds is written from there; a larger file
- * is read again slice by slice of its time, so that the memory is bounded. The same file again writes the same again.
+ * Imports Prometheus samples of etcd members into the metric history. The samples may be in any order. Every line is
+ * validated before anything is written. A file that does not fit in memory is read again for each time slice. Importing
+ * the same file twice is idempotent.
  *
- * Counters and histograms become what the collector makes of them: increases within one process life.
+ * Like the collector, the import stores counters and histograms as increases within one process lifetime.
  */
 
 export interface MetricImportOptions {
@@ -31,12 +31,12 @@ export interface MetricImportOptions {
   readonly signal: AbortSignal
   readonly log: (line: string) => void
   readonly reading?: Reading | undefined
-  /** Samples held in memory at once. */
+  /** The maximum number of samples in memory. */
   readonly samplesAtOnce?: number
 }
 
 export interface MetricImportResult {
-  /** Stored: of two Prometheus that scraped one member at the same moment one is left. */
+  /** The number of stored samples. Duplicates from two Prometheus servers with the same timestamp count once. */
   readonly samples: number
   readonly native: number
   readonly leftOut: number
@@ -46,13 +46,13 @@ export interface MetricImportResult {
 }
 
 const samplesAtOnce = 2_000_000
-/** Scrapes written in one transaction: others that write wait no longer than that. */
+/** The scrapes per transaction. It limits how long other writers are blocked. */
 const scrapesPerWrite = 480
 const progressEveryMs = 2_000
-/** Only the collector writes it: from its first sample on the record has its own. */
+/** Only the collector writes this metric, so its first sample marks the start of collected data. */
 const ownMetric = 'etcdscope_raft_term'
 
-/** Rejects with BAD_SETTING, with nothing changed, when a line cannot be read or no member is in the file. */
+/** Rejects with BAD_SETTING before any write if a line is invalid or the file has no member metrics. */
 export async function importMetrics(options: MetricImportOptions): Promise<MetricImportResult> {
   const { file, writer, reader, log } = options
   const { survey, held } = await surveyed(options)
@@ -110,8 +110,8 @@ async function surveyed(options: MetricImportOptions): Promise<{ survey: Survey;
 }
 
 /**
- * A page ends with its last value, of which nobody could tell that it has lost digits. Elsewhere a time stands behind it,
- * and many programs save no last line break.
+ * Skips an unterminated last line of a saved `/metrics` response, because a truncated value cannot be detected. Other
+ * formats keep the line: a timestamp follows the value, and many programs omit the final line break.
  */
 function wholeLinesOf(reading: Reading, onLeftOut: () => void): OpenEnd {
   return (line) => {
@@ -123,7 +123,7 @@ function wholeLinesOf(reading: Reading, onLeftOut: () => void): OpenEnd {
 
 interface Import {
   readonly survey: Survey
-  /** All that is in the file, where memory may hold it. */
+  /** All samples of the file, or null if they do not fit in memory. */
   readonly held: HeldSamples | null
   readonly members: ReadonlyMap<string, ImportedMember>
   readonly cluster: ClusterRef
@@ -171,7 +171,7 @@ async function importSlices(options: MetricImportOptions, of: Import): Promise<I
   return { lanes: [...perTarget.values()].map(({ lane }) => lane), samples: stored }
 }
 
-/** What falls into that time. Every line was read before: none can be wrong now. */
+/** Reads the samples of a time range. The first pass has already validated every line. */
 async function samplesWithin(
   { file, signal, reading = asItStands }: MetricImportOptions,
   members: ReadonlyMap<string, ImportedMember>,
@@ -210,7 +210,10 @@ function isArchived(row: ClusterRow): boolean {
   return row.epochs.every((epoch) => epoch.storedRevision === 0n)
 }
 
-/** An archive's state holds since the end of what is recorded. A snapshot that was imported before says more. */
+/**
+ * Marks the cluster as archived since its last sample. The status from an imported snapshot has more detail and is
+ * kept.
+ */
 async function writeArchived(
   cluster: ClusterRef,
   lastMs: number,

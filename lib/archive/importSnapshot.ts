@@ -12,14 +12,14 @@ import { createDeriver } from '../workloads/deriver'
 import { type RestoredEtcd, startRestored } from './restoredEtcd'
 
 /**
- * One etcd snapshot into the record, as an archived cluster: every revision that it still holds, by the same path as a
- * live cluster's. Several snapshots of one cluster are imported oldest first; where a later one has compacted what lies
- * between, that is a declared gap.
+ * Imports an etcd snapshot as an archived cluster. All uncompacted revisions are recorded by the same code as for a
+ * live cluster. Snapshots of one cluster must be imported oldest first. Revisions that were compacted between two
+ * snapshots become a gap.
  */
 
 export interface ImportOptions {
   readonly file: string
-  /** Endpoints are not used: the restored etcd has its own. */
+  /** The endpoints are replaced by that of the restored etcd. */
   readonly settings: ClusterSettings
   readonly writer: RecordWriter
   readonly reader: RecordReader
@@ -39,7 +39,7 @@ const leaseTtlMs = 10_000
 const leaseRenewMs = 3_000
 const progressEveryMs = 2_000
 
-/** Rejects, with nothing changed, when the snapshot cannot be read or does not continue the archive. */
+/** Rejects before any write if the snapshot is unreadable or does not continue the archive. */
 export async function importSnapshot(options: ImportOptions): Promise<ImportResult> {
   const { settings, reader, log } = options
   await refuseLive(settings.name, reader)
@@ -64,7 +64,7 @@ async function storedThrough(name: string, reader: RecordReader): Promise<bigint
   return (await reader.cluster(name))?.epochs.at(-1)?.storedRevision ?? 0n
 }
 
-/** An archive under the name of a watched cluster would begin a new epoch of it, and the next watch another. */
+/** Importing into a watched cluster would start a new epoch, and the next watch would start another. */
 async function refuseLive(name: string, reader: RecordReader): Promise<void> {
   const row = await reader.cluster(name)
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return
@@ -87,7 +87,10 @@ function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigi
   )
 }
 
-/** The snapshot must hold the past that is recorded already; where that is compacted nothing is said. */
+/**
+ * Checks that the snapshot contains the history that is already recorded. The check is skipped if that revision is
+ * compacted.
+ */
 async function refuseOther(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
   const { reader, writer, clock } = options
   const cluster = await reader.cluster(settings.name)
@@ -175,7 +178,7 @@ async function record(
   }
 }
 
-/** An archive's state holds since its last revision: what the charts show ends there. */
+/** Marks the cluster as archived since its last revision, which is where its charts end. */
 async function writeArchived(
   cluster: ClusterRef,
   status: ReturnType<typeof createCollectorStatus>,

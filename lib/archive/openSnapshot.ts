@@ -11,33 +11,33 @@ import { type ArchiveEntry, archiveEntries } from './archiveEntries'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
 
 /**
- * From what people have to a plain snapshot file: packed ones are unpacked into the temporary folder, whatever they are
- * called, and a member's own database is copied there. What was given is only read, and an etcd at work is left alone.
+ * An uncompressed snapshot file. Archives are unpacked into a temporary directory, regardless of their extension, and a
+ * member's database is copied there. The original is never modified, and the database of a running etcd is rejected.
  */
 
 export interface PlainSnapshot {
   readonly file: string
-  /** `etcdctl snapshot save` appends one; a copied database has none. */
+  /** `etcdctl snapshot save` appends a checksum. A copied database has none. */
   readonly hasChecksum: boolean
-  /** Nothing in it was written later; undefined where the file has no age that can be true. */
+  /** The file's modification time, as an upper bound for its writes. It is undefined if that time is implausible. */
   readonly notAfterMs: number | undefined
 }
 
 interface Options {
-  /** Where unpacked files go; the caller removes it. */
+  /** The directory for unpacked files. The caller removes it. */
   readonly folder: string
   readonly env: Readonly<Record<string, string | undefined>>
   readonly signal: AbortSignal
   readonly log: (line: string) => void
-  /** Bytes that an unpacked file may take; found from the folder's disk when it is not given. */
+  /** The maximum size of an unpacked file. By default, it is derived from the free disk space. */
   readonly roomBytes?: number
 }
 
-/** A compressed snapshot in a compressed archive, and one to spare; an archive that holds itself ends here. */
+/** Enough for a compressed snapshot in a compressed archive, plus one layer. It stops self-containing archives. */
 const maxLayers = 4
-/** Of etcd 3.0. Tools that make archives reproducible date all files in 1970 or 1980. */
+/** The release of etcd 3.0. Reproducible archives date their files to 1970 or 1980. */
 const firstRelease = Date.UTC(2016, 5, 30)
-/** No etcd runs with more. */
+/** No real etcd database is larger. */
 const maxDatabaseBytes = 64 * 1024 ** 3
 
 export async function openSnapshot(given: string, options: Options): Promise<PlainSnapshot> {
@@ -67,7 +67,7 @@ function refused(given: string, why: string): ScopeError {
   return new ScopeError('UNSUPPORTED', `${given} ${why}.`, { subject: 'FILE' })
 }
 
-/** Null when there is nothing. */
+/** Returns null if the path does not exist. */
 async function statOf(path: string): Promise<Stats | null> {
   try {
     return await stat(path)
@@ -82,7 +82,7 @@ function unreadable(path: string, error: unknown): ScopeError {
   return new ScopeError('BAD_SETTING', `${path} cannot be read: ${sentenceOf(error)}`, { subject: 'FILE' })
 }
 
-/** Where a data folder keeps its database: given whole, from `member` on, or with what k3s and RKE2 put around it. */
+/** The database paths within a data directory, its subdirectories, and the parent directories of k3s and RKE2. */
 const databasePlaces = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'db/etcd/member/snap/db']
 
 async function findDatabase(given: string): Promise<{ source: string; mtimeMs: number }> {
@@ -119,7 +119,10 @@ async function checksumOf(file: string, given: string): Promise<boolean> {
   throw refused(given, 'is truncated: its size is not valid for a snapshot. Copy it again')
 }
 
-/** A database that its etcd writes to cannot be copied whole, and opening it would have to wait for its lock. */
+/**
+ * Copies a database unless etcd is using it. Such a copy would be inconsistent, and opening the original would block on
+ * its lock.
+ */
 async function copyAtRest(source: string, options: Options): Promise<string> {
   const atWork = refused(
     source,
@@ -135,13 +138,15 @@ async function copyAtRest(source: string, options: Options): Promise<string> {
   return copy
 }
 
-/** etcd holds an exclusive lock as long as it runs. Only Linux shows locks; elsewhere only the copy tells. */
+/**
+ * A running etcd holds an exclusive lock. Only Linux lists locks. Elsewhere, only a write during the copy is detected.
+ */
 async function isLocked(inode: bigint): Promise<boolean> {
   const locks = await readFile('/proc/locks', 'utf8').catch(() => '')
   return locks.split('\n').some((line) => / WRITE /.test(line) && line.includes(`:${inode} `))
 }
 
-/** What may be unpacked: as much again is needed when it is restored. */
+/** The size limit for unpacking is half of the free space, because the restore needs as much again. */
 async function roomOf({ folder, roomBytes }: Options): Promise<number> {
   if (roomBytes !== undefined) return roomBytes
   const { bavail, bsize } = await statfs(folder)
@@ -196,7 +201,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
       child.once('close', resolve)
       child.once('error', () => resolve(null))
     })
-    // A program that ends early closes its input; its exit says more than the broken pipe.
+    // If the program exits early, its exit code is more informative than the broken pipe.
     const fed = pipeline(source, child.stdin).catch(() => undefined)
     try {
       yield* child.stdout
@@ -208,7 +213,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
   }
 }
 
-/** Lets nothing through that does not begin like a snapshot or like another wrapping of one, nor more than fits. */
+/** Fails the stream if it exceeds the size limit, or if it begins like neither a snapshot nor an archive. */
 function onlySnapshots(roomBytes: number, tooMuch: () => ScopeError): Transform {
   let head: Buffer | null = Buffer.alloc(0)
   let bytes = 0

@@ -13,18 +13,18 @@ import { openSnapshot } from './openSnapshot'
 import { runTool } from './runTool'
 
 /**
- * A snapshot made readable: etcd's own tool restores it into a temporary folder, and an etcd on a free loopback port
- * serves it. What was given is only read. Name, token and peer address are always the same, so that the restored
- * cluster's id is too, and several snapshots of one cluster continue one epoch.
+ * A temporary etcd that serves a restored snapshot on a free loopback port. The snapshot file is not modified. The
+ * member name, cluster token and peer URL are constant, so the cluster ID is too, and successive snapshots of a cluster
+ * continue one epoch.
  */
 
 export interface RestoredEtcd {
   readonly endpoint: string
-  /** The newest revision that the snapshot holds. */
+  /** The latest revision in the snapshot. */
   readonly lastRevision: bigint
-  /** Nothing in it was written later, as far as the age of the file tells. */
+  /** An upper bound for the times of its writes, from the file's modification time. */
   readonly notAfterMs: number | undefined
-  /** Ends the etcd and removes its folder. */
+  /** Stops etcd and removes its directory. */
   stop(): Promise<void>
 }
 
@@ -34,7 +34,7 @@ interface Options {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: (line: string) => void
-  /** How to reach the restored etcd, but for its endpoint: a snapshot brings its users along. */
+  /** The connection settings, except the endpoint. Credentials are needed because a snapshot includes etcd's users. */
   readonly settings: ClusterSettings
 }
 
@@ -91,7 +91,10 @@ function findEtcdServer(env: Options['env']): string {
   )
 }
 
-/** From 3.6 on only etcdutl restores; before 3.5 only etcdctl does. One beside the etcd is of its version. */
+/**
+ * Since 3.6, only etcdutl can restore, and before 3.5 only etcdctl can. A tool in etcd's directory is preferred,
+ * because it has the same version.
+ */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
     const beside = join(dirname(etcd), tool)
@@ -130,7 +133,7 @@ async function serve(
       `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
       `--initial-cluster=${name}=${peerUrl}`,
-      // A snapshot may be larger than the quota that etcd would give itself.
+      // A snapshot may be larger than etcd's default quota.
       `--quota-backend-bytes=${64 * 1024 ** 3}`,
       '--logger=zap',
       '--log-level=error',
@@ -174,7 +177,7 @@ async function answers(
       const failure = await connection.status({ deadlineMs: 2_000 }).then(
         ({ header }) => (header.clusterId === '0' ? 'it has no cluster id yet' : null),
         (error: unknown) => {
-          // Nobody mends a wrong password while we wait.
+          // Waiting does not fix wrong credentials.
           if (error instanceof ScopeError && /^(UNAUTHENTICATED|PERMISSION_DENIED)$/.test(error.code)) throw error
           return sentenceOf(error)
         },

@@ -5,18 +5,21 @@ import { withoutEtcdVariables } from '../core/withoutEtcdVariables'
 
 const keptOutputBytes = 64 * 1024
 
-/** For whom a tool runs: `file` is the snapshot as it was named to us, whatever the tool is given. */
+/** `file` is the snapshot path that the user gave, for error messages. The tool may be given an unpacked copy. */
 interface Errand {
   readonly file: string
   readonly signal: AbortSignal
 }
 
-/** Runs one of etcd's tools to its end and answers what it printed. Rejects with UNSUPPORTED and its last words. */
+/**
+ * Runs an etcd tool and returns its standard output. If the tool fails, it rejects with UNSUPPORTED and the tool's
+ * error.
+ */
 export function runTool(program: string, args: readonly string[], errand: Errand): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
-      // etcdctl refuses to run when its variables and flags name the same thing; ours speak of other clusters.
+      // The ETCDCTL_ variables are meant for other clusters, and etcdctl fails if one conflicts with a flag.
       env: { ...withoutEtcdVariables(process.env), ETCDCTL_API: '3' },
       signal: errand.signal,
     })
@@ -36,7 +39,7 @@ export function runTool(program: string, args: readonly string[], errand: Errand
   })
 }
 
-/** `Error: …` where the tool says one, else its last line; bbolt meets damage with a crash and pages of its stack. */
+/** Returns the tool's `Error:` line, or else its last line. bbolt panics with a long stack trace on a corrupt file. */
 function lastWords(text: string): string {
   if (/^(panic: |unexpected fault address|fatal error: |goroutine \d+ )/m.test(text)) return 'the snapshot is corrupt'
   const lines = text.split('\n').filter((line) => line.trim() !== '')

@@ -1,22 +1,22 @@
-/** What a file is, by its first bytes: people rename what they save. */
+/** A file format. It is detected from the first bytes, because file names are unreliable. */
 
 export type SnapshotFormat =
   | { readonly kind: 'database' }
   | { readonly kind: 'archive'; readonly form: 'tar' | 'zip' }
-  /** One compressed file; the program of that name reads it with `-dc`. */
+  /** A single compressed file, which `program -dc` decompresses. */
   | { readonly kind: 'compressed'; readonly program: Unpacker }
-  /** Known, and not read: `why` goes on from the file's name. */
+  /** A recognized but unsupported format. `why` follows the file name in the error message. */
   | { readonly kind: 'refused'; readonly why: string }
 
 export type Unpacker = 'gzip' | 'zstd' | 'xz' | 'bzip2' | 'lz4'
 
-/** Enough of a file to know it. */
+/** The number of bytes that format detection needs. */
 export const headBytes = 512
 
 type Magic = readonly [offset: number, hex: string, format: SnapshotFormat]
 
 const readable: readonly Magic[] = [
-  // The first page of a database of bbolt, in either order of bytes.
+  // The magic number of a bbolt database, in both byte orders.
   [16, 'edda0ced', { kind: 'database' }],
   [16, 'ed0cdaed', { kind: 'database' }],
   [0, '1f8b', { kind: 'compressed', program: 'gzip' }],
@@ -39,7 +39,7 @@ const refused: readonly Magic[] = (
     [textHex('age-encryption.org/'), age],
     [textHex('-----BEGIN AGE'), age],
     [textHex('-----BEGIN PGP'), gnupg],
-    // For a password, and for RSA keys of 2048 and 4096 bits.
+    // GnuPG with a passphrase, and with RSA keys of 2048 and 4096 bits.
     ['8c0d04', gnupg],
     ['85010c03', gnupg],
     ['85020c03', gnupg],
@@ -55,13 +55,13 @@ function textHex(text: string): string {
   return Buffer.from(text, 'latin1').toString('hex')
 }
 
-/** Null for what is none of them; then it is no snapshot. */
+/** Returns null for an unknown format. */
 export function formatOf(head: Buffer): SnapshotFormat | null {
   const found = [...readable, ...refused].find(
     ([offset, hex]) => head.toString('hex', offset, offset + hex.length / 2) === hex,
   )
   if (found) return found[2]
-  // The frame of zlib, which Gardener can write, is known by two bytes that are a multiple of 31; gzip's code reads it.
+  // Gardener can write zlib, whose two-byte header is a multiple of 31. The gzip decoder reads it too.
   const isZlib = head[0] === 0x78 && head.length > 1 && head.readUInt16BE(0) % 31 === 0
   return isZlib ? { kind: 'compressed', program: 'gzip' } : null
 }

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises'
 import { createGunzip } from 'node:zlib'
 import { ScopeError } from '../core/errors'
 
-/** What is taken of a last line that has no line break; empty: it is left out. */
+/** Handles a last line without a line break. It returns an empty list to skip the line. */
 export type OpenEnd = (line: string) => readonly string[]
 
 const mebibyte = 1024 * 1024
@@ -14,7 +14,7 @@ export interface LineOptions {
   readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
 }
 
-/** The lines of a text file, plain or gzipped, in runs as they are read: of any size, in bounded memory. */
+/** Streams the lines of a plain or gzipped text file in batches, with bounded memory. */
 export async function* textLines(
   file: string,
   signal: AbortSignal,
@@ -52,7 +52,7 @@ export async function* textChunks(file: string, signal: AbortSignal): AsyncGener
   const gzipped = await isGzipped(file)
   const source = createReadStream(file, { highWaterMark: 256 * 1024 })
   const bytes = gzipped ? source.pipe(createGunzip()) : source
-  // A pipe does not hand errors on.
+  // `pipe` does not forward errors.
   source.on('error', (error) => bytes.destroy(error))
   bytes.setEncoding((await isUtf16(file)) ? 'utf16le' : 'utf8')
   let isFirst = true
@@ -76,7 +76,7 @@ export async function* textChunks(file: string, signal: AbortSignal): AsyncGener
 
 const isGzipped = async (file: string) => beginsWith(await firstBytes(file), 0x1f, 0x8b)
 
-/** As Windows' editors and PowerShell save it. */
+/** Windows editors and PowerShell save text as little-endian UTF-16. */
 async function isUtf16(file: string): Promise<boolean> {
   const bytes = await firstBytes(file)
   if (beginsWith(bytes, 0xfe, 0xff)) {

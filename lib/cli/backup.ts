@@ -20,7 +20,7 @@ import type { Terminal } from './terminal/terminal'
 
 interface Backup {
   readonly databaseUrl: string
-  /** Absolute path of the copy, which appears only once it is whole and checked. */
+  /** The absolute path of the backup. The file appears only after it is complete and verified. */
   readonly to: string
   readonly terminal: Terminal
   readonly signal: AbortSignal
@@ -29,16 +29,16 @@ interface Backup {
 export interface BackedUp {
   readonly bytes: number
   readonly changes: number
-  /** Clusters whose record was altered before it was copied. */
+  /** The clusters whose history fails verification. */
   readonly broken: readonly string[]
 }
 
-/** Copies the record beside whoever writes it, and proves that the copy opens and holds all of it. */
+/** Copies the database while it is in use, and verifies the copy. */
 export async function backUp({ databaseUrl, to, terminal, signal }: Backup): Promise<BackedUp> {
   const draft = `${to}.part`
   try {
     rmSync(draft, { force: true })
-    // As confidential as the clusters: nobody else may read it.
+    // The backup is as confidential as the clusters, so only the owner may read it.
     writeFileSync(draft, '', { mode: 0o600 })
     await copyApart(databaseUrl, `file:${draft}`, { terminal, signal })
     terminal.progress('Verifying the copy …')
@@ -54,7 +54,10 @@ export async function backUp({ databaseUrl, to, terminal, signal }: Backup): Pro
 
 const lookEveryMs = 200
 
-/** In a process of its own: copying blocks, and Ctrl C must end it. Addresses may hold passwords, which `ps` would show. */
+/**
+ * Copies in a child process, because copying blocks and Ctrl+C must interrupt it. The URLs are passed in the
+ * environment, because `ps` would show passwords in arguments.
+ */
 export async function copyApart(
   databaseUrl: string,
   to: string,
@@ -93,7 +96,7 @@ export async function copyApart(
   if (to.startsWith('file:')) await onDisk(to.slice('file:'.length))
 }
 
-/** Null for a server, which is not asked while it copies. */
+/** Returns null for PostgreSQL, whose size is not queried during the copy. */
 function sizeOf(databaseUrl: string): number | null {
   return databaseUrl.startsWith('file:')
     ? (statSync(databaseUrl.slice('file:'.length), { throwIfNoEntry: false })?.size ?? 0)
@@ -106,8 +109,8 @@ async function onDisk(path: string): Promise<void> {
 }
 
 /**
- * The chain of hashes of every cluster, as `verify` does. The copy of a record that an older version wrote stays as it
- * is, so that this version can be given up again: what is upgraded and read is a copy of the copy.
+ * Verifies the hash chain of every cluster. A backup with an older schema is not migrated, so that a downgrade stays
+ * possible. A temporary copy of it is migrated and verified instead.
  */
 async function checkCopy(path: string, signal: AbortSignal): Promise<Pick<BackedUp, 'changes' | 'broken'>> {
   const upgraded = `${path}.upgraded`
@@ -139,14 +142,14 @@ async function checkRecord(path: string, signal: AbortSignal): Promise<Pick<Back
   }
 }
 
-/** What belongs to the record and lies in the data folder: without them the secrets of channels are lost. */
+/** Lists the key files in the data directory. Channel secrets cannot be decrypted without them. */
 export function keyFilesIn(dataDir: string): readonly string[] {
   if (!existsSync(dataDir)) return []
   const names = readdirSync(dataDir).filter((name) => name.endsWith('.key'))
   return names.map((name) => join(dataDir, name))
 }
 
-/** Under their own names, as a restored record looks for them. Rejects where another record's key lies. */
+/** Copies key files under their original names. Throws if the directory contains a different key with the same name. */
 export function copyKeys(files: readonly string[], folder: string): void {
   for (const file of files) {
     const to = join(folder, basename(file))

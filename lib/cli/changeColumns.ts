@@ -3,7 +3,7 @@ import { formatSecond } from '../words/format'
 import type { Column } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
-/** What all lists of changes show in the same way. */
+/** The time column of every list of changes. */
 
 export const timeColumn: Column<{ readonly at: string }> = {
   head: 'TIME',

@@ -13,7 +13,7 @@ export const clusterOption = {
   },
 } as const satisfies CommandSpec['options']
 
-/** The cluster that is named, otherwise the only one. */
+/** Returns the named cluster, or the only cluster if no name is given. */
 export async function chosenCluster(source: Source, named: string | undefined): Promise<Cluster> {
   const clusters = (await source.ask('clusters', {})).items
   const names = clusters.map(({ name }) => name)

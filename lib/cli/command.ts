@@ -1,60 +1,59 @@
 import type { Terminal } from './terminal/terminal'
 
 /**
- * What a command states of itself. The table of commands (commands/index.ts) is all that dispatch, `--help`, shell
- * completion and docs/reference/cli.md know, so a command is added in its own file and one line there.
+ * The declaration of a command. Dispatch, `--help`, shell completion and docs/reference/cli.md are all derived from it.
+ * To add a command, create its file and list it in commands/index.ts.
  */
 export interface CommandSpec {
   readonly name: string
-  /** One line of the list of commands: begins in lower case, ends without a full stop. */
+  /** The line in the list of commands. It begins in lower case and has no full stop. */
   readonly summary: string
-  /** Sentences under the summary in the command's own help. */
+  /** The description below the summary in the command's help. */
   readonly about?: string
-  /** By the names that `run` finds their values under, in the order in which they are typed. */
+  /** The positional arguments in order. `run` receives their values under these keys. */
   readonly arguments?: Readonly<Record<string, ArgumentSpec>>
-  /** By their long names, without the dashes. */
+  /** The options by long name, without the dashes. */
   readonly options?: Readonly<Record<string, OptionSpec>>
   readonly examples: readonly Example[]
-  /** What an exit code means here, where it is not what it means everywhere (exitCodes.ts). */
+  /** The exit codes whose meaning differs from exitCodes.ts. */
   readonly exitCodes?: Readonly<Record<number, string>>
-  /** Instead of 1, where that says something else. */
+  /** The exit code for errors, if the command uses 1 for something else. */
   readonly failureCode?: number
-  /** Left out of the list of commands: only scripts call it. */
+  /** Hides an internal command from the list of commands. */
   readonly hidden?: boolean
 }
 
 export interface Example {
-  /** As typed behind the prompt. */
+  /** The command line. */
   readonly line: string
   readonly does: string
 }
 
 export interface ArgumentSpec {
-  /** As help writes it: `KEY`. */
+  /** The placeholder in help, such as `KEY`. */
   readonly shown: string
   readonly help: string
   readonly optional?: boolean
-  /** The only values that are taken. */
+  /** The allowed values. */
   readonly choices?: readonly string[]
   readonly completes?: Completed
 }
 
 export interface OptionSpec {
   readonly help: string
-  /** One letter, for `-n`. */
+  /** The letter of the short form, such as `n` for `-n`. */
   readonly short?: string
-  /** What stands for the value in help: `NAME`. Without it the option is a switch. */
+  /** The placeholder of the value in help, such as `NAME`. An option without it is a boolean flag. */
   readonly value?: string
-  /** The only values that are taken. */
+  /** The allowed values. */
   readonly choices?: readonly string[]
-  /** What a value must look like, and what is said of one that does not: it follows the option's name. */
+  /** A pattern that the value must match, and the error text that follows the option's name. */
   readonly form?: { readonly pattern: RegExp; readonly refusal: string }
   readonly completes?: Completed
-  /** The command cannot do without it. */
   readonly needed?: boolean
 }
 
-/** What a shell may complete a value with. */
+/** The kind of values that shell completion offers. */
 export type Completed = 'file' | 'cluster' | 'key'
 
 type ValueOf<O> = O extends { readonly needed: true }
@@ -70,7 +69,7 @@ type ArgumentOf<A> = A extends { readonly choices: readonly (infer C)[] }
     ? string | undefined
     : string
 
-/** The values that were typed, by the names of arguments and options. */
+/** The parsed values of a command's arguments and options. */
 export type Given<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
   readonly [K in keyof S['arguments']]: ArgumentOf<S['arguments'][K]>
 } & { readonly [K in keyof S['options']]: ValueOf<S['options'][K]> }
@@ -78,11 +77,11 @@ export type Given<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
 export interface Surroundings {
   readonly terminal: Terminal
   readonly env: NodeJS.ProcessEnv
-  /** Aborted when nobody reads the output any more; a command that answers and ends aborts it at Ctrl C. */
+  /** Aborted when standard output is closed. Commands that use `runInterruptible` also abort it on Ctrl+C. */
   readonly abort: AbortController
 }
 
-/** The exit code; nothing means 0. */
+/** The exit code. Undefined means 0. */
 export type Ending = Promise<number | undefined> | Promise<void>
 
 export interface Command {
@@ -90,11 +89,11 @@ export interface Command {
   readonly run: (given: Readonly<Record<string, string | boolean | undefined>>, around: Surroundings) => Ending
 }
 
-/** Binds a command to what it states, so that `run` sees each value with its type. */
+/** Combines a spec with its implementation, so that `run` receives typed values. */
 export function command<const S extends CommandSpec>(
   spec: S,
   run: (given: Given<S>, around: Surroundings) => Ending,
 ): Command {
-  // The parser fills the values in by this very spec.
+  // The cast is safe because the parser used the same spec.
   return { spec, run: (given, around) => run(given as Given<S>, around) }
 }

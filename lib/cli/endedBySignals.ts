@@ -1,7 +1,7 @@
-/** 128 and the signal's number, as shells count them. */
+/** By shell convention, the exit code is 128 plus the signal number. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143 } as const
 
-/** Runs what ends by itself; Ctrl C ends it sooner, as it ends other programs. */
+/** Runs a command. SIGINT or SIGTERM aborts it and determines the exit code. */
 export async function endedBySignals(
   abort: AbortController,
   work: () => Promise<number | undefined>,

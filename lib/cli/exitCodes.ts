@@ -1,6 +1,6 @@
 import { ScopeError } from '../core/errors'
 
-/** How a process ends. A command whose codes differ says so in its help (`exitCodes` of its spec). */
+/** The default exit codes. A command documents other meanings in the `exitCodes` of its spec. */
 export const exitCodes = {
   done: 0,
   failure: 1,

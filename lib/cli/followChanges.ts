@@ -15,8 +15,8 @@ type Filter = Omit<Parameters<'changes'>, 'cluster' | 'order' | 'epoch' | 'fromR
 const pageLimit = 1000
 
 /**
- * Changes as they are recorded, each exactly once and in order, also over cut connections and restarts: what is new is
- * asked for by position, and a movement only says when to ask.
+ * Yields new changes in order and exactly once, even across disconnections and restarts. They are requested by
+ * position. A notification only triggers the next request.
  */
 export async function* followChanges(
   source: Source,
@@ -30,7 +30,7 @@ export async function* followChanges(
   for await (const movement of source.movements(name, signal)) {
     if (movement !== null && movement.topic !== 'changes') continue
     const recorded = positionIn(movement) ?? (await recordedNow(source, name, signal))
-    // A restored cluster begins a new epoch; what the old one still got comes first.
+    // A restored cluster starts a new epoch. The remaining changes of the old epoch come first.
     for (let { epoch } = position; epoch <= recorded.epoch; epoch++) {
       const fromRevision = epoch === position.epoch ? String(position.revision + 1n) : '0'
       let cursor: string | undefined
@@ -48,7 +48,7 @@ export async function* followChanges(
   }
 }
 
-/** A server that restarts refuses for a while. Null once the signal ends the wait. */
+/** Retries transient errors, such as during a server restart. Returns null if the signal aborts. */
 async function patiently<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T | null> {
   const backoff = createBackoff({ firstMs: 250, limitMs: 5_000 })
   while (!signal.aborted) {
@@ -76,7 +76,7 @@ function positionAt({ epoch, revision }: Change): Position {
   return { epoch, revision: BigInt(revision) }
 }
 
-/** `epoch:revision`, as the stream's frames have it; null where none is named. */
+/** Parses the `epoch:revision` cursor of a notification. Returns null if it has none. */
 function positionIn(movement: Movement | null): Position | null {
   const [, epoch, revision] = /^(\d+):(\d+)$/.exec(movement?.cursor ?? '') ?? []
   return epoch === undefined || revision === undefined ? null : { epoch: Number(epoch), revision: BigInt(revision) }

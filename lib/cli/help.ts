@@ -2,7 +2,7 @@ import type { Command, CommandSpec, OptionSpec } from './command'
 import { exitCodeWords } from './exitCodes'
 import { usageOf } from './readCall'
 
-/** Help is for 80 columns, on any screen: it is read in pagers and copied into tickets. */
+/** Help always has 80 columns, because it is read in pagers and copied into tickets. */
 const columns = 80
 
 const environment = [
@@ -70,7 +70,7 @@ export function commandHelp(spec: CommandSpec): string {
   ].join('\n')
 }
 
-/** `-c, --cluster NAME`. */
+/** Formats an option, such as `-c, --cluster NAME`. */
 export function optionWords(name: string, { short, value }: OptionSpec): string {
   const long = value === undefined ? `--${name}` : `--${name} ${value}`
   return short === undefined ? `    ${long}` : `-${short}, ${long}`
@@ -80,7 +80,7 @@ const indent = 2
 const namesLeast = 14
 const namesMost = 24
 
-/** Names and what they mean, side by side; a long name stands on a line of its own. */
+/** Formats names and descriptions in two columns. A long name gets its own line. */
 function listed(rows: readonly (readonly [string, string] | readonly string[])[]): string[] {
   const widest = Math.max(namesLeast, ...rows.map(([name = '']) => name.length).filter((length) => length <= namesMost))
   const at = indent + widest + 2

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { runLine } from './runLine'
 import { openTerminal } from './terminal/terminal'
 
-/** The command line of this process, which ends with the command's exit code. Scripts import the bundle and call it. */
+/** Runs a command line and sets the exit code of the process. */
 export async function run(args: readonly string[]): Promise<void> {
   // Users cannot act on warnings about libraries, such as gRPC's use of an IP address as the TLS server name.
   if (!args.includes('--dev') && !process.noDeprecation) process.noDeprecation = true
@@ -13,7 +13,7 @@ export async function run(args: readonly string[]): Promise<void> {
   process.exitCode ??= code
 }
 
-// `node dist/etcdscope.js serve` runs it as well; the scripts import it and call `run` themselves.
+// Run only if this is the entry point. The npm scripts import the bundle and call `run` themselves.
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   void run(process.argv.slice(2))
 }

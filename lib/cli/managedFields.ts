@@ -1,6 +1,6 @@
 import type { CommandSpec } from './command'
 
-/** `metadata.managedFields` is longer than most objects and says who owns what; kubectl leaves it out as well. */
+/** `metadata.managedFields` is often longer than the rest of an object. Like kubectl, the CLI hides it by default. */
 export const managedFieldsOption = {
   'show-managed-fields': { help: 'include metadata.managedFields' },
 } as const satisfies CommandSpec['options']
@@ -12,7 +12,7 @@ export function withoutManagedFields(object: unknown): unknown {
   return { ...object, metadata: { ...metadata, managedFields: undefined } }
 }
 
-/** The same for an object that was printed as YAML: the block under `metadata`, which is indented by two. */
+/** Removes the `managedFields` block from YAML that is indented by two spaces. */
 export function printedWithoutManagedFields(yaml: string): string {
   return yaml.replace(/^(metadata:\n(?: {2}.*\n)*?) {2}managedFields:\n(?: {4}.*\n)*/m, '$1')
 }

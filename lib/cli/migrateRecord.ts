@@ -7,11 +7,11 @@ import type { Terminal } from './terminal/terminal'
 
 interface Moved {
   readonly clusters: readonly { readonly name: string; readonly changes: number; readonly head: string }[]
-  /** Files that belong to the record. */
+  /** The key files that the user must copy too. */
   readonly keys: readonly string[]
 }
 
-/** Copies a record into an empty database and proves that every cluster has the same chain of hashes there. */
+/** Copies a database into an empty one, and verifies that every cluster has the same hash chain in both. */
 export async function migrateRecord(options: {
   readonly from: string | undefined
   readonly to: string | undefined
@@ -54,7 +54,7 @@ async function compared(from: string, to: string, signal: AbortSignal): Promise<
     const clusters: Moved['clusters'][number][] = []
     for (const { name } of await target.clusters()) {
       const { checkedChanges, chain, firstBad } = await verified(target, name, signal)
-      // The record may have gone on: what was copied must be in its chain.
+      // The source may have grown since the copy, so its chain only has to contain the copy's head.
       const own = await verified(source, name, signal, chain.head)
       if (own.firstBad === null && (firstBad !== null || own.chain.holdsKnownHead !== true)) {
         throw new ScopeError(

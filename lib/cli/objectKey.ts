@@ -4,7 +4,7 @@ import { shortNameOf } from '../kubernetes/decode/typedResource'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
 
-/** What a command says that is about one key. */
+/** The KEY argument of commands that work on one key. */
 export const keyArgument = {
   shown: 'KEY',
   help: 'an etcd key, or an object as KIND/NAME or KIND/NAMESPACE/NAME',
@@ -17,12 +17,12 @@ export const namespaceOption = {
 
 export type KeyName = { readonly key: string } | { readonly keyBase64: string }
 
-/** Versions looked at to see whether a name stands in several namespaces. */
+/** The number of recent changes to check for the same name in several namespaces. */
 const lookedAt = 200
 
 /**
- * The key that is meant: `/registry/…` and every other key as it stands, `deploy/web -n shop` and `deploy/shop/web` by
- * the objects that the record knows. Deleted ones are found too.
+ * Resolves `deploy/web -n shop` or `deploy/shop/web` to the key of a recorded object, even a deleted one. Any other
+ * input is used as a literal key.
  */
 export async function keyMeant(
   source: Source,
@@ -51,7 +51,7 @@ export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>)
   return keyBase64 === undefined ? { key: key ?? '' } : { keyBase64 }
 }
 
-/** An object as `keyMeant` takes it again, any other key as it is. */
+/** Formats an object in the form that `resolveKey` accepts. Other keys are returned unchanged. */
 export function objectWords(item: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>): string {
   const { resource, namespace, name } = item
   if (resource !== null && name !== null) {

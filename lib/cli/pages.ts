@@ -1,4 +1,4 @@
-/** Lists longer than a page of the interface. */
+/** The maximum page size of the API. */
 
 const pageLimit = 1000
 
@@ -8,7 +8,7 @@ interface Page<Item> {
 }
 type AskPage<P> = (page: { readonly limit: number; readonly cursor: string | undefined }) => Promise<P>
 
-/** The first `limit` items, where more of them begin, and the first page for what else it says. */
+/** Returns the first `limit` items, the cursor of the rest, and the first page for its other fields. */
 export async function firstItems<Item, P extends Page<Item>>(
   ask: AskPage<P & Page<Item>>,
   limit: number,
@@ -24,7 +24,7 @@ export async function firstItems<Item, P extends Page<Item>>(
   return { items, nextCursor, first }
 }
 
-/** All items, a page at a time: there may be more than memory holds. */
+/** Yields one page at a time, because all items may not fit in memory. */
 export async function* allPages<Item>(ask: AskPage<Page<Item>>): AsyncGenerator<readonly Item[]> {
   let cursor: string | undefined
   do {

@@ -29,21 +29,18 @@ export interface Asking extends Surroundings {
 
 export interface Question extends Asking {
   readonly asJson: boolean
-  /** An answer as the HTTP interface gives it. */
+  /** Prints a response in the same form as the HTTP API. */
   printJson(answer: unknown): Promise<void>
 }
 
-/**
- * A command that asks, prints and ends, for people or as JSON. The source of the answers is opened and closed around
- * it, and Ctrl C ends it as it ends other programs.
- */
+/** Defines a command that queries a source and prints the result as text or JSON. */
 export function question<const S extends CommandSpec>(
   spec: S,
   answer: (given: Given<S>, question: Question) => Answer,
 ): Command {
   const whole: CommandSpec = { ...spec, options: { ...spec.options, ...formatOptions } }
   return asking(whole, (values, around) => {
-    // The parser fills the values in by `whole`, which is both.
+    // The cast is safe because the parser used `fullSpec`, which has both sets of options.
     const given = values as GivenWith<S, typeof formatOptions>
     return answer(given, {
       ...around,
@@ -53,7 +50,10 @@ export function question<const S extends CommandSpec>(
   })
 }
 
-/** The same for a command whose output has a form of its own. */
+/**
+ * Defines a command that queries a source and has its own output format. The source is opened before the handler runs
+ * and closed after it. Ctrl+C interrupts the command.
+ */
 export function asking<const S extends CommandSpec>(
   spec: S,
   answer: (given: Given<S>, around: Asking) => Answer,

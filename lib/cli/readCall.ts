@@ -4,19 +4,19 @@ import { nearestName } from '../config/nearestName'
 import { ScopeError } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
-/** What was typed, understood: a command with its values, or the wish for help or the version. */
+/** A parsed command line: a command with its values, or a request for help or the version. */
 export type Call =
   | { readonly kind: 'run'; readonly command: Command; readonly given: Readonly<Record<string, string | boolean>> }
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
 
-/** Options that stand for themselves, with any command. */
+/** These flags are valid with any command. */
 const helpWords = ['--help', '-h']
 const versionWords = ['--version', '-v']
 
 /**
- * Reads the arguments behind `etcdscope`. Options may stand before the command, as with kubectl; without a command
- * the pages are served. Throws BAD_REQUEST with one sentence that names what is wrong, and the nearest name.
+ * Parses the arguments after `etcdscope`. As in kubectl, options may precede the command. The default command is
+ * `serve`. Throws BAD_REQUEST with the problem and, if possible, a suggestion.
  */
 export function readCall(args: readonly string[], commands: readonly Command[]): Call {
   const at = commandAt(args, commands)
@@ -32,12 +32,12 @@ export function readCall(args: readonly string[], commands: readonly Command[]):
   return { kind: 'run', command, given: readGiven(rest, command.spec, commands) }
 }
 
-/** The first word that is neither an option nor its value; -1 when there is none. */
+/** Returns the index of the first argument that is neither an option nor its value, or -1. */
 export function commandAt(args: readonly string[], commands: readonly Command[]): number {
   return looselyRead(args, commands).tokens.find((token) => token.kind === 'positional')?.index ?? -1
 }
 
-/** What a line that may not be finished says, by the options of all commands together. */
+/** Parses a possibly incomplete command line with the options of all commands. */
 export function looselyRead(args: readonly string[], commands: readonly Command[]) {
   const options = Object.assign({}, ...commands.map(({ spec }) => spec.options ?? {})) as Record<string, OptionSpec>
   return parseArgs({ args: [...args], options: parsed(options), strict: false, tokens: true })
@@ -84,7 +84,7 @@ function optionValue(
     if (value === undefined) return true
     throw wrongCall(`${rawName} does not take a value.`, rawName)
   }
-  // `--from --to now`: the value was forgotten. A time may begin with one dash.
+  // In `--from --to now`, the value is missing. A single dash is allowed, because a time may begin with one.
   if (value === undefined || (!isInline && value.startsWith('--'))) {
     throw wrongCall(`${rawName} needs a value: ${rawName} ${option.value}.`, rawName)
   }
@@ -99,7 +99,7 @@ function oneOf(choices: readonly string[] | undefined, subject: string, value: s
   throw wrongCall(`${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`, subject)
 }
 
-/** `etcdscope history KEY [options]`. */
+/** Formats the usage line, such as `etcdscope history KEY [options]`. */
 export function usageOf(spec: CommandSpec): string {
   const names = Object.values(spec.arguments ?? {}).map(({ shown, optional }) => (optional ? `[${shown}]` : shown))
   const options = Object.entries(spec.options ?? {})

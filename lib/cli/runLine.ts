@@ -7,8 +7,8 @@ import { readCall } from './readCall'
 import { version } from './version'
 
 /**
- * Runs one command line and answers its exit code; whatever goes wrong is said in one sentence. What a command needs
- * beyond its own words it imports when it runs: `--version`, `--help` and completion answer at once.
+ * Runs a command line and returns its exit code. An expected error is printed as one message. Commands import their
+ * dependencies only when they run, so that `--version`, `--help` and completion start quickly.
  */
 export async function runLine(args: readonly string[], around: Surroundings): Promise<number> {
   const { terminal, abort } = around
@@ -21,7 +21,7 @@ export async function runLine(args: readonly string[], around: Surroundings): Pr
     await terminal.write(text)
     return exitCodes.done
   } catch (error) {
-    // Nobody reads any more: whatever broke off on the way is no failure.
+    // The command was aborted, for example because its output was closed. The resulting error is not a failure.
     if (abort.signal.aborted) return exitCodes.done
     terminal.progress(null)
     if (error instanceof ScopeError) terminal.note(`etcdscope: ${error.message}`)

@@ -2,8 +2,8 @@ import { ScopeError } from '../core/errors'
 import { readRevision, readTime } from '../core/typedTime'
 
 /**
- * Times as they are typed at a terminal: without a zone they are the reader's own, as all times that are printed. The
- * interface would read them as UTC, so those that differ go out in full.
+ * Converts a time option to an API parameter. The CLI uses local time, but the API reads a time without a zone as UTC.
+ * A time that depends on the zone is therefore sent as an ISO timestamp.
  */
 export function typedTime(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
   if (text === undefined) return undefined
@@ -14,7 +14,7 @@ export function typedTime(text: string | undefined, option: 'at' | 'from' | 'to'
   return 'value' in utc && utc.value === local.value ? text : new Date(local.value).toISOString()
 }
 
-/** A revision or a time. */
+/** Converts an option that is a revision or a time. */
 export function typedMoment(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
   return text === undefined ? undefined : (readRevision(text) ?? typedTime(text, option))
 }

@@ -16,8 +16,8 @@ import { prepareNotifier } from './prepareNotifier'
 import { startTracing } from './startTracing'
 
 /**
- * The process that evaluates the rules and sends what they say. It reads the record as the pages do and shares nothing
- * with the collector, whose silence is one of the things that it tells of.
+ * The entry point of the process that evaluates rules and sends notifications. It shares only the database with the
+ * collector, so that it can report a dead collector.
  */
 runChild(async (child) => {
   openLog('alerts', logFormat(process.env))

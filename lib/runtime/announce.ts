@@ -1,7 +1,7 @@
 import { shownDatabase } from '../config/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 
-/** The lines a person sees at start: which cluster is watched. Endpoints never carry credentials. */
+/** The startup line for a watched cluster. Endpoints never contain credentials, so they are safe to print. */
 export function clusterLine(cluster: ClusterSettings): string {
   const secured = cluster.tls === null ? '' : cluster.tls.cert === null ? ', TLS' : ', mutual TLS'
   const user = cluster.auth === null ? '' : `, as ${cluster.auth.user}`
@@ -26,7 +26,7 @@ export function addressLine(listener: Listener): string {
   return `  address   ${addressOf(listener)}`
 }
 
-/** What the first admin opens; `path` as lib/access/signInLink makes it. */
+/** The startup line with the link that creates the first admin. `path` comes from lib/access. */
 export function firstAdminLine(address: string, path: string): string {
   return `  sign in   ${address}${path} creates the first admin (single use, valid for 1 hour)`
 }
@@ -40,7 +40,7 @@ export function addressOf({ host, port, tls }: Listener): string {
   return `${tls === null ? 'http' : 'https'}://${shown}:${port}`
 }
 
-/** People behind it count as one, and where nobody signs in, all of them may do everything. */
+/** All clients of an untrusted proxy share one IP address. Without sign-in, they also all have full access. */
 export function unnamedProxyWarning(address: string, signIn: boolean): string {
   const then = signIn ? 'so that clients are identified by their own IP addresses' : 'so that its clients must sign in'
   return `Requests are arriving through a proxy at ${address}. Add it to ETCDSCOPE_TRUSTED_PROXIES ${then}.`

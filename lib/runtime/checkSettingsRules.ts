@@ -2,7 +2,7 @@ import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
 import { ScopeError } from '../core/errors'
 
-/** Rejects with BAD_SETTING, naming place and field, when a rule of the settings file can mean nothing. */
+/** Throws BAD_SETTING with the location and field if an alert rule in the configuration file is invalid. */
 export function checkSettingsRules({
   alerts,
   clusters,

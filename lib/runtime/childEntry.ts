@@ -2,7 +2,7 @@ import { on } from 'node:events'
 import { isTransient, ScopeError, sentenceOf } from '../core/errors'
 import type { ChildReport } from './messages'
 
-/** What a child's main is given. */
+/** The argument of a child process's main function. */
 export interface ChildContext {
   readonly signal: AbortSignal
   readonly report: (report: ChildReport) => void
@@ -40,7 +40,7 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
         error instanceof ScopeError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
       report({ type: 'failed', message: sentenceOf(error), permanent })
       if (!(error instanceof ScopeError)) console.error(error)
-      // Lets the report leave before the channel closes.
+      // Wait for the report to be sent before the channel closes.
       setImmediate(() => process.exit(1))
     },
   )

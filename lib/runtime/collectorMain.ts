@@ -14,11 +14,12 @@ import { loadFingerprintKey } from './dataFolder'
 import { keepAddressesBy } from './keptAddresses'
 import { startTracing } from './startTracing'
 
-/** On a machine shared with etcd the watched goes before the watcher; on any other it changes nothing. */
+/** If the collector shares a machine with etcd, etcd gets the CPU first. */
 const niceness = 10
 
 /**
- * The collector's process: decoding, compressing and writing stay off the web server's event loop.
+ * The entry point of the collector process, which keeps decoding, compression and writes off the web server's event
+ * loop.
  */
 runChild(async (child) => {
   openLog('collector', logFormat(process.env))
@@ -55,7 +56,7 @@ runChild(async (child) => {
   await endTracing()
 })
 
-/** With another key every Secret would seem changed as soon as this collector takes a cluster over. */
+/** With a different key, every Secret would appear changed when this collector takes over a cluster. */
 async function checkFingerprintKey(writer: RecordWriter, key: Buffer): Promise<void> {
   const check = createHash('sha256').update('check').update(key).digest().readUIntBE(0, 6)
   if (await writer.isKeyOfRecord(check)) return

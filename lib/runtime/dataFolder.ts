@@ -6,8 +6,8 @@ import type { Settings } from '../config/settings'
 import { ScopeError } from '../core/errors'
 
 /**
- * The folder of the record: made when it is missing, checked for writing before anything starts. What lies in it is
- * as confidential as the clusters, so nobody else may read it.
+ * Creates the data directory if necessary and checks that it is writable. Its contents are as confidential as the
+ * clusters, so only the owner gets access.
  */
 export function prepareDataFolder(dataDir: string): void {
   const probe = join(dataDir, `.probe-${process.pid}`)
@@ -23,8 +23,9 @@ export function prepareDataFolder(dataDir: string): void {
 const keyBytes = 32
 
 /**
- * The key of the fingerprints that stand in place of secret values. Unless the settings have it, it lies beside the database, not in it, and is
- * made once: with another key, equal secrets would no longer have equal fingerprints.
+ * Returns the key for the fingerprints that replace secret values. Unless it is configured, it is generated once and
+ * stored in the data directory, outside the database. It must not change, or equal secrets would get different
+ * fingerprints.
  */
 export function loadFingerprintKey({ dataDir, fingerprintKey }: Pick<Settings, 'dataDir' | 'fingerprintKey'>): Buffer {
   return fingerprintKey === null ? loadKey(dataDir, 'fingerprint.key') : Buffer.from(fingerprintKey)
@@ -47,8 +48,8 @@ export function existingFingerprintKey(
 }
 
 /**
- * The keys of stored secrets: those of the settings, the first of which encrypts, and the data folder's own. That one is
- * made only when the settings name none.
+ * Returns the configured encryption keys, followed by the key in the data directory. That key is generated only if none
+ * is configured.
  */
 export function loadSecretKeys({ dataDir, secretKeys }: Pick<Settings, 'dataDir' | 'secretKeys'>): SecretKeys {
   const [first, ...others] = secretKeys
@@ -66,7 +67,7 @@ function loadKey(dataDir: string, name: string): Buffer {
   const draft = `${path}.${process.pid}`
   try {
     writeFileSync(draft, randomBytes(keyBytes), { mode: 0o600, flag: 'wx' })
-    // A link appears whole or not at all, and only once: of two starts at the same moment the first wins.
+    // Linking is atomic and fails if the file exists, so the first of two concurrent processes wins.
     linkSync(draft, path)
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw unwritable(dataDir, error)

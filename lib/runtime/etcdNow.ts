@@ -19,18 +19,21 @@ import { keyFieldsOf } from '../query/common/keyBytes'
 import type { EtcdNow } from '../query/common/scope'
 import type { RecordReader } from '../store'
 
-/** Of more leases than these only the number is told. */
+/** Leases beyond this limit are only counted. */
 const leasesLimit = 500
 const firstKeys = 3
-/** A person waits for it. */
+/** The deadline is short because a user is waiting. */
 const deadlineMs = 3_000
 
-/** Another member would refuse the same user as well. */
+/** Every member would reject the same user, so these errors are not retried on other endpoints. */
 const ofTheUser: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
 
 type Access = Awaited<ReturnType<typeof surveyAccess>>
 
-/** Asks etcd with the settings of this process. `clusters`: as they are now; the demo's has its address only later. */
+/**
+ * Queries etcd directly instead of the database. `clusters` is a function because reloads and the demo's startup change
+ * the list.
+ */
 export function createEtcdNow(
   clusters: () => readonly ClusterSettings[],
   clock: Clock,
@@ -38,7 +41,7 @@ export function createEtcdNow(
 ): EtcdNow {
   const settingsOf = (name: string) => clusters().find((cluster) => cluster.name === name)
 
-  /** The answer of the first endpoint that gives one, or why none does. */
+  /** Returns the result from the first endpoint that succeeds, or the reason why all failed. */
   async function ask<T>(
     name: string,
     work: (connection: MemberConnection) => Promise<T>,
@@ -62,7 +65,7 @@ export function createEtcdNow(
         return { found: await work(connection), problem: null }
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : 'INTERNAL'
-        // That one member is a learner, or too old, says little where another has failed.
+        // UNSUPPORTED means a learner or an old version, which is less informative than another member's error.
         if (problem === '' || code !== 'UNSUPPORTED') problem = sentenceOf(error).replace(/\.$/, '')
         if (ofTheUser.has(code)) break
       } finally {
@@ -82,7 +85,7 @@ export function createEtcdNow(
         ttlSeconds: lease.ttlSeconds,
         grantedTtlSeconds: lease.grantedTtlSeconds,
         keys: lease.keys.length,
-        // etcd tells them in another order each time.
+        // etcd returns the keys in a different order each time.
         firstKeys: [...lease.keys].sort(Buffer.compare).slice(0, firstKeys).map(keyFieldsOf),
         holder: null,
       }))
@@ -142,7 +145,10 @@ function accessOf(found: Access | null): Pick<EtcdUsersAnswer, 'enabled' | 'user
   }
 }
 
-/** As etcdctl writes `--prefix`: the end is the key with its last byte one higher; a zero byte is all there is. */
+/**
+ * Recognizes a range from `etcdctl --prefix`, whose end is the key with its last byte incremented. An end of one zero
+ * byte is unbounded.
+ */
 function isPrefix(key: Uint8Array, rangeEnd: Uint8Array): boolean {
   const isAll = rangeEnd.length === 1 && rangeEnd[0] === 0
   if (isAll) return key.length === 0 || (key.length === 1 && key[0] === 0)
@@ -154,7 +160,7 @@ function isPrefix(key: Uint8Array, rangeEnd: Uint8Array): boolean {
   )
 }
 
-/** By which name of etcdctl each field goes: what was tried here is what would be set. */
+/** Maps form fields to etcdctl variables, so that the check uses the same parsing as a real configuration. */
 const variables = {
   endpoints: 'ETCDCTL_ENDPOINTS',
   user: 'ETCDCTL_USER',
@@ -165,7 +171,7 @@ const variables = {
 } as const satisfies Partial<Record<keyof ConnectionInput, string>>
 
 function typedCluster(input: ConnectionInput): ClusterSettings | undefined {
-  // etcdctl would take this machine instead.
+  // Without an endpoint, `etcdctlCluster` would default to localhost.
   if (!input.endpoints?.trim()) {
     throw new ScopeError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })
   }

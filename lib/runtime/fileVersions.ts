@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import type { FileContents } from '../config/namedFile'
 
-/** The state of some files at one moment. Symlinks are followed. */
+/** A snapshot of the metadata of some files. Symlinks are followed. */
 export interface FileVersions {
   /** Changes when one of the files is written, replaced, created or deleted. */
   readonly id: string

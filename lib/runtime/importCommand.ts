@@ -21,7 +21,10 @@ interface Wanted {
   readonly cluster: string
 }
 
-/** `etcdscope import-snapshot`: beside a running etcdscope or alone; Ctrl C ends it, and it can simply run again. */
+/**
+ * Implements `etcdscope import-snapshot`. Imports work with or without a running server, and can be interrupted and
+ * repeated.
+ */
 export async function importSnapshotFile(wanted: Wanted): Promise<void> {
   const { settings, env } = readSettings(process.env, tellEnvFile)
   await beside(wanted, settings, async (parts) => {
@@ -42,7 +45,7 @@ export async function importSnapshotFile(wanted: Wanted): Promise<void> {
   })
 }
 
-/** `etcdscope import-metrics`: the same for what a Prometheus measured. */
+/** Implements `etcdscope import-metrics`, which imports Prometheus samples. */
 export async function importMetricsFile(wanted: Wanted & WantedReading): Promise<void> {
   const { settings } = readSettings(process.env, tellEnvFile)
   const reading = readingOf(wanted)
@@ -63,7 +66,7 @@ export async function importMetricsFile(wanted: Wanted & WantedReading): Promise
   })
 }
 
-/** `etcdscope import-audit`: the same for the audit log of its apiserver. */
+/** Implements `etcdscope import-audit`, which imports an API server audit log. */
 export async function importAuditFile(wanted: Wanted & { readonly sourceCluster?: string | undefined }): Promise<void> {
   const { settings } = readSettings(process.env, tellEnvFile)
   await beside(wanted, settings, async ({ reader, clock, signal }) => {
@@ -139,7 +142,9 @@ async function beside({ cluster }: Wanted, settings: Settings, work: (parts: Par
   }
 }
 
-/** The restored etcd is plain http on loopback; its users, if it has any, are those of ETCDCTL_USER. */
+/**
+ * The restored etcd serves plain HTTP on loopback. If it has authentication, the first configured credentials are used.
+ */
 function archiveSettings(name: string, settings: Settings) {
   return {
     name,

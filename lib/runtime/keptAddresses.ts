@@ -2,7 +2,7 @@ import { isIPv4, isIPv6 } from 'node:net'
 import type { AddressRule, ClusterSettings } from '../config/settings'
 import type { AuditRequest, AuditStore, ClusterRef } from '../store'
 
-/** Stores no more of the addresses that requests came from than each cluster's settings allow. */
+/** Wraps an audit store so that it truncates or drops client IP addresses according to each cluster's settings. */
 export function keepAddressesBy<T extends Pick<AuditStore, 'append'>>(
   clusters: readonly ClusterSettings[],
   store: T,
@@ -28,7 +28,10 @@ function kept(address: string, rule: AddressRule): string[] {
   return network === null ? [] : [network]
 }
 
-/** `10.1.2.0/24`, `2001:db8:7::/48`: a site, and no machine in it. Null for what is no address. */
+/**
+ * Returns the /24 or /48 network of an IP address, which identifies a site but not a machine. Returns null for invalid
+ * input.
+ */
 export function networkOf(address: string): string | null {
   const [bare = ''] = address.split('%')
   const v4 = /^(?:::ffff:)?([\d.]+)$/i.exec(bare)?.[1] ?? ''

@@ -1,12 +1,12 @@
 import type { Server } from 'node:http'
 import { ScopeError } from '../core/errors'
 
-/** How far the default port moves on when others have taken it. */
+/** The number of consecutive ports to try if the default port is taken. */
 const portsToTry = 20
 
 /**
- * Listens and answers the port. A port that was asked for and is taken stops the start; the default one moves on to
- * the next that is free.
+ * Starts listening and returns the port. If a configured port is taken, startup fails. If the default port is taken,
+ * the next free one is used.
  */
 export async function listen(
   server: Server,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** What the processes of one start say to each other over IPC. Everything received is checked. */
+/** The IPC messages between the main process and its children. Receivers validate every message. */
 
 const settingsInput = z.object({
   variables: z.record(z.string(), z.string().optional()),
@@ -12,7 +12,7 @@ const settingsInput = z.object({
 /** Everything that settings are computed from. The same input gives the same settings in every process. */
 export type SettingsInput = z.infer<typeof settingsInput>
 
-/** To the collector and the alert engine, when they start and after each reload. They never read the file themselves. */
+/** Sent to the collector and the alert engine at startup and after each reload. They never read the file themselves. */
 export const configureMessage = z.object({
   /** Settings that need a restart come from this input. */
   started: settingsInput,
@@ -21,7 +21,7 @@ export const configureMessage = z.object({
 })
 export type ConfigureMessage = z.infer<typeof configureMessage>
 
-/** From a child: `failed` is permanent (a person must act) when `permanent` is true; otherwise it is started again. */
+/** Sent by a child. After `failed`, the child is restarted unless `permanent` is true. */
 export const childReport = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ready'), endpoints: z.array(z.string()).optional() }),
   z.object({ type: z.literal('failed'), message: z.string(), permanent: z.boolean() }),

@@ -17,8 +17,8 @@ const headerGetter = {
 }
 
 /**
- * Endpoint, headers, certificates, sampler and batches are read from the standard variables by the packages. The
- * provider is not made the global one: Next would send spans of its own then, with addresses that hold keys.
+ * Starts exporting spans. The OpenTelemetry packages read their settings from the standard variables. The provider is
+ * not registered globally, because Next.js would then send its own spans, whose URLs contain keys.
  */
 export async function sendSpans(process: LoggingProcess, protocol: Protocol): Promise<() => Promise<void>> {
   const own = resourceFromAttributes({ 'service.name': 'etcdscope', 'etcdscope.process': process })
@@ -52,7 +52,7 @@ async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
   return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter()
 }
 
-/** An exporter fails silently, and would for ever. */
+/** Logs export failures, which an exporter would otherwise ignore. */
 function toldOf(exporter: SpanExporter): SpanExporter {
   const troubles = new Troubles(logLine)
   const part = 'trace export failed'
@@ -70,7 +70,7 @@ function toldOf(exporter: SpanExporter): SpanExporter {
 
 function endedWith<T>(span: Span, work: () => T): T {
   const fail = (error: unknown) => {
-    // Messages may quote what was stored or sent; the name says enough to find the line of the log.
+    // Error messages may quote stored or transmitted data. The type is enough to find the log line.
     const type = error instanceof ScopeError ? error.code : error instanceof Error ? error.name : typeof error
     span.setAttribute('error.type', type).setStatus({ code: SpanStatusCode.ERROR }).end()
   }

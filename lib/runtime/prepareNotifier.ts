@@ -12,15 +12,15 @@ import { loadSecretKeys } from './dataFolder'
 
 /** Sends notifications for as long as this process coordinates alerting. */
 export interface PreparedNotifier {
-  /** Resolves when the signal has aborted and no try is under way. */
+  /** Resolves after the signal has aborted and no delivery is in progress. */
   run(ownership: () => Ownership, signal: AbortSignal): Promise<void>
-  /** Steps of alerts were stored. */
+  /** Call this after alert transitions were stored. */
   wake(): void
   /** Applies reloaded channels and target rules. Messages that are being sent are not interrupted. */
   configure(settings: Settings): void
 }
 
-/** The process has a little more than this until it is killed. */
+/** Slightly less than the grace period before the process is killed. */
 const stopWithinMs = 1_500
 
 export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliver {
@@ -60,7 +60,7 @@ export function prepareNotifier(options: {
         signal.addEventListener('abort', () => resolve(), { once: true })
       })
       running = null
-      // What is cut off here is tried again by the next process, with the same key.
+      // The next process retries an interrupted delivery with the same idempotency key.
       await Promise.race([notifier.stop(), clock.sleep(stopWithinMs)])
     },
     wake: () => running?.wake(),

@@ -11,7 +11,7 @@ import { type ClusterRef, openPurger, openReader, type Purger, type RecordReader
 export interface PurgeRequest {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters'>
   readonly fingerprintKey: Uint8Array
-  /** Undefined: all clusters. */
+  /** If undefined, all clusters are purged. */
   readonly cluster?: string | undefined
   readonly apply: boolean
   readonly signal: AbortSignal
@@ -33,7 +33,10 @@ export interface PurgeResult {
   readonly isErased: boolean
 }
 
-/** Applies today's redaction rules to the stored history. What is already purged is skipped, so it can run again. */
+/**
+ * Applies the current redaction rules to stored history. It skips changes that are already purged, so it is safe to
+ * repeat.
+ */
 export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> {
   const { settings, fingerprintKey, apply, signal, onProgress } = request
   const database = { databaseUrl: settings.databaseUrl, clock: systemClock }

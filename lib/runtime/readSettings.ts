@@ -28,12 +28,12 @@ export function readSettings(given: NodeJS.ProcessEnv, onEnvFile?: (names: reado
   return { settings: loadSettings(context.variables, context), env }
 }
 
-/** For commands whose output is a log: a file that changes what runs must not do so silently. */
+/** Logs the variables that the `.env` file sets, so that it cannot change the behaviour unnoticed. */
 export function tellEnvFile(names: readonly string[]): void {
   logLine(`.env sets ${names.join(', ')}`)
 }
 
-/** The same settings with the endpoints of clusters that SRV records name. */
+/** Fills in the endpoints of clusters that use SRV discovery. */
 export function discoverEndpoints<S extends Pick<Settings, 'clusters'>>(settings: S): Promise<S> {
   return withDiscoveredEndpoints(settings, resolveSrv)
 }

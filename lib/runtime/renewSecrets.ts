@@ -3,8 +3,8 @@ import type { Log } from '../core/log'
 import type { ServerStores } from '../store'
 
 /**
- * Encrypts what is stored with the first key, at each start, so that an old key can go after it. What no key opens is
- * left as it is: it opens again once its key is back.
+ * Re-encrypts stored secrets with the first key at startup, so that old keys can be removed. A secret that no key
+ * decrypts is left unchanged, so restoring its key recovers it.
  */
 export async function renewSecrets(stores: ServerStores, keys: SecretKeys, log: Log): Promise<void> {
   const [first, ...others] = keys

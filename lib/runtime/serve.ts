@@ -31,18 +31,21 @@ import { startWebServer } from './webServer'
 export interface ServeOptions {
   readonly configuration: Configuration
   readonly env: NodeJS.ProcessEnv
-  /** Where `.next` and `dist` lie. */
+  /** The directory that contains `.next` and `dist`. */
   readonly projectDir: string
   readonly version: string
   readonly dev: boolean
   readonly clock: Clock
   readonly log: Log
-  /** Called once when a part failed in a way that only a person can mend. */
+  /** Called once if a component fails in a way that needs user action. */
   readonly onFatal: (error: Error) => void
 }
 
 export interface Service {
-  /** The pages, then the collector, the demo and the alert engine. Idempotent, about five seconds at most. */
+  /**
+   * Stops the web server, the collector, the demo and the alert engine in that order. It is idempotent and takes up to
+   * about five seconds.
+   */
   stop(): Promise<void>
   reload(): void
 }
@@ -52,7 +55,7 @@ interface Demo {
   endpoints: string[] | null
 }
 
-/** Starts what the role asks for, in an order in which each part finds what it needs. */
+/** Starts the components of the configured role in dependency order. */
 export async function serve(options: ServeOptions): Promise<Service> {
   const { configuration, clock, log } = options
   const { settings } = configuration
@@ -111,12 +114,13 @@ function checkRedaction({ configuration, clock, log }: ServeOptions, reader: Rec
   return async () => void (await Promise.all([...stops.values()].map((stop) => stop())))
 }
 
-/** The engine of the alert rules. It outlives the collector, whose silence it tells of. */
+/** Starts the alert engine. It is a separate process, so that it can report a dead collector. */
 function startAlerts(options: ServeOptions): () => Promise<void> {
   const alerts = superviseChild({
     name: 'alert engine',
     script: join(options.projectDir, 'dist/alerts.js'),
-    // Names are resolved in threads that wait for dead name servers: enough of them, so that no channel waits for another.
+    // A DNS lookup blocks a libuv thread while a name server is down. A larger pool keeps channels from delaying each
+    // other.
     env: { ...options.env, UV_THREADPOOL_SIZE: '16' },
     message: (): ConfigureMessage => ({ ...options.configuration.inputs, demoEndpoints: null }),
     onReport: (report) => {
@@ -132,7 +136,7 @@ function startAlerts(options: ServeOptions): () => Promise<void> {
   return alerts.stop
 }
 
-/** The demo, where asked for, and the collector, which waits for the demo's endpoints. */
+/** Starts the collector. In demo mode, it starts the demo first and waits for its endpoints. */
 function startCollection(options: ServeOptions, running: Demo): (() => Promise<void>)[] {
   const { configuration, clock, log } = options
   const { settings } = configuration
@@ -173,7 +177,7 @@ function startCollection(options: ServeOptions, running: Demo): (() => Promise<v
         if (report.permanent) options.onFatal(new ScopeError('UNSUPPORTED', report.message))
         else log(`demo: ${report.message}`, 'error')
       } else if (report.endpoints !== undefined) {
-        // A demo that was started again may have other ports; the collector learns them at its own next start.
+        // A restarted demo may have different ports, which requires a restart of the collector.
         const moved = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
         running.endpoints = report.endpoints
         if (moved) void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))

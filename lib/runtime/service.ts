@@ -10,16 +10,16 @@ import { startTracing } from './startTracing'
 import { onStopSignals } from './stopSignals'
 
 export interface ServiceStart {
-  /** Where `.next` and `dist` lie. */
+  /** The directory that contains `.next` and `dist`. */
   readonly projectDir: string
   readonly version: string
-  /** Over ETCDSCOPE_ROLE; null: as that says. */
+  /** Overrides ETCDSCOPE_ROLE unless it is null. */
   readonly role: string | null
-  /** Next's development server instead of the built pages. */
+  /** Runs the Next.js development server instead of the production build. */
   readonly dev: boolean
 }
 
-/** Serves until a signal or a failure ends the process, with the exit code that says which. */
+/** Runs the service until a stop signal (exit code 0) or a fatal error (exit code 1). */
 export async function runService(start: ServiceStart): Promise<void> {
   try {
     await runUntilStopped(start)
@@ -36,7 +36,7 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
     ...(role === null ? {} : { ETCDSCOPE_ROLE: role }),
   }
   openLog('web', logFormat(readEnvFile(given, process.cwd()).env))
-  // Without a handler, a SIGHUP during startup would end the process. The watch finds any change that it announced.
+  // Without a handler, a SIGHUP during startup would end the process. The file watch detects the change later anyway.
   process.on('SIGHUP', () => {})
   const { context, env } = readEnvironment(given, tellEnvFile)
   const configuration = await openConfiguration(context, steadyClock, logLine)
@@ -49,7 +49,7 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
   const stop = (exitCode: number) => {
     if (stopAsked !== null) return
     stopAsked = exitCode
-    // While parts still start, the start itself ends them as soon as it is through.
+    // If startup is still in progress, the service is stopped below, when `serve` returns.
     if (service !== null) void endOf(service).then(() => process.exit(exitCode))
   }
   onStopSignals({
@@ -80,7 +80,9 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceStart)
   }
 }
 
-/** A mistake of the person's is one sentence; ours is a crash with its stack. Whatever had started must not stay. */
+/**
+ * Prints the message of an expected error, or the stack of a bug. Exiting also stops anything that has already started.
+ */
 function endWith(error: unknown): never {
   if (error instanceof ScopeError) logFailure(error.message)
   else console.error(error)

@@ -5,8 +5,8 @@ import type { LoggingProcess } from '../core/log'
 const protocols = ['http/protobuf', 'http/json', 'grpc'] as const
 
 /**
- * Sends the spans of this process to an OpenTelemetry collector where OTEL_EXPORTER_OTLP_ENDPOINT, or its sibling for
- * traces alone, names one; otherwise nothing of OpenTelemetry is even loaded. Answers how to send what is left.
+ * Exports this process's spans if an OTLP endpoint is configured. Otherwise, the OpenTelemetry packages are not loaded.
+ * Returns a function that flushes the remaining spans.
  */
 export async function startTracing(process: LoggingProcess, env: Environment): Promise<() => Promise<void>> {
   const endpoint = readText(env, 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT') ?? readText(env, 'OTEL_EXPORTER_OTLP_ENDPOINT')
@@ -18,7 +18,7 @@ export async function startTracing(process: LoggingProcess, env: Environment): P
     readChoice(env, 'OTEL_EXPORTER_OTLP_PROTOCOL', protocols) ??
     'http/protobuf'
   const end = await (await import('./openTelemetry')).sendSpans(process, protocol)
-  // A collector that does not answer must not hold up the end of a process.
+  // An unresponsive OpenTelemetry collector must not block shutdown.
   return () => Promise.race([end().catch(() => {}), systemClock.sleep(lastSpansWithinMs)])
 }
 

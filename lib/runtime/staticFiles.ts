@@ -11,15 +11,15 @@ const types: Readonly<Record<string, string>> = {
 }
 
 const compress = {
-  // Above this quality each further percent costs ten times the time, and the first reader waits for it.
+  // Higher qualities take far longer for little gain, and the first request waits for the compression.
   br: (text: Buffer) => promisify(brotliCompress)(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } }),
   gzip: (text: Buffer) => promisify(gzip)(text),
 } as const
 type Encoding = keyof typeof compress
 
 /**
- * Scripts and styles of the built pages, each compressed once. Next does it anew for every request, and a page asks for
- * twenty of them at a time. What this does not answer, false, is Next's to answer.
+ * Serves the built scripts and styles, and compresses each file only once. Next.js would compress them for every
+ * request, and a page loads about twenty. The handler returns false for requests that it leaves to Next.js.
  */
 export function createStaticFiles(projectDir: string): (request: IncomingMessage, response: ServerResponse) => boolean {
   const folder = join(projectDir, '.next/static')
@@ -41,7 +41,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
           'Content-Type': types[extname(file)],
           'Content-Encoding': encoding,
           'Content-Length': bytes.length,
-          // The name changes with the content.
+          // File names contain a content hash.
           'Cache-Control': 'public, max-age=31536000, immutable',
           Vary: 'Accept-Encoding',
         })
@@ -56,7 +56,7 @@ export function createStaticFiles(projectDir: string): (request: IncomingMessage
   }
 }
 
-/** The best of those that the client takes; null: none. */
+/** Returns the best encoding that the client accepts, or null. */
 function encodingOf(accepted: string | string[] | undefined): Encoding | null {
   const taken = String(accepted ?? '')
     .split(',')

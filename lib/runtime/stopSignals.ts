@@ -1,6 +1,6 @@
 import { isatty } from 'node:tty'
 
-/** Signals nearer together than this are one: a terminal's Ctrl-C reaches us directly and once more through npm. */
+/** Signals within this interval count as one, because Ctrl+C arrives both directly and through npm. */
 const sameKeystrokeMs = 700
 
 interface Handlers {

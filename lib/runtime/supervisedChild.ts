@@ -5,7 +5,7 @@ import type { Log } from '../core/log'
 import { type ChildReport, childReport } from './messages'
 
 export interface ChildOptions {
-  /** As the log names it: `collector`, `demo`. */
+  /** The name in log messages, such as `collector`. */
   readonly name: string
   readonly script: string
   readonly env: NodeJS.ProcessEnv
@@ -19,17 +19,17 @@ export interface ChildOptions {
 }
 
 export interface SupervisedChild {
-  /** SIGTERM, wait, SIGKILL; resolves when the process is gone. Idempotent. */
+  /** Sends SIGTERM, and SIGKILL after `stopWithinMs`. Resolves when the process has exited. It is idempotent. */
   stop(): Promise<void>
   /** Sends the current message. A child that is down gets it when it restarts. */
   configure(): void
 }
 
-/** A child that ran this long was well: the next failure waits little again. */
+/** The restart backoff is reset if the child ran for this long. */
 const wellAfterMs = 60_000
 const groupStopMs = 2_000
 
-/** Keeps a child process running until it is stopped: one that dies is started again, later and later. */
+/** Keeps a child process running until `stop` is called. It restarts the child with exponential backoff. */
 export function superviseChild(options: ChildOptions): SupervisedChild {
   const { clock, log, name } = options
   const abort = new AbortController()

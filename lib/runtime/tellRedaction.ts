@@ -1,7 +1,4 @@
-/**
- * At the start, once the record has caught up: rules of redaction that cover nothing, or came too late. Without a word
- * a rule that was mistyped would look like one that works.
- */
+/** How often to check whether the collector has caught up. */
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { sentenceOf } from '../core/errors'
@@ -18,7 +15,10 @@ interface Options {
   readonly log: (line: string) => void
 }
 
-/** Returns a function that stops the check. */
+/**
+ * Once the collector has caught up, logs redaction rules that match nothing or were added after matching data was
+ * stored. Otherwise, a mistyped rule would go unnoticed. Returns a function that stops the check.
+ */
 export function tellRedaction({ reader, clusters, clock, log }: Options): () => Promise<void> {
   const ruled = clusters.filter(({ redact }) => (redact?.rules.length ?? 0) > 0)
   if (ruled.length === 0) return async () => undefined
@@ -26,7 +26,7 @@ export function tellRedaction({ reader, clusters, clock, log }: Options): () => 
   const told = Promise.all(
     ruled.map((cluster) => tellOne(cluster, reader, { clock, log, signal: abort.signal })),
   ).catch((error: unknown) => {
-    // What the pages read from the same record says the same.
+    // The failure is not fatal, because the UI shows the same check.
     if (!abort.signal.aborted) log(`  note      the redaction rules could not be checked: ${sentenceOf(error)}`)
   })
   return async () => {
@@ -54,7 +54,7 @@ async function tellOne(
   }
 }
 
-/** The cluster once its collector has caught up; null when the end comes first. */
+/** Returns the cluster when its collector has caught up, or null if the signal aborts first. */
 async function recordedWhole(name: string, reader: RecordReader, clock: Clock, signal: AbortSignal) {
   while (!signal.aborted) {
     const row: ClusterRow | null = await reader.cluster(name)

@@ -4,7 +4,7 @@ import { isTracing, traced } from '../core/tracing'
 
 type Answer = () => Promise<void>
 
-/** Answers a request inside its span, which lasts until the answer has left or the client has gone. */
+/** Handles a request in a span that ends when the response has been sent or the client has disconnected. */
 export function tracedRequest(request: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
   if (!isTracing() || request.url?.startsWith('/_next/') === true) return answer()
   const method = request.method ?? 'GET'
@@ -17,7 +17,7 @@ export function tracedRequest(request: IncomingMessage, response: ServerResponse
   let answered = Promise.resolve()
   void traced(route === null ? method : `${method} ${route}`, options, async (span) => {
     const left = new Promise((resolve) => response.once('close', resolve))
-    // Its failure is the server's to answer, not the span's.
+    // The promise is returned to the server, which handles its failure.
     answered = answer()
     await left
     span.add({ 'http.response.status_code': response.statusCode })
@@ -30,7 +30,7 @@ const routes = [...new Set(Object.values(endpoints).map(({ path }) => path))].ma
   pattern: new RegExp(`^${path.replaceAll('.', '\\.').replace(/\{\w+\}/g, '[^/]+')}$`),
 }))
 
-/** As the contract writes it: an address may hold the names of what people stored. Null for pages. */
+/** Returns the API route template, or null for pages. The actual URL is not traced, because it may contain keys. */
 function routeOf(target: string): string | null {
   const path = target.split('?', 1)[0] ?? ''
   return routes.find(({ pattern }) => pattern.test(path))?.path ?? null

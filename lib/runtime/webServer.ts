@@ -28,21 +28,21 @@ export interface WebServerOptions {
   readonly names: OwnNames
   readonly externalUrls: readonly string[]
   readonly rejected: RejectedBatches
-  /** Addresses and networks whose `X-Forwarded-…` headers count. */
+  /** The addresses and networks whose `X-Forwarded-*` headers are trusted. */
   readonly trustedProxies: readonly string[]
   readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn'>
   readonly log: Log
   readonly dev: boolean
-  /** Where the stream of changes is: a page follows it from the moment that the page was made. */
+  /** Returns the current position of the event stream. A page subscribes from the position at which it was rendered. */
   readonly streamPosition: () => Promise<string>
 }
 
-/** Requests under way get this long to finish before their connections are closed. */
+/** Requests in progress have this long to finish before their connections are closed. */
 const graceMs = 800
 
 /**
- * Next's pages and routes behind our own guarded server. The port opens first: a taken one is told before the slow part
- * begins.
+ * Serves Next.js behind the server that checks the Host header. The port is opened first, so that a conflict is
+ * reported before the slow startup of Next.js.
  */
 export async function startWebServer(options: WebServerOptions): Promise<WebServer> {
   const requested = requestedBasePath(process.env, process.cwd())
@@ -81,14 +81,17 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   })
   const opened = listen(server, options)
   handle = opened.then((port) => prepareNext(options, server, port))
-  // A request that waits for it sees the failure too; without one it must not count as unhandled.
+  // The failure is awaited below and by waiting requests. It must not count as an unhandled rejection.
   handle.catch(() => {})
   const port = await opened
   await handle
   return { port, stop: onceStopped(server) }
 }
 
-/** Of a header that only Next's own client sends. To a wrong one Next answers a bare 500; without it, the whole page. */
+/**
+ * Validates the router state header of the Next.js client. Next.js returns a bare 500 for an invalid one, but the full
+ * page if it is absent.
+ */
 function isList(escapedJson: string): boolean {
   try {
     return Array.isArray(JSON.parse(decodeURIComponent(escapedJson)))

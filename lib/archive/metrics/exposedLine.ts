@@ -1,6 +1,6 @@
 /**
- * One line of OpenMetrics or of Prometheus' text, with its time: `name{labels} value time`. What the labels say is read
- * once for each series, as thousands of lines follow that differ in value and time alone.
+ * The name and labels of a line in OpenMetrics or Prometheus text format: `name{labels} value time`. They are parsed
+ * once per series, because thousands of lines differ only in value and time.
  */
 
 export interface ExposedSeries {
@@ -8,7 +8,7 @@ export interface ExposedSeries {
   readonly labels: Readonly<Record<string, string>>
 }
 
-/** A line that cannot be read, with the reason as the end of a sentence. */
+/** An invalid line. The message is a clause that follows the line number. */
 export class LineFault extends Error {}
 
 export interface Sample<T> {
@@ -17,9 +17,11 @@ export interface Sample<T> {
   readonly atMs: number
 }
 
-/** Times of OpenMetrics are seconds, those of Prometheus' text milliseconds: these would be seconds of the year 5138. */
+/**
+ * Timestamps are seconds in OpenMetrics and milliseconds in Prometheus text. As seconds, this would be the year 5138.
+ */
 const leastMs = 100_000_000_000
-/** Distinct series of one text; each stays in memory. */
+/** The maximum number of distinct series per file. All of them are kept in memory. */
 const seriesLimit = 500_000
 
 export class LineReader<T extends object | null> {
@@ -27,12 +29,12 @@ export class LineReader<T extends object | null> {
   readonly #known = new Map<string, T>()
   readonly #atMs: number | null
   readonly #latestMs: number
-  /** Whether a time was written in seconds, as only OpenMetrics has them. */
+  /** Whether any timestamp was in seconds, which indicates OpenMetrics. */
   inSeconds = false
 
   /**
-   * `of` makes of a series whatever the caller wants to know of it, once. `atMs`: of lines that tell no time. `latestMs`:
-   * nothing was measured after it.
+   * `mapSeries` is called once per series. `atMs` is the time of lines without a timestamp. Samples after `latestMs`
+   * are rejected.
    */
   constructor(of: (series: ExposedSeries) => T, atMs: number | null, latestMs: number) {
     this.#of = of
@@ -40,10 +42,10 @@ export class LineReader<T extends object | null> {
     this.#latestMs = latestMs
   }
 
-  /** Null for comments and empty lines; `native`: a histogram in Prometheus' own form. Throws LineFault. */
+  /** Returns null for comments and empty lines, and `native` for a native histogram. Throws InvalidLineError. */
   read(line: string): Sample<T> | 'native' | null {
     if (line.length === 0 || line.startsWith('#')) return null
-    // Whatever was read before needs no second look at its quotes.
+    // A series that was parsed before does not need to be scanned for quotes again.
     const near = line.indexOf('}') + 1
     const known = near === 0 ? undefined : this.#known.get(line.slice(0, near))
     if (known === undefined && line.trim() === '') return null
@@ -85,7 +87,7 @@ export class LineReader<T extends object | null> {
   }
 }
 
-/** Behind the closing brace; without labels behind the name. Throws LineFault. */
+/** Returns the index after the closing brace, or after the name if there are no labels. */
 function endOfSeries(line: string): number {
   const open = line.indexOf('{')
   const blank = line.search(/\s/)
@@ -93,7 +95,7 @@ function endOfSeries(line: string): number {
   return closingBrace(line, open)
 }
 
-/** Where the labels end, quotes minded. Throws LineFault where they do not. */
+/** Returns the index after the first closing brace outside quotes. Throws InvalidLineError if there is none. */
 function closingBrace(line: string, open: number): number {
   let quoted = false
   for (let i = open; i < line.length; i++) {
@@ -113,7 +115,7 @@ function numberOf(text: string, what: string): number {
 }
 
 const firstEtcdMs = Date.UTC(2013, 5)
-/** The last moment that a date can be. */
+/** The limit of a JavaScript Date. */
 const lastDateMs = 8_640_000_000_000_000
 
 function aheadFault(ms: number, latestMs: number): string {
@@ -125,7 +127,7 @@ function aheadFault(ms: number, latestMs: number): string {
 }
 
 const metricName = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
-/** Since UTF-8 is allowed a name may be quoted, and that of the metric may stand among the labels by itself. */
+/** In the UTF-8 syntax, label names may be quoted, and the metric name may appear quoted among the labels. */
 const label = /\s*(?:([a-zA-Z_][a-zA-Z0-9_]*)|"((?:[^"\\]|\\.)*)")\s*(?:=\s*"((?:[^"\\]|\\.)*)"\s*)?(,|$)/y
 
 function seriesOf(text: string): ExposedSeries {
@@ -144,7 +146,7 @@ function seriesOf(text: string): ExposedSeries {
       isQuoted = true
     } else throw new LineFault('the labels cannot be parsed')
   }
-  // A dump of Prometheus' database gives the name among the labels.
+  // A Prometheus TSDB dump has the metric name in the `__name__` label.
   const { __name__: within, ...own } = labels
   const name = inFront === '' && within !== undefined ? within : inFront
   if (!isQuoted && within === undefined && !metricName.test(name))

@@ -2,8 +2,8 @@ import { type ImportedSeries, serverIdMetric } from './importedSeries'
 import { Column } from './targetScrapes'
 
 /**
- * Samples in memory, by target and series. Series that differ only in what tells of the target are one: two Prometheus
- * may scrape the same member.
+ * Buffers samples by target and series. Series that differ only in target labels are merged, because two Prometheus
+ * servers may scrape the same member.
  */
 export class HeldSamples {
   readonly #ofTarget = new Map<string, Column[]>()

@@ -1,36 +1,39 @@
 import { type WantedMetric, wantedMetric } from '../../collector/members/wantedMetrics'
 import { type ExposedSeries, LineFault } from './exposedLine'
 
-/** What of a Prometheus is history of an etcd member: which metric, of which target, under which labels. */
+/** A Prometheus series that belongs in the metric history of an etcd member. */
 
 export interface ImportedSeries {
-  /** The target that was scraped: `instance`, else `endpoint`. */
+  /** The scraped target, from the `instance` label or else the `endpoint` label. */
   readonly target: string
   readonly metric: string
   readonly wanted: WantedMetric
-  /** Of a histogram the part that this series is. */
+  /** The part of a histogram, or `value` for other metrics. */
   readonly part: 'value' | 'bucket' | 'sum' | 'count'
-  /** Upper bound, of a bucket. */
+  /** The upper bound of a histogram bucket. */
   readonly bound: number | null
-  /** The metric's own labels; those that Prometheus gave the target are left out. */
+  /** The metric's own labels, without the target labels that Prometheus added. */
   readonly labels: Readonly<Record<string, string>>
-  /** All labels of the file. */
+  /** All labels of the series in the file. */
   readonly from: Readonly<Record<string, string>>
 }
 
-/** How the file is to be read, as a person says it. */
+/** The user's options for reading the file. */
 export interface Reading {
-  /** Only series with these labels. */
+  /** Imports only series with these labels. */
   readonly match: Readonly<Record<string, string>>
-  /** The member that a page of metrics is of, which does not say it itself. */
+  /** The member for samples without a target label, as in a saved `/metrics` response. */
   readonly instance: string | null
-  /** When it was saved, epoch ms. */
+  /** The time of samples without a timestamp, in epoch milliseconds. */
   readonly atMs: number | null
 }
 
 export const asItStands: Reading = { match: {}, instance: null, atMs: null }
 
-/** What etcd itself says beside a value, by how the metric begins. Every other label tells of the target or its Prometheus. */
+/**
+ * The labels that etcd itself sets, by metric name prefix. All other labels describe the target or the Prometheus
+ * server.
+ */
 const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[] = [
   ['grpc_', ['grpc_code', 'grpc_method', 'grpc_service', 'grpc_type']],
   ['etcd_network_', ['To', 'From', 'Local', 'Remote']],
@@ -43,16 +46,16 @@ const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[
 
 function labelsOf(metric: string, labels: Readonly<Record<string, string>>): Record<string, string> {
   const names = ownLabels.find(([start]) => metric.startsWith(start))?.[1] ?? []
-  // Where the target has a label of the same name, Prometheus renames the metric's.
+  // If the target has a label of the same name, Prometheus prefixes the metric's label with `exported_`.
   const values = names.map((name) => [name, labels[`exported_${name}`] ?? labels[name]] as const)
   return Object.fromEntries(values.filter((entry): entry is readonly [string, string] => entry[1] !== undefined))
 }
 
 const upMetric: WantedMetric = { kind: 'gauge' }
-/** Tells which member a target is. */
+/** This metric identifies the member at a target. */
 export const serverIdMetric = 'etcd_server_id'
 
-/** Null for what is no history of a member: other programs' metrics, and etcd's that are not kept. Throws LineFault. */
+/** Returns null for metrics of other programs and for etcd metrics that are not stored. Throws InvalidLineError. */
 export function importedSeries({ name, labels }: ExposedSeries, reading: Reading): ImportedSeries | null {
   if (Object.entries(reading.match).some(([label, value]) => labels[label] !== value)) return null
   const { metric, part } = partOf(name)

@@ -3,9 +3,9 @@ import type { Scrape, ScrapedSeries } from '../../collector/members/scrape'
 import type { SampleInput } from '../../store'
 
 /**
- * The scrapes of one target, one after the other, as samples: as the collector measures its own, each series from when
- * it was last seen. A process that was replaced, or a counter that went back, begins anew and adds nothing. Where a
- * series turns up later than others its first value is no increase: it may only not have been asked for before.
+ * Converts consecutive scrapes of one target to samples, as the collector does. Each series is compared with its last
+ * occurrence. A process restart or a counter reset starts a new baseline. The first value of a series that appears late
+ * is not an increase, because the series may only have been missing from the export.
  */
 export class Increases {
   readonly #last = new Map<string, { readonly atMs: number; readonly series: ScrapedSeries }>()

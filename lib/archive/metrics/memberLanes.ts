@@ -2,9 +2,12 @@ import type { Scrape } from '../../collector/members/scrape'
 import type { MemberStretch } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
-/** What each member was, from `up`, is_leader, is_learner and has_leader; terms are in no metric and stay unknown. */
+/**
+ * Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term, so it stays
+ * unknown.
+ */
 
-/** Looks farther apart are two observations. */
+/** Scrapes that are further apart start a new interval. */
 const pausedAfterMs = 300_000
 
 export class MemberLane {
@@ -35,7 +38,7 @@ export class MemberLane {
   }
 }
 
-/** Null where the scrape says nothing of it. */
+/** Returns null if the scrape has none of these metrics. */
 function stateOf(values: ReadonlyMap<string, number>): MemberStretch['state'] | null {
   if (values.get('up') === 0) return 'down'
   const [leads, follows] = [values.get('etcd_server_is_leader'), values.get('etcd_server_has_leader')]

@@ -3,8 +3,8 @@ import type { ClusterRow } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
 /**
- * Which member a target is: by the id that its process told, else by the address, the host or the name of a member
- * that the record knows. One that is none of these keeps its target as its name, and as its id where it told none.
+ * Matches each target to a recorded member by its reported ID, or else by address, host name or member name. An
+ * unmatched member uses the target as its name, and also as its ID if it reported none.
  */
 export function membersOf(
   targets: ReadonlyMap<string, string | null>,

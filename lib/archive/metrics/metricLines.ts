@@ -2,8 +2,8 @@ import { ScopeError } from '../../core/errors'
 import { type OpenEnd, textLines } from '../textLines'
 
 /**
- * The lines of a file of metrics, whatever it was saved from: the text forms as they are, and the JSON that Prometheus
- * answers to a range query or VictoriaMetrics exports, as lines of text.
+ * Reads a metrics file as lines of exposition text. The JSON of a Prometheus range query or a VictoriaMetrics export is
+ * converted.
  */
 export async function* metricLines(
   file: string,
@@ -18,7 +18,7 @@ export async function* metricLines(
     else if (form === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))
     else answer.push(...lines)
   }
-  // It was whole, or it were no JSON.
+  // Valid JSON cannot be truncated, so the end marker is added.
   if (form === 'answer') yield [...answerLines(answer.join('\n'), file), '# EOF']
 }
 
@@ -40,14 +40,16 @@ interface JsonSeries {
   readonly timestamps?: readonly number[]
 }
 
-/** VictoriaMetrics' /api/v1/export: times in milliseconds beside the values. */
+/**
+ * Converts a line of VictoriaMetrics' /api/v1/export, which has parallel arrays of values and millisecond timestamps.
+ */
 function seriesLines(line: string, file: string): string[] {
   const { metric = {}, values = [], timestamps = [] } = parsed(line, file) as JsonSeries
   const name = printed(metric)
   return values.map((value, at) => `${name} ${value ?? 'NaN'} ${timestamps[at]}`)
 }
 
-/** Prometheus' /api/v1/query_range: pairs of seconds and text. */
+/** Converts a response of Prometheus' /api/v1/query_range, which has pairs of seconds and string values. */
 function answerLines(text: string, file: string): string[] {
   const { data } = parsed(text, file) as { data?: { resultType?: string; result?: readonly JsonSeries[] } }
   if (data?.resultType !== 'matrix' || !Array.isArray(data.result)) {

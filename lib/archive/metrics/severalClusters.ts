@@ -1,15 +1,11 @@
 import { type ImportedSeries, serverIdMetric } from './importedSeries'
 
-/**
- * Whether a file holds members of several clusters, whose values would become one history. Labels that name a cluster
- * tell; where a label is called otherwise, one address is two members at the same time, or members do not have each
- * other as peers.
- */
+/** Label names that identify a cluster. */
 
 const namesCluster = /(cluster([._]?(id|name|u?uid))?|^env(ironment)?)$/i
-/** These tell which target it was, not which cluster. */
+/** These labels identify a target, not a cluster. */
 const ofTarget = new Set(['instance', 'endpoint', 'server_id', 'Local', 'Remote', 'To', 'From', 'le'])
-/** In these two Prometheus differ that scrape one member. */
+/** These labels distinguish Prometheus servers that scrape the same member. */
 const ofScraper = /prometheus|replica/i
 
 type Labels = Readonly<Record<string, string>>
@@ -22,23 +18,27 @@ interface ToldId {
 }
 
 export interface FoundClusters {
-  /** What tells them apart, as the middle of a sentence. */
+  /** How the clusters differ, as a clause for the error message. */
   readonly by: string
-  /** Chooses one of them. */
+  /** A `--match` value that selects one of the clusters. */
   readonly match: string
 }
 
+/**
+ * Detects a file with members of several clusters, whose samples must not be merged. The signs are several values of a
+ * cluster label, two members at one address at the same time, and members that are not peers.
+ */
 export class SeveralClusters {
-  /** Values of each label that names a cluster. */
+  /** The values of each label that identifies a cluster. */
   readonly #named = new Map<string, Set<string>>()
   readonly #seen = new Set<ImportedSeries>()
-  /** By target, and there by series. */
+  /** The reported member IDs by target and series. */
   readonly #told = new Map<string, Map<ImportedSeries, ToldId>>()
   readonly #peers = new PeerGroups()
 
-  /** Each sample of a metric that only members have. */
+  /** Call this for each sample of an etcd-specific metric. */
   note(series: ImportedSeries, atMs: number, value: number): void {
-    // Not a number is how Prometheus marks the end of a series.
+    // Prometheus marks the end of a series with NaN.
     if (series.metric === serverIdMetric && !Number.isNaN(value)) this.#noteId(series, atMs)
     if (this.#seen.has(series)) return
     this.#seen.add(series)
@@ -60,7 +60,7 @@ export class SeveralClusters {
     }
   }
 
-  /** Null: it is one cluster, as far as anybody can tell. */
+  /** Returns null if there is no sign of more than one cluster. */
   found(): FoundClusters | null {
     for (const [name, values] of this.#named) {
       if (values.size > 1) return foundBy(name, [...values], '')
@@ -76,7 +76,7 @@ export class SeveralClusters {
         for (const other of told.slice(at + 1)) {
           if (one.id === other.id || one.firstMs > other.lastMs || other.firstMs > one.lastMs) continue
           const name = labelBetween([[one.from], [other.from]], all)
-          // Under the same labels it is one member that became another and went back.
+          // With identical labels, this is one member whose ID changed and changed back.
           if (name === null) continue
           const why = `, and ${target} reports two member IDs at the same time, ${one.id} and ${other.id}`
           return foundBy(name, [one.from[name], other.from[name]], why)
@@ -87,12 +87,12 @@ export class SeveralClusters {
   }
 }
 
-/** Members of a cluster are all connected, if not with each other then with its leader. */
+/** Groups members by their peers. All members of a cluster are connected, at least through the leader. */
 class PeerGroups {
-  /** Ids and targets; each leads to another one of its group, or to none. */
+  /** The parent links of a union-find structure over member IDs and targets. */
   readonly #next = new Map<string, string>()
   readonly #labels = new Map<string, Labels>()
-  /** Targets that told who they are, and those that told of a peer. */
+  /** The targets that reported their own ID. `#connected` has those that reported a peer. */
   readonly #known = new Set<string>()
   readonly #connected = new Set<string>()
 
@@ -138,8 +138,8 @@ class PeerGroups {
 }
 
 /**
- * A label that is the same within each group and differs between them. All members of a cluster share the one that names
- * it, so of several it is the one with the fewest values in `all`.
+ * Finds a label that is constant within each group and differs between groups. If there are several, it picks the one
+ * with the fewest values in `all`, because all members share their cluster's label.
  */
 function labelBetween(groups: readonly (readonly Labels[])[], all: readonly Labels[]): string | null {
   const valuesIn = (name: string, labels: readonly Labels[]) => new Set(labels.map((one) => one[name])).size

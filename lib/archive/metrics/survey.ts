@@ -4,29 +4,29 @@ import { type ImportedSeries, importedSeries, type Reading, serverIdMetric } fro
 import { SeveralClusters } from './severalClusters'
 
 /**
- * The first reading of the file, before anything is written: every line is checked, and it is learned which targets are
- * etcd members and how many samples fall into which time, so that later readings can take as much as memory holds.
+ * The result of the first pass over a file, which validates every line before anything is written. The sample counts
+ * per time bucket let later passes read as much as fits in memory.
  */
 
 export interface Survey {
-  /** Target → the member id that its process told; null where it told none. */
+  /** The member ID that each target reported, or null if it reported none. */
   readonly members: ReadonlyMap<string, string | null>
-  /** Start of a stretch of {@link stretchMs} → samples in it. */
+  /** The number of samples per bucket of {@link bucketMs}, by start time. */
   readonly stretches: ReadonlyMap<number, number>
   readonly lines: number
   readonly samples: number
-  /** Samples of metrics that are not kept. */
+  /** The number of samples of metrics that are not stored. */
   readonly leftOut: number
-  /** Histograms in Prometheus' native form, whose buckets are not those of etcd. */
+  /** The number of native histogram samples. They are skipped because their buckets differ from etcd's. */
   readonly native: number
   readonly firstMs: number
   readonly lastMs: number
 }
 
 export const stretchMs = 600_000
-/** By how much the clock of whoever measured may be ahead of ours. */
+/** How far the scraper's clock may be ahead of this machine's. */
 const clocksDifferMs = 86_400_000
-/** Of only these nobody could tell that the target is an etcd. */
+/** Any Go process has these metrics, so they do not identify a target as etcd. */
 const ofAnyProcess = /^(process_|go_|up$|grpc_)/
 
 export class Surveyor {
@@ -63,7 +63,7 @@ export class Surveyor {
     return this.#samples
   }
 
-  /** Rejects with BAD_SETTING naming the line. */
+  /** Throws BAD_SETTING with the line number if a line is invalid. */
   take(lines: readonly string[]): void {
     for (const line of lines) {
       this.#line += 1
@@ -110,7 +110,7 @@ export class Surveyor {
     this.#stretches.set(stretch, (this.#stretches.get(stretch) ?? 0) + 1)
   }
 
-  /** Rejects with BAD_SETTING where the file was cut off, or holds several clusters: members may share addresses. */
+  /** Throws BAD_SETTING if the file is truncated or contains several clusters, whose members may share addresses. */
   result(): Survey {
     if (this.#reader.inSeconds && !this.#isEnded) {
       const sentence =
@@ -138,7 +138,9 @@ export class Surveyor {
   }
 }
 
-/** Stretches of time, oldest first, that hold at most so many samples each (one alone may hold more). */
+/**
+ * Splits the file into time ranges of at most `maxSamples` samples, oldest first. A single bucket may exceed the limit.
+ */
 export function slicesOf(survey: Survey, most: number): { fromMs: number; toMs: number }[] {
   const slices: { fromMs: number; toMs: number; samples: number }[] = []
   for (const [fromMs, samples] of [...survey.stretches].sort(([a], [b]) => a - b)) {

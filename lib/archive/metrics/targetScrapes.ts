@@ -3,11 +3,11 @@ import { processStartMetric } from '../../collector/members/wantedMetrics'
 import type { ImportedSeries } from './importedSeries'
 
 /**
- * The samples of one target put together again as the scrapes that they came from: Prometheus gives all samples of one
- * scrape the same time. From there on they are what the collector makes of its own scrapes.
+ * Regroups the samples of one target into their original scrapes, which Prometheus gives one timestamp each. The result
+ * has the same form as the collector's scrapes.
  */
 
-/** Times and values of one series, in the order of the file until they are sorted. */
+/** The times and values of one series. They are in file order until `sort` is called. */
 export class Column {
   readonly series: ImportedSeries
   #times: number[] = []
@@ -23,7 +23,7 @@ export class Column {
     this.#values.push(value)
   }
 
-  /** Of several values of one moment the last one in the file counts. */
+  /** If several values have the same time, the last one in the file is kept. */
   sort(): void {
     if (this.#times.every((time, at) => at === 0 || time > (this.#times[at - 1] ?? 0))) return
     const values = new Map(this.#times.map((time, at) => [time, this.#values[at] ?? Number.NaN]))
@@ -35,7 +35,7 @@ export class Column {
     return this.#times
   }
 
-  /** The value at that moment, or undefined; moments must be asked in order. */
+  /** Returns the value at this time, if any. Calls must be in ascending order of time. */
   valueAt(atMs: number): number | undefined {
     while ((this.#times[this.#at] ?? Number.POSITIVE_INFINITY) < atMs) this.#at += 1
     return this.#times[this.#at] === atMs ? this.#values[this.#at] : undefined
@@ -47,7 +47,7 @@ export interface ImportedMember {
   readonly name: string
 }
 
-/** In order of time. `names`: member ids to names, for the labels of peers. */
+/** Yields scrapes in time order. `names` maps member IDs to names for peer labels. */
 export function* scrapesOf(
   columns: readonly Column[],
   member: ImportedMember,
@@ -72,7 +72,7 @@ interface Family {
   at(atMs: number): ScrapedSeries | null
 }
 
-/** Peers are hex ids in the text, and names in the record; as the collector keeps them. */
+/** Peer labels are renamed, and their hex IDs are replaced by member names, as the collector does. */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
 function familiesOf(columns: readonly Column[], member: ImportedMember, names: ReadonlyMap<string, string>): Family[] {
@@ -110,7 +110,7 @@ function plainOf(key: string, labels: Record<string, string>, column: Column): F
   }
 }
 
-/** A moment at which a bucket is missing is no whole histogram, and is left out. */
+/** Skips times at which the sum or the +Inf bucket is missing. */
 function histogramOf(key: string, labels: Record<string, string>, columns: readonly Column[]): Family {
   const buckets = columns
     .flatMap((column) => (column.series.bound === null ? [] : [{ bound: column.series.bound, column }]))

@@ -62,7 +62,7 @@ function refuseTarget(to: string, record: string, force: boolean): void {
     throw new ScopeError('BAD_REQUEST', `${to} already exists. Use --force to overwrite it.`, { subject: 'FILE' })
 }
 
-/** The part of `backup` that runs in a process of its own. */
+/** The internal command that `backup` and `migrate-store` run in a child process. */
 export const copy = command(
   {
     name: '__copy',

@@ -13,7 +13,7 @@ import { visibleJson } from '../terminal/visibleText'
 import { typedTime } from '../typedMoment'
 
 const usualLimit = 50
-/** Changes of several clusters come newest first, and are held until the oldest can be printed. */
+/** Changes of several clusters arrive newest first, so they are buffered until the oldest can be printed. */
 const heldMost = 100_000
 const older = 'There are older changes. Use --limit or --from to show more.'
 const nothing = 'No matching changes were recorded.'

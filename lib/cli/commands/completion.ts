@@ -23,7 +23,10 @@ export const completion = command(
   ({ shell }, { terminal }) => terminal.write(scripts[shell]),
 )
 
-/** Called by the scripts of `completion` at each press of the tab key; `commands` is the table that it is part of. */
+/**
+ * The internal command that the completion scripts call on each Tab. `commands` is a function because the list includes
+ * this command.
+ */
 export const completeLine = (commands: () => readonly Command[]): Command =>
   command(
     {
@@ -37,14 +40,14 @@ export const completeLine = (commands: () => readonly Command[]): Command =>
       const found = complete(line, commands())
       if (found.kind === 'file') return around.terminal.write(':files\n')
       const candidates = found.kind === 'words' ? found.candidates : await recorded(found, commands(), around)
-      // What cannot be typed cannot be completed.
+      // Skip values that contain whitespace or control characters.
       const typable = candidates.filter(({ value }) => visibleText(value) === value && !/\s/.test(value))
       const lines = typable.map(({ value, means }) => (means === undefined ? `${value}\n` : `${value}\t${means}\n`))
       await around.terminal.write(lines.join(''))
     },
   )
 
-/** Of the record that the line would ask, by the options that stand in it. */
+/** Looks up cluster names or keys in the source that the options of the unfinished command line select. */
 async function recorded(
   { kind, typed, given, lead }: Extract<Completion, { readonly typed: string }>,
   commands: readonly Command[],

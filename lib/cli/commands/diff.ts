@@ -53,7 +53,7 @@ export const diff = question(
   },
 )
 
-/** From the version before the newest to the newest one, deleted or not. */
+/** Returns the revisions before and after the key's latest change, which may be a deletion. */
 async function newestVersion(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
   const { items } = await source.ask('changes', { ...of, ...bound, limit: 2 })
@@ -61,7 +61,7 @@ async function newestVersion(source: Source, of: KeyName & { cluster: string }, 
   if (newest === undefined)
     throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
-  // A version is known at its own revision, also where the whole state then is not.
+  // A version can be read at its own revision even if history lacks the complete keyspace at that revision.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)
   return { epoch, from, to: revision }
 }

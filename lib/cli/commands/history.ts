@@ -41,7 +41,10 @@ export const history = question(
   },
 )
 
-/** Those that changed more than a status; all of them where there are none, as of a lease. */
+/**
+ * Unless `all` is set, returns only versions that changed the spec or metadata. If there are none, as for a Lease, it
+ * returns all versions.
+ */
 async function versionsOf(source: Source, asked: KeyName & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.ask('history', { ...asked, ...page }), limit)
   if (all) return newest(count)

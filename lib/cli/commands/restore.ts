@@ -30,7 +30,7 @@ export const restore = command(
       const { copyKeys, keyFilesIn } = await import('../backup')
       const { migrateRecord } = await import('../migrateRecord')
       const { databaseUrl, dataDir } = readSettings(env).settings
-      // First, since the keys of another record may lie there.
+      // Copy the keys first, because this fails if the directory has the keys of another database.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
       const given = { from: `file:${from}`, to: databaseUrl }
@@ -42,7 +42,7 @@ export const restore = command(
     }),
 )
 
-/** What unpacks the file, by its first bytes; null for any other. */
+/** Returns the program that decompresses the file, according to its magic number. Returns null for other files. */
 function packedWith(file: string): string | null {
   const head = Buffer.alloc(4)
   const opened = openSync(file, 'r')

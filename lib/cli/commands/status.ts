@@ -16,10 +16,10 @@ import { type Column, Table } from '../terminal/table'
 import type { Terminal, Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
 
-/** More are counted, not listed: all of it must fit on one screen. */
+/** Further alerts are only counted, so that the output fits on one screen. */
 const listedAlerts = 5
 
-/** Members concern the whole cluster, which people who are limited to some namespaces do not see. */
+/** Users who are limited to some namespaces may not list members. */
 function notForYou(error: unknown): { readonly items: readonly Member[] } {
   if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { items: [] }
   throw error
@@ -82,7 +82,7 @@ function isWell({ cluster, firing }: ClusterStatus): boolean {
   return reasonsOf(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
 }
 
-/** One cluster: its health, a line for each thing that people ask for, its members. */
+/** Formats the health, details, alerts and members of one cluster. */
 function screenOf({ cluster, members, firing }: ClusterStatus, terminal: Terminal): string {
   const { paint } = terminal
   const nowMs = Date.now()
@@ -157,7 +157,7 @@ const alertColumns: readonly Column<Alert>[] = [
 
 const healthTones = { healthy: 'good', unhealthy: 'bad', unknown: 'dim' } as const
 
-/** What is wrong with a member has a column only where something is. */
+/** The WHY column appears only if a member has a problem. */
 function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
   const troubleOf = (member: Member) => (state === 'stopped' ? '' : (member.error ?? member.difference ?? ''))
   return [
@@ -167,7 +167,9 @@ function memberColumns({ state, leader }: Cluster, members: readonly Member[]): 
     { head: 'VERSION', text: ({ version }) => version ?? 'unknown' },
     { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
     { head: 'LATENCY', text: ({ latencyMs }) => (latencyMs === null ? 'unknown' : formatDuration(latencyMs)) },
-    ...(members.some((member) => troubleOf(member) !== '') ? [{ head: 'WHY', text: troubleOf, least: 20 }] : []),
+    ...(members.some((member) => troubleOf(member) !== '')
+      ? [{ head: 'WHY', text: troubleOf, least: 20 } satisfies Column<Member>]
+      : []),
   ]
 }
 

@@ -63,7 +63,7 @@ export const verify = question(
 
 type LogProof = NonNullable<AnswerOf<'operatorLog'>['proof']>
 
-/** Of what people changed in etcdscope itself. Null for somebody who may not see it. */
+/** Returns the verification result of the operator log, or null if the user may not read it. */
 async function operatorLogProof(source: Source, head: string | undefined): Promise<LogProof | null> {
   try {
     return (await source.ask('operatorLog', { head, limit: 1 })).proof

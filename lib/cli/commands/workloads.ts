@@ -59,7 +59,7 @@ const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
   Unknown: 'dim',
 }
 
-/** `since` counts up to the moment that was asked for. */
+/** The SINCE column is relative to the requested time `atMs`. */
 function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
   return [
     { head: 'WORKLOAD', text: objectWords, least: 24, cut: 'start' },

@@ -1,18 +1,21 @@
 import type { Command, Completed, OptionSpec } from '../command'
 import { commandAt } from '../readCall'
 
-/** What may stand where the cursor is. */
+/** A possible value at the cursor. */
 export interface Candidate {
   readonly value: string
+  /** The description that the shell shows next to the value. */
   readonly means?: string
 }
 
-/** Files are the shell's own to list; other values the record knows. */
+/**
+ * Either fixed candidates or a kind of value to look up. The shell lists files, and the database has clusters and keys.
+ */
 export type Completion =
   | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
   | { readonly kind: Completed; readonly typed: string; readonly given: readonly string[]; readonly lead: string }
 
-/** Answers for a line that ends at the cursor, the program's name in front. */
+/** Completes a command line that begins with the program name and ends at the cursor. */
 export function complete(line: string, commands: readonly Command[]): Completion {
   const words = line.trimStart().split(/\s+/).slice(1)
   const typed = words.at(-1) ?? ''
@@ -21,7 +24,7 @@ export function complete(line: string, commands: readonly Command[]): Completion
   const spec = commands.find((command) => command.spec.name === before[at])?.spec
   const options = spec?.options ?? {}
 
-  // Of `--role=w` the shell completes the whole word.
+  // For `--role=w`, the shell replaces the entire word.
   const [, lead = '', inlineName, value = typed] = /^(--([\w-]+)=)(.*)$/.exec(typed) ?? []
   const last = before.at(-1) ?? ''
   const option = inlineName === undefined ? optionNamed(last, options) : options[inlineName]
@@ -49,7 +52,7 @@ function isArgument(word: string, last: string | undefined, options: Readonly<Re
   return !word.startsWith('-') && optionNamed(last ?? '', options)?.value === undefined
 }
 
-/** `--namespace`, `-n`, or the last of `-fn`. */
+/** Finds the option for `--namespace`, for `-n`, or for the last letter of `-fn`. */
 function optionNamed(word: string, options: Readonly<Record<string, OptionSpec>>): OptionSpec | undefined {
   if (word.startsWith('--')) return options[word.slice(2)]
   const letter = /^-\w*(\w)$/.exec(word)?.[1]

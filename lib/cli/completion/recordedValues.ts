@@ -3,14 +3,17 @@ import { chosenCluster } from '../chosenCluster'
 import { keyNameOf } from '../objectKey'
 import type { Source } from '../source/source'
 
-/** A shell shows no more than a screen of them. */
+/** A shell shows at most a screenful of candidates. */
 const candidateLimit = 200
 
 export async function clusterNames(source: Source): Promise<string[]> {
   return (await source.ask('clusters', {})).items.map(({ name }) => name)
 }
 
-/** Keys one slash further than what was typed; of `deploy/…` the namespaces and names, as `keyMeant` takes them. */
+/**
+ * Completes a key up to the next slash. For `deploy/…`, it completes namespaces and names in the form that `resolveKey`
+ * accepts.
+ */
 export async function keysFrom(
   source: Source,
   typed: string,
@@ -31,7 +34,7 @@ export async function keysFrom(
   return objects.map((key) => `${resource}/${key.slice(prefix.length)}`)
 }
 
-/** Where the objects of its kind lie: the key without namespace and name. */
+/** Returns the key prefix of the object's kind, which is its key without namespace and name. */
 function folderOf({ key, namespace, name }: Change): string | null {
   const tail = namespace === null ? `${name}` : `${namespace}/${name}`
   return key?.endsWith(`/${tail}`) ? key.slice(0, -tail.length) : null

@@ -1,6 +1,6 @@
 /**
- * What a shell reads at its start. Each asks `etcdscope __complete` with the line up to the cursor, and gets a candidate
- * a line, a tab between it and its meaning; `:files` alone means that the shell lists files itself.
+ * The shell completion scripts. Each passes the line up to the cursor to `etcdscope __complete`, which prints one
+ * candidate per line, with a tab before its description. The output `:files` makes the shell complete file names.
  */
 export const scripts = {
   bash: `# bash completion of etcdscope; add to ~/.bashrc: source <(etcdscope completion bash)
@@ -9,7 +9,7 @@ _etcdscope() {
   COMPREPLY=()
   word=\${COMP_LINE:0:COMP_POINT}
   word=\${word##*[[:space:]]}
-  # bash replaces only what stands behind the last : or =.
+  # bash replaces only the text after the last : or =.
   cut=\${word%"\${word##*[:=]}"}
   while IFS= read -r line; do
     if [[ $line == :files ]]; then

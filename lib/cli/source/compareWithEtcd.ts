@@ -8,7 +8,7 @@ import { keyFieldsOf } from '../../query/common/keyBytes'
 import type { RecordReader } from '../../store'
 import type { EtcdComparison } from './source'
 
-/** The newest recorded state against what etcd itself holds at that revision, by the first endpoint that can tell. */
+/** Compares the latest recorded state with etcd at the same revision. It tries each endpoint until one succeeds. */
 export async function compareWithEtcd(settings: ClusterSettings, reader: RecordReader): Promise<EtcdComparison | null> {
   let failure = 'no endpoint is set'
   const snapshot = (await reader.cluster(settings.name))?.snapshot

@@ -10,7 +10,7 @@ interface Asked {
   readonly token: string | undefined
 }
 
-/** The server that is named, otherwise the record that the settings name. */
+/** Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database. */
 export async function openSource({ server, token }: Asked, { env, abort }: Surroundings): Promise<Source> {
   const { settings, env: withFile } = readSettings(env)
   const url = server ?? readText(withFile, 'ETCDSCOPE_URL')
@@ -23,7 +23,7 @@ export async function openSource({ server, token }: Asked, { env, abort }: Surro
   return openServerSource({ url: baseUrlOf(url), token: token ?? readText(withFile, 'ETCDSCOPE_TOKEN'), signal })
 }
 
-/** `localhost:4380`, `https://etcdscope.example/`. */
+/** Accepts `localhost:4380` as well as `https://etcdscope.example/`. */
 function baseUrlOf(typed: string): string {
   const url = /^https?:\/\//i.test(typed) ? typed : `http://${typed}`
   if (URL.canParse(url) && new URL(url).search === '') return url.replace(/\/+$/, '')

@@ -6,8 +6,8 @@ import type { Asked, Download, Parameters } from './source'
 type Checkable = Asked | Download
 
 /**
- * What a command asks with, checked by the schema of the interface before anything is opened or sent, so that a slip
- * of the hand reads the same whoever answers. Rejects with BAD_REQUEST that names the option.
+ * Validates parameters with the API schema before a request, so that errors are the same for both kinds of source.
+ * Throws BAD_REQUEST with the name of the option.
  */
 export function checkedInput<N extends Checkable>(name: N, parameters: Parameters<N>): InputOf<N> {
   const endpoint: { params: z.ZodObject; query: z.ZodObject } = endpoints[name]
@@ -15,7 +15,7 @@ export function checkedInput<N extends Checkable>(name: N, parameters: Parameter
     Object.entries(parameters).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
   )
   const parsed = endpoint.params.extend(endpoint.query.shape).safeParse(given)
-  // Parsed with the schemas that InputOf is inferred from.
+  // The cast is safe because InputOf is inferred from the same schemas.
   if (parsed.success) return parsed.data as InputOf<N>
   const issue = parsed.error.issues[0]
   const option = String(issue?.path[0] ?? '')

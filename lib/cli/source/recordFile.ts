@@ -1,9 +1,12 @@
 import { existsSync } from 'node:fs'
 import { ScopeError } from '../../core/errors'
 
-/** The database that the settings name. Rejects where none has been made yet: asking must not make one. */
+/**
+ * Returns the path of an SQLite database, or a PostgreSQL URL unchanged. Throws if the file does not exist, because a
+ * query must not create it.
+ */
 export function recordFile(databaseUrl: string): string {
-  // Whoever opens a server's database finds out.
+  // A missing PostgreSQL database is reported when it is opened.
   if (!databaseUrl.startsWith('file:')) return databaseUrl
   const path = databaseUrl.slice('file:'.length)
   if (existsSync(path)) return path

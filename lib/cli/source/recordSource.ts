@@ -29,7 +29,7 @@ import { checkedInput } from './parameters'
 import { recordFile } from './recordFile'
 import type { Asked, Download, Movement, Source } from './source'
 
-/** What answers each question in this process; the routes of app/api call the same. */
+/** The query of each endpoint. The routes in app/api call the same functions. */
 const answers: { readonly [N in Asked]: (scope: Scope, input: InputOf<N>) => Promise<AnswerOf<N>> } = {
   clusters: listClusters,
   members,
@@ -52,10 +52,10 @@ const downloads: { readonly [N in Download]: (scope: Scope, input: InputOf<N>) =
   exportChanges,
 }
 
-/** A person reads along: a tenth of a second is at once. */
+/** Short enough for `--follow` to appear immediate. */
 const lookEveryMs = 100
 
-/** The record itself, read only: while an etcdscope writes it as well as when none runs. */
+/** A source that reads the database directly, with or without a running server. */
 export async function openRecordSource(options: {
   readonly settings: Pick<Settings, 'databaseUrl' | 'clusters' | 'dataDir' | 'fingerprintKey'>
   readonly version: string
@@ -71,7 +71,7 @@ export async function openRecordSource(options: {
   const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
   return {
     async ask(name, parameters) {
-      // Somebody who has gone asks no further pages.
+      // Stop paging after the command was aborted.
       signal.throwIfAborted()
       return answers[name](scope(), checkedInput(name, parameters))
     },
@@ -98,7 +98,7 @@ export async function openRecordSource(options: {
 }
 
 async function* movementsOf(hub: LiveHub, cluster: string, signal: AbortSignal): AsyncGenerator<Movement | null> {
-  // One round a subscription: the hub ends that of a reader who takes nothing for long, as behind a paused pager.
+  // Subscribe in a loop, because the hub drops a subscriber that stops reading, such as one behind a paused pager.
   while (!signal.aborted) {
     const subscription = await hub.subscribe({ cluster, isVisible: () => true, lastEventId: null })
     const end = () => subscription.close()

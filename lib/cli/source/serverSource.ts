@@ -9,13 +9,13 @@ import { checkedInput } from './parameters'
 import type { Asked, Download, Movement, Parameters, Source } from './source'
 
 interface Server {
-  /** Of the interface, without a slash at its end: `https://etcdscope.example` or a path under it. */
+  /** The base URL without a trailing slash, such as `https://etcdscope.example`. It may have a path. */
   readonly url: string
   readonly token: string | null
   readonly signal: AbortSignal
 }
 
-/** A running etcdscope over its HTTP interface. */
+/** A source that queries a running etcdscope through its HTTP API. */
 export function openServerSource(server: Server): Source {
   return {
     async ask<N extends Asked>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>> {
@@ -28,7 +28,7 @@ export function openServerSource(server: Server): Source {
           .then(parseExactJson)
           .catch(() => null),
       )
-      // Checked with the schema that AnswerOf is inferred from.
+      // The cast is safe because ResponseOf is inferred from the same schema.
       if (answer.success) return answer.data as AnswerOf<N>
       throw new ScopeError(
         'UNSUPPORTED',
@@ -57,10 +57,13 @@ function addressOf<N extends Asked | Download | 'stream'>(name: N, parameters: P
   return `${path}?${query}`
 }
 
-/** A server may ask for patience, as while a long list is read page by page: so often, and each time so long at most. */
+/**
+ * The maximum number of attempts and the longest accepted `Retry-After`. Paging through a long list can be rate
+ * limited.
+ */
 const patience = { times: 10, seconds: 30 }
 
-/** Rejects with the error that the server names, or UNREACHABLE when it gives no answer. */
+/** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */
 async function get({ url, token }: Server, path: string, accept: string, signal: AbortSignal): Promise<Response> {
   const headers = { accept, ...(token !== null && { authorization: `Bearer ${token}` }) }
   let response: Response
@@ -92,12 +95,12 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   })
 }
 
-/** Codes that only HTTP has: of a foreign Host, a wrong method. */
+/** Maps codes that exist only in the HTTP layer, such as for a wrong Host or method. */
 function codeOf(code: string, status: number): ErrorCode {
   return errorCodes.find((known) => known === code) ?? (status >= 500 ? 'UNREACHABLE' : 'PERMISSION_DENIED')
 }
 
-/** Node says "fetch failed" and keeps the cause inside. */
+/** Node reports only "fetch failed", with the actual error in `cause`. */
 function reasonOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : null
   const code = cause !== null && 'code' in cause ? String(cause.code) : ''
@@ -119,7 +122,7 @@ async function* movementsOf(server: Server, cluster: string, signal: AbortSignal
         yield frame?.success === true ? frame.data : null
       }
     } catch (error) {
-      // A server that restarts cuts the stream and then refuses for a while; a refusal of this caller stays one.
+      // Reconnect after transient errors, such as a server restart. Errors such as a denied permission are final.
       if (signal.aborted) return
       if (error instanceof ScopeError && !isTransient(error)) throw error
     }

@@ -1,6 +1,6 @@
 import type { AnswerOf, ChangedFrame, EndpointName, InputOf } from '../../contract'
 
-/** The questions that commands ask. Each is an endpoint of the HTTP interface, with its parameters and its answer. */
+/** The API endpoints that commands can query. */
 export const askedEndpoints = [
   'clusters',
   'members',
@@ -21,15 +21,15 @@ export type Asked = (typeof askedEndpoints)[number]
 
 export type Download = 'export' | 'exportChanges'
 
-/** Parameters as the interface takes them; those that are undefined are left out. */
+/** The parameters of an endpoint. Undefined values are omitted. */
 export type Parameters<N extends EndpointName> = {
   readonly [K in keyof InputOf<N>]?: string | number | undefined
 }
 
-/** That something of a cluster moved. A command asks again; what moved stands in the answer. */
+/** Signals that something in a cluster changed. The command must query to find out what. */
 export type Movement = Pick<ChangedFrame, 'topic' | 'cursor'>
 
-/** `failure`: why etcd could not be asked, which says nothing of the record. */
+/** `failure` means that etcd could not be queried. It does not imply a problem with the recorded history. */
 export type EtcdComparison =
   | { readonly failure: string }
   | {
@@ -39,19 +39,19 @@ export type EtcdComparison =
     }
 
 /**
- * Where answers come from: the record on this machine, or a running etcdscope. A command does not know which: both
- * take the same parameters, answer the same and fail with the same errors.
+ * The local database or a running etcdscope. Both take the same parameters and return the same responses and errors, so
+ * commands do not distinguish them.
  */
 export interface Source {
   ask<N extends Asked>(name: N, parameters: Parameters<N>): Promise<AnswerOf<N>>
-  /** The same file that the web UI downloads, piece by piece. */
+  /** Streams the same file that the web UI downloads. */
   download<N extends Download>(name: N, parameters: Parameters<N>): AsyncIterable<string | Uint8Array>
   /**
-   * What moves in the cluster from now on; each wait ends with one. Goes on over cut connections: the first one, and
-   * the first after a cut, is null, because anything may have moved before.
+   * Yields the cluster's change notifications and reconnects automatically. It yields null at the start and after each
+   * reconnection, because anything may have changed before.
    */
   movements(cluster: string, signal: AbortSignal): AsyncIterable<Movement | null>
-  /** The newest recorded state against etcd's own; null where this side has no settings of the cluster. */
+  /** Compares the latest recorded state with etcd. Returns null if this process has no settings for the cluster. */
   compareWithEtcd(cluster: string): Promise<EtcdComparison | null>
   close(): Promise<void>
 }

@@ -4,26 +4,26 @@ import { visibleText } from './visibleText'
 
 export interface Column<Row> {
   readonly head: string
-  /** What the record holds may stand in it: control characters are made visible here. */
+  /** The text may contain recorded data. The table escapes its control characters. */
   readonly text: (row: Row) => string
   readonly tone?: (row: Row) => Tone | null
   readonly align?: 'end'
-  /** On a narrow screen it may be cut down to this width; without it the column stays whole. */
+  /** The width to which the column may be truncated on a narrow screen. Without it, the column is never truncated. */
   readonly least?: number
-  /** `start`: keys differ at their end. */
+  /** Truncates the start instead of the end, because keys differ at their end. */
   readonly cut?: 'start'
-  /** Left out on a screen narrower than 100: the others would be cut to pieces. */
+  /** Hides the column on screens narrower than 100 characters, to leave space for the others. */
   readonly wideOnly?: boolean
 }
 
 const between = '  '
 const wideFrom = 100
-/** Of a column in a file or a pipe at most. */
+/** The maximum width to which a column is padded in a file or a pipe. */
 const padding = 50
 
 /**
- * Rows under each other, each one line of the screen; in a file or a pipe nothing is cut. Columns are as wide as their
- * widest cell so far, so that a list which goes on while it is shown keeps them.
+ * Prints one line per row. Cells are truncated only on a screen. Column widths are remembered between calls, so that
+ * streamed output stays aligned.
  */
 export class Table<Row> {
   readonly #columns: readonly Column<Row>[]
@@ -38,7 +38,7 @@ export class Table<Row> {
     this.#widest = this.#columns.map(({ head }) => stringWidth(head))
   }
 
-  /** These rows as lines, the heads above the first ones. */
+  /** Formats rows. The first output includes the header. */
   lines(rows: readonly Row[]): string {
     if (rows.length === 0) return ''
     const cells = rows.map((row) => this.#columns.map(({ text }) => visibleText(text(row))))
@@ -76,9 +76,9 @@ export class Table<Row> {
   }
 }
 
-/** Takes what is too much from the columns that may be cut, always from the one with most to spare. */
+/** Shrinks the truncatable columns to fit the screen, always starting with the one that has the most spare width. */
 function fitted<Row>(widest: readonly number[], columns: readonly Column<Row>[], screen: number | null): number[] {
-  // In a file one long name must not push a thousand lines apart: it stands out of its column, whole.
+  // In a file, one long name overflows its column instead of widening every line.
   if (screen === null) return widest.map((width) => Math.min(width, padding))
   const widths = [...widest]
   const total = () => widths.reduce((sum, width) => sum + width, between.length * (widths.length - 1))
@@ -94,7 +94,7 @@ function fitted<Row>(widest: readonly number[], columns: readonly Column<Row>[],
 
 const graphemes = new Intl.Segmenter()
 
-/** The text within so many columns, `…` in place of what was cut. */
+/** Truncates text to a display width, with `…` in place of the removed part. */
 export function cutTo(text: string, width: number, cut?: 'start'): string {
   if (stringWidth(text) <= width) return text
   const parts = [...graphemes.segment(text)].map(({ segment }) => segment)

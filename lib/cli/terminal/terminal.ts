@@ -1,21 +1,21 @@
 import type { WriteStream } from 'node:tty'
 import picocolors from 'picocolors'
 
-/** What a command writes to: answers on standard output, all that is only for people on standard error. */
+/** The output of a command. Results go to standard output, and notes and progress go to standard error. */
 export interface Terminal {
-  /** The width of the screen; null when output goes to a file or another program: then nothing is cut. */
+  /** The width of the screen, or null if the output goes to a file or a pipe. */
   readonly columns: number | null
   readonly paint: Paint
-  /** Resolves when the reader has taken it, so that a long answer never piles up here. */
+  /** Waits for backpressure, so that long output is not buffered in memory. */
   write(text: string | Uint8Array): Promise<void>
-  /** A line for people, such as that there is more. */
+  /** Prints a hint for the user, such as that there are more results. */
   note(line: string): void
-  /** The present state of something that takes long, in place of the one before; null ends it. */
+  /** Replaces the progress line. Null clears it. */
   progress(line: string | null): void
 }
 
 export type Tone = 'strong' | 'dim' | 'good' | 'bad' | 'warn' | 'name'
-/** Text in a colour, where there are colours. Never says anything that the words do not say. */
+/** Colours text if colours are enabled. Colour must never be the only carrier of information. */
 export type Paint = (tone: Tone | null, text: string) => string
 
 interface Streams {
@@ -24,7 +24,7 @@ interface Streams {
   readonly env: NodeJS.ProcessEnv
 }
 
-/** The terminal of this process. `onClosed` is called when nobody reads the output any more, as behind `| head`. */
+/** `onClosed` is called when standard output is closed, as with `| head`. */
 export function openTerminal({ stdout, stderr, env }: Streams, onClosed: () => void): Terminal {
   let closed = false
   stdout.on('error', () => {
@@ -60,7 +60,7 @@ export function openTerminal({ stdout, stderr, env }: Streams, onClosed: () => v
   }
 }
 
-/** As most programs have it: NO_COLOR forbids, FORCE_COLOR demands, otherwise only on a screen that has them. */
+/** NO_COLOR disables colours and FORCE_COLOR enables them. Otherwise, they require a capable terminal. */
 function hasColours(stdout: Streams['stdout'], env: NodeJS.ProcessEnv): boolean {
   if ((env.NO_COLOR ?? '') !== '') return false
   if (env.FORCE_COLOR !== undefined) return env.FORCE_COLOR !== '0' && env.FORCE_COLOR !== 'false'

@@ -1,24 +1,23 @@
 import { stringifyExactJson } from '../../core/exactJson'
 
 /**
- * Keys and values are anybody's text. On a terminal a control character is a command: it moves the cursor, renames the
- * window, hides what follows. So all of them are shown as escapes, together with the characters that turn the
- * direction of writing round.
+ * Keys and values are untrusted. On a terminal, control characters can move the cursor, rename the window or hide text.
+ * They are therefore escaped, along with the characters that change the writing direction.
  */
 const unseen = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 const unseenInLines = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
-/** For one line or one cell. */
+/** Escapes text for a single line or table cell. */
 export function visibleText(text: string): string {
   return text.replace(unseen, escapeOf)
 }
 
-/** For text of several lines: line breaks and tabs stay. */
+/** Escapes multi-line text. It keeps line breaks and tabs. */
 export function visibleLines(text: string): string {
   return text.replaceAll('\r\n', '\n').replace(unseenInLines, escapeOf)
 }
 
-/** JSON that any program reads and that a terminal may show: `JSON.stringify` leaves half of them as they are. */
+/** Returns valid JSON that is safe to print. `JSON.stringify` leaves many control characters unescaped. */
 export function visibleJson(value: unknown, indent?: number): string {
   return stringifyExactJson(value, indent).replace(unseenInLines, (character) => unicodeEscape(character))
 }
