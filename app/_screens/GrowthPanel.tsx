@@ -12,17 +12,17 @@ import { formatBytes } from '@/lib/words/format'
 
 interface GrowthPanelProps {
   readonly cluster: string
-  /** Named in the title where it stands beside other clusters. */
+  /** Adds the cluster name to the title, for pages that show several clusters. */
   readonly named?: boolean
   readonly rows?: number
   readonly className?: string
 }
 
-/** Who fills the database: what the live keys of each resource hold, and by how much that grew in the range. */
+/** Shows the size of the live keys of each resource, and how much it grew in the time range. */
 export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }: GrowthPanelProps) {
   const { params, nowMs } = useRange()
   const shared = useSharedSearch()
-  // An active alert's range ends at the next full minute, which is not recorded yet.
+  // An active alert's range ends at the next full minute, which is not recorded yet, so "now" is used instead.
   const to = Number(params.to) >= nowMs ? 'now' : asTime(params.to)
   const query = useGrowth(cluster, { by: 'resource', limit: rows, from: asTime(params.from), to })
   const { data } = query
@@ -92,7 +92,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   )
 }
 
-/** A fixed range is given in epoch milliseconds, which this endpoint would read as a revision. */
+/** Converts epoch milliseconds to ISO 8601, because this endpoint would read a plain number as a revision. */
 const asTime = (bound: string) => (/^\d+$/.test(bound) ? new Date(Number(bound)).toISOString() : bound)
 
 const grownWords = (bytes: number) => (bytes === 0 ? '0' : `${bytes > 0 ? '+' : '−'}${formatBytes(Math.abs(bytes))}`)

@@ -3,7 +3,7 @@ import type { Cluster } from '@/lib/contract'
 import { v2InUse } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/recordingScope'
 
-/** Says which keys of a cluster are not in its history. */
+/** Explains why some or all keys of a cluster are missing from its history. */
 export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {
   if (cluster === undefined) return null
   const { scope, restrictions, storedRevision, state } = cluster

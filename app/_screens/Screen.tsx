@@ -42,17 +42,17 @@ const loaders: Readonly<Record<ScreenPath, () => Promise<Shown>>> = {
   'settings/people': async () => (await import('./settings/people/PeopleScreen')).PeopleScreen,
   'settings/log': async () => (await import('./settings/log/LogScreen')).LogScreen,
 }
-/** Each screen is loaded when it is first opened. */
+/** Caches the loaded screens. Each screen is loaded when it is first opened. */
 const screens = new Map<ScreenPath, Shown>()
 
 async function load(path: ScreenPath): Promise<void> {
   if (!screens.has(path)) screens.set(path, await loaders[path]())
 }
 
-/** Begins to load a screen while its range is still being asked for. */
+/** Starts loading a screen, so that the download overlaps with the request for its time range. */
 export const loadScreen = (path: ScreenPath): void => void load(path).catch(() => undefined)
 
-// The first one comes while the frame is still being brought to life.
+// Start loading the first screen while the layout is still hydrating.
 const opened = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
 if (opened !== null) loadScreen(opened.path)
 // With one cluster, the landing page is its overview.
@@ -60,7 +60,7 @@ if (opened?.path === '') loadScreen('overview')
 
 const noNews = () => () => undefined
 
-/** No Suspense: once that has shown a fallback, it holds back what has come for a third of a second. */
+/** Avoids Suspense, which delays loaded content by about 300 ms once it has shown a fallback. */
 function Loaded({ path, ...props }: ScreenProps & { readonly path: ScreenPath }) {
   const [, setLoaded] = useState<ScreenPath | null>(null)
   const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)
@@ -72,7 +72,7 @@ function Loaded({ path, ...props }: ScreenProps & { readonly path: ScreenPath })
     )
   }, [path])
   if (failure !== null) throw failure.error
-  // The server had none: what is there already is shown once the frame has come to life as it was sent.
+  // The server renders no screen. To match its HTML, an already loaded screen is shown only after hydration.
   const Shown = useSyncExternalStore(
     noNews,
     () => screens.get(path),
@@ -81,7 +81,7 @@ function Loaded({ path, ...props }: ScreenProps & { readonly path: ScreenPath })
   return Shown === undefined ? <LoadingState /> : <Shown {...props} />
 }
 
-/** The screen of an address. One that fails takes nothing else with it. */
+/** Renders the screen that matches the URL. An error boundary keeps a failure from affecting the rest of the page. */
 export function Screen({ found }: { found: FoundScreen }) {
   const address = [found.path, found.cluster, ...found.parts].join('/')
   return (
@@ -102,7 +102,7 @@ class Boundary extends Component<{ readonly children: ReactNode }, { readonly er
   }
 }
 
-/** The screen could not be loaded, as while the server is away, or threw while drawing. The record is not touched. */
+/** Shown when a screen throws while rendering or fails to load, for example while the server is unreachable. */
 function Stopped({ error }: { error: unknown }) {
   const isAway = useContact().asOfMs !== null
   const again = () => window.location.reload()

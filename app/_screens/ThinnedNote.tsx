@@ -5,7 +5,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { screenHref } from '@/lib/contract/plain'
 
-/** What retention has thinned, beside lists that could lack it; nothing where nothing has been removed. */
+/** Notes what retention has pruned, next to lists that may be incomplete. Renders nothing if nothing was pruned. */
 export function ThinnedNote({ cluster }: { cluster: string }) {
   const horizons = useThinned(cluster).data ?? []
   const shared = useSharedSearch()

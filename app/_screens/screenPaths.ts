@@ -1,11 +1,11 @@
 import { withoutBasePath } from '@/lib/core/basePath'
 
-/** Screens of all clusters, by their whole address. */
+/** Maps full URL paths to the screens that cover all clusters. */
 const ofAllClusters = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
 /**
- * Every other screen by its address below `/c/{cluster}/`; `*` stands for one part that the screen is given. Pure, so
- * that the server knows which addresses there are without loading a screen.
+ * The paths of the other screens, relative to `/c/{cluster}/`. `*` matches one segment. This file imports no screen, so
+ * that the server can check a path without loading one.
  */
 const ofOneCluster = [
   'overview',
@@ -39,19 +39,18 @@ const ofOneCluster = [
 ] as const
 export type ScreenPath = (typeof ofOneCluster)[number] | (typeof ofAllClusters)[keyof typeof ofAllClusters]
 
-/** What each screen is given. */
 export interface ScreenProps {
-  /** Empty where the screen is of all clusters. */
+  /** Empty for a screen that covers all clusters. */
   readonly cluster: string
-  /** What stands for each `*` of its address. */
+  /** The segments that matched each `*` of the path. */
   readonly parts: readonly string[]
 }
 
 export interface FoundScreen {
-  /** Empty: the table of all clusters. */
+  /** Empty for the table of all clusters. */
   readonly path: ScreenPath
   readonly cluster: string | null
-  /** What stands for each `*`. */
+  /** The segments that matched each `*`. */
   readonly parts: readonly string[]
 }
 
@@ -73,7 +72,7 @@ export function findScreen(requested: string): FoundScreen | null {
   return null
 }
 
-/** A hand-made address may hold a broken escape; then the text stands for itself. */
+/** A hand-written URL may contain an invalid escape. Such a segment is used as it is. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part)

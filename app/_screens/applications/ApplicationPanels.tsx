@@ -18,7 +18,10 @@ import './applications.css'
 const tones = { met: 'ok', unmet: 'warn', paused: 'info', unknown: 'unknown' } as const
 const SHOWN = 30
 
-/** Desired and actual state of the applications outside Kubernetes. `isAlone`: they are all that the screen shows. */
+/**
+ * Shows the desired and actual state of applications outside Kubernetes. Set `isAlone` if the screen has no other
+ * content.
+ */
 export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlone: boolean }) {
   const query = useApplications(cluster)
   const all = query.data?.items.filter(hasState) ?? []

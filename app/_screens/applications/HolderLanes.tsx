@@ -7,7 +7,7 @@ import type { Application } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
 import { holderLanes } from './prepareApplications'
 
-/** Who led or held each of these over time. etcd's own leader changes are the marks above the lanes. */
+/** Shows the leader or lock holder of each application over time, with etcd's own leader changes marked above. */
 export function HolderLanes({
   cluster,
   title,

@@ -28,14 +28,14 @@ import './applications.css'
 
 const AROUND_MS = 3 * 60_000
 
-/** One leader change of an application, and how etcd was doing just before it. */
+/** Shows one leader change of an application, and the health of etcd just before it. */
 export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: ScreenProps) {
   const [prefix] = useUrlParam('prefix')
   const query = useQuery({
     queryKey: ['moment', cluster, 'takeover', prefix, epoch, revision],
     queryFn: async ({ signal }): Promise<Takeover | null> => {
       const filter = { cluster, prefix: prefix ?? '' }
-      // The range of the applications is in stored time, which the revision has to be translated to.
+      // The applications endpoint takes a time range, so look up the recorded time of the revision first.
       const stored = { epoch: Number(epoch), fromRevision: revision, toRevision: revision, limit: 1 }
       const atMs = Date.parse((await ask('changes', { ...filter, ...stored }, signal)).items[0]?.at ?? '')
       if (Number.isNaN(atMs)) return null

@@ -14,7 +14,7 @@ export const classifications: Readonly<Record<HolderChange['classification'], { 
 export const leads = ({ leadership }: Application) => leadership !== null && leadership.kind !== 'lock'
 export const isLock = ({ leadership }: Application) => leadership?.kind === 'lock'
 
-/** Those with the most changes come first, and Kubernetes Leases last among equals. */
+/** Sorts by number of holder changes, most first. Kubernetes Leases come last in a tie. */
 export function byChurn(items: readonly Application[]): Application[] {
   const churn = ({ leadership }: Application) => leadership?.changes.filter(({ from }) => from !== null).length ?? 0
   const isLease = ({ leadership }: Application) => Number(leadership?.kind === 'lease')
@@ -39,7 +39,7 @@ export interface Takeover {
   readonly change: HolderChange
 }
 
-/** Newest first. */
+/** Lists the leader changes of all applications, newest first. */
 export function takeoversOf(items: readonly Application[]): Takeover[] {
   return items
     .filter(leads)
@@ -51,7 +51,7 @@ export function takeoversOf(items: readonly Application[]): Takeover[] {
     )
 }
 
-/** For a failover, the key outlives the leader, so the time without the key is only a lower bound. */
+/** In a failover the key outlives the leader, so the time without the key is only a lower bound. */
 export function withoutLeader({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
   if (unavailableAtMostMs !== null)
     return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`

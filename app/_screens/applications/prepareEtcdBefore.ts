@@ -2,9 +2,9 @@ import { formatClock, formatMetric } from '@/app/_client/format'
 import type { HolderChange, LeaderChange, SeriesAnswer } from '@/lib/contract'
 import type { StatusTone } from '@/lib/words/statusTone'
 
-/** A lease expires up to a minute after the trouble that caused it. */
+/** Long enough to include the cause: a lease can expire up to a minute after the problem that prevented its renewal. */
 const lookBackMs = 90_000
-/** A client with a timeout of seconds does not notice less. */
+/** Lower disk latencies do not affect clients, whose timeouts are several seconds. */
 const slowSeconds = 0.1
 
 export function windowBefore({ at, leaderlessMs, unavailableAtMostMs }: HolderChange) {
@@ -20,7 +20,10 @@ export interface Finding {
   readonly text: string
 }
 
-/** Without samples nobody was watching the members, so the absence of an election proves nothing. */
+/**
+ * Reports etcd elections and disk latency. Without samples the members were not observed, so an election may have been
+ * missed.
+ */
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],
   disks: readonly (readonly [name: string, p99: SeriesAnswer])[],

@@ -12,7 +12,7 @@ export function useApplications(cluster: string, enabled = true) {
     queryFn: ({ signal }) => ask('applications', { cluster, ...params }, signal),
     enabled: enabled && isPermitted,
     placeholderData: keepPreviousData,
-    // A holder's term grows while nothing is written.
+    // Poll, because the current holder's term gets longer even when nothing is written.
     refetchInterval: params.to === undefined || params.to === 'now' ? 10_000 : false,
     meta: { everyMs: 3_000 },
   })

@@ -18,7 +18,7 @@ interface BetweenPanelProps {
   readonly onClose: () => void
 }
 
-/** What two clusters have under one key, field by field, and the way to it in each. */
+/** Compares one key between two clusters field by field, and links to the key in each cluster. */
 export function BetweenPanel({ cluster, other, item, between, onClose }: BetweenPanelProps) {
   const diff = useDiff(cluster, { ...keyParams(item), with: other, ...between })
   const answer = diff.isPlaceholderData ? undefined : diff.data

@@ -16,7 +16,7 @@ import type { ShownMoment } from '../keys/useMoment'
 
 interface CompareEndsProps {
   readonly cluster: string
-  /** Of which cluster `to` is a moment. */
+  /** The cluster that `to` refers to. */
   readonly other: string
   readonly onOther: (cluster: string) => void
   readonly from: ShownMoment
@@ -25,14 +25,14 @@ interface CompareEndsProps {
   readonly onPrefix: (prefix: string, entry?: 'push' | 'replace') => void
   readonly noise: boolean
   readonly onNoise: (on: boolean) => void
-  /** Differences that are not shown because they are noise. */
+  /** The number of differences that are hidden as noise. */
   readonly hidden: number
-  /** Then nobody needs a prefix. */
+  /** Hides an empty prefix field, which is not needed once a namespace is selected. */
   readonly hasNamespace: boolean
   readonly children: ReactNode
 }
 
-/** The two moments, each with steps from change to change under the prefix, and what of them is shown. */
+/** Controls for the two points in time and for the filters. Each side can step through the changes under the prefix. */
 export function CompareEnds(props: CompareEndsProps) {
   const { cluster, other, from, to, prefix } = props
   const clusters = useClusters().data ?? []

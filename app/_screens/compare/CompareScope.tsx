@@ -15,7 +15,7 @@ interface CompareScopeProps {
   readonly onApp: (app: string | null, entry?: 'push' | 'replace') => void
 }
 
-/** One namespace, and in it one app: what people want back as a whole. */
+/** Filters by namespace and then by app, which are the units that users usually roll back. */
 export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: CompareScopeProps) {
   if (namespace === null) {
     const body = (done: () => void) => (
@@ -42,7 +42,7 @@ export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: Co
   )
 }
 
-/** Those that were written to in the range, deleted ones included. */
+/** Lists the namespaces that were written to in the time range, including deleted ones. */
 function Namespaces({ cluster, onChoose }: { cluster: string; onChoose: (namespace: string) => void }) {
   const { params } = useRange()
   const written = useLedger(cluster, { by: 'namespace', limit: 200, ...params })

@@ -17,7 +17,7 @@ import '../history/history.css'
 import '../keys/keys.css'
 import './compare.css'
 
-/** What differs under a prefix between two moments of the record: one row a key, each leading to its diff. */
+/** Lists the keys under a prefix that differ between two points in time. Each row links to its diff. */
 export function CompareScreen({ cluster }: { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const known = useCluster(cluster)
@@ -59,7 +59,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
             cluster={cluster}
             other={other ?? cluster}
             onOther={(name) =>
-              // Both as they are now: a moment of one cluster says nothing of another.
+              // Compare the current states, because a point in one cluster's history does not apply to another cluster.
               writeParams(
                 { key: null, ...(name === cluster ? { with: null } : { with: name, from: 'now', to: 'now' }) },
                 'push',

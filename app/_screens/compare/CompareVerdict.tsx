@@ -7,14 +7,14 @@ import { Verdict } from '@/app/_ui/Verdict'
 import { clusterWords, countsSentence } from './prepareCompare'
 import type { Comparison } from './useComparison'
 
-/** How many keys differ, and between which two states exactly. */
 interface CompareVerdictProps {
   readonly cluster: string
-  /** Where `to` is a moment of another cluster. */
+  /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
   readonly comparison: Comparison
 }
 
+/** Shows how many keys differ, and the exact revisions that were compared. */
 export function CompareVerdict({ cluster, other, comparison: { query, shown, more } }: CompareVerdictProps) {
   const first = query.data?.pages[0]
   const isEmpty = useHasNoKeys(cluster)

@@ -21,7 +21,7 @@ import type { Comparison } from './useComparison'
 
 interface DifferencesPanelProps {
   readonly cluster: string
-  /** Where `to` is a moment of another cluster. */
+  /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
   readonly comparison: Comparison
   readonly from: ShownMoment
@@ -30,7 +30,7 @@ interface DifferencesPanelProps {
   readonly onNoise: (on: boolean) => void
 }
 
-/** One row a key that differs, in key order; a row opens the key's versions at the two revisions. */
+/** Lists the keys that differ, in key order. A row opens the key's versions at the two revisions. */
 export function DifferencesPanel(props: DifferencesPanelProps) {
   const { cluster, other, comparison, prefix, onNoise } = props
   const [chosen, setChosen] = useUrlParam('key')
@@ -102,7 +102,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
   )
 }
 
-/** Why there is no answer, and for a moment that is not recorded the way to the nearest that is. */
+/** Explains why the comparison failed. If a time is not recorded, offers the nearest recorded time. */
 function Problem({ cluster, comparison: { query }, from, to }: DifferencesPanelProps) {
   const { epoch = null } = useCluster(cluster).data ?? {}
   const isEmpty = useHasNoKeys(cluster)

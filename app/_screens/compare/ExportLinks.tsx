@@ -12,11 +12,11 @@ interface ExportLinksProps {
   readonly what: KeyName | { readonly prefix: string }
   readonly at: string
   readonly epoch?: number | undefined
-  /** Which moment, where the page shows several: "at 12:04:11". */
+  /** Labels the point in time on pages that show several, such as "at 12:04:11". */
   readonly when?: string | undefined
 }
 
-/** The state at a moment as files. Plain links: the browser shows how far the download is, and can cancel it. */
+/** Downloads the state at a point in time. Plain links let the browser show progress and cancel the download. */
 export function ExportLinks({ cluster, what, at, epoch, when }: ExportLinksProps) {
   const hasKubernetes = useHasKubernetes(cluster)
   const href = (format: 'yaml' | 'ndjson') => endpointHref('export', { cluster, ...what, at, epoch, format })

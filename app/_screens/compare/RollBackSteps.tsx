@@ -51,7 +51,7 @@ export function RollBackSteps(target: RollBackTarget) {
 function KeySteps({ cluster, named, fileName, time, at, epoch }: Extract<RollBackTarget, { named: KeyName }>) {
   const key = keyParams(named)
   const isCurrentEpoch = useCluster(cluster).data?.epoch === epoch
-  // Only a time can name a version of an earlier epoch next to the current one.
+  // To compare a version from an earlier epoch with the current one, it must be identified by time, not by revision.
   const query = useDiff(cluster, { ...key, from: 'now', to: isCurrentEpoch ? at : time })
   const { data } = query
   const rows = useMemo(() => (data === undefined ? [] : parseUnified(data)), [data])
@@ -93,7 +93,7 @@ interface TransactionProps {
   readonly children: ReactNode
 }
 
-/** Loads the file first, so that the dialog can say what it leaves out and whether one transaction is enough. */
+/** Loads the file first, so that the dialog can show which keys it omits and whether one transaction is enough. */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what, at, epoch],

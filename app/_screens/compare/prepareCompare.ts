@@ -2,18 +2,18 @@ import { formatCount } from '@/app/_client/format'
 import type { CompareItem } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-/** What the compare screen says and where its rows lead. Pure. */
+/** Pure functions that build the text and the row links of the compare screen. */
 
 const ofMoments = { create: 'created', update: 'changed', delete: 'deleted' } as const
 
-/** What the three differences are called between two clusters. */
+/** Labels for the three kinds of difference when two clusters are compared. */
 export const clusterWords = (from: string, to: string) => ({
   create: `only in ${to}`,
   update: 'different',
   delete: `only in ${from}`,
 })
 
-/** "14 created, 3 changed, 2 deleted": what is none is not named. `more`: not everything has been read. */
+/** Formats "14 created, 3 changed, 2 deleted", omitting zero counts. `more` means that not all pages are loaded. */
 export function countsSentence(
   items: readonly CompareItem[],
   more: boolean,
@@ -27,15 +27,18 @@ export function countsSentence(
   return `${more ? 'At least ' : ''}${parts.join(', ')}`
 }
 
-/** Heartbeats, status and rewrites: true, and seldom what is looked for. */
+/** Heartbeats, status updates and rewrites are real differences, but users rarely look for them. */
 export function isNoise(item: CompareItem): boolean {
   return item.significance !== 'spec' && item.significance !== 'metadata'
 }
 
-/** Unique within one comparison. */
+/** Returns an ID that is unique within one comparison. */
 export const itemId = (item: CompareItem): string => item.key ?? `base64 ${item.keyBase64}`
 
-/** The key's page with its two versions, the older one as From. Only one where it did not exist at the other. */
+/**
+ * Links to the key's page with the older version as From. If the key exists on only one side, only that version is
+ * selected.
+ */
 export function itemHref(
   cluster: string,
   item: CompareItem,

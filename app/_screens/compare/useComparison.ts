@@ -13,7 +13,7 @@ import { momentAt, nearestMoment } from '../keys/prepareMoment'
 import { isNoise } from './prepareCompare'
 
 const PAGE_ITEMS = 500
-/** With less than a screen of rows the next page is read at once, but not for ever: then a button asks. */
+/** Pages load automatically until this many rows are visible, up to MAX_AUTO_PAGES. After that, the user loads more. */
 const ROWS_WANTED = 60
 const MOST_PAGES_UNASKED = 20
 const SETTLED_MS = 30_000
@@ -21,20 +21,20 @@ const HEAVY_MS = 2000
 
 export interface Comparison {
   readonly query: ReturnType<typeof useCompareQuery>
-  /** Everything read so far, noise included. */
+  /** All items loaded so far, including noise. */
   readonly items: readonly CompareItem[]
   readonly shown: readonly CompareItem[]
   readonly more: boolean
 }
 
-/** What is compared, as the API takes it. */
+/** The parameters of a comparison, in the form that the API takes. */
 export interface Compared {
   readonly prefix: string
   readonly namespace: string | undefined
   readonly app: string | undefined
   readonly from: string
   readonly to: string
-  /** Another cluster, of which `to` is a moment. */
+  /** The second cluster, which `to` refers to. */
   readonly other?: string | undefined
 }
 
@@ -71,7 +71,10 @@ function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, ot
   })
 }
 
-/** Since when any moment can be compared: of a record without a gap nobody needs to ask. Null: the record must say. */
+/**
+ * Returns the start of a history that has one epoch and no gaps, where any later time can be compared. Otherwise
+ * returns null, and the server must be queried.
+ */
 function unbrokenSince(cluster: Cluster | undefined): number | null {
   if (cluster === undefined || cluster.firstTime === null) return null
   return cluster.epochs.length === 1 && cluster.gaps.length === 0 ? Date.parse(cluster.firstTime) : null
@@ -83,8 +86,9 @@ interface FirstMoments {
 }
 
 /**
- * An address without moments gets them: the start of the range, or of the record within it, and its end. They are
- * returned too, because the address takes a while to follow. Null before and afterwards.
+ * Adds `from` and `to` to a URL that has no `from`: the earliest recorded time in the range, and the end of the range.
+ * Also returns them, because the URL updates asynchronously. Returns null until they are known and once the URL has
+ * them.
  */
 export function useFirstMoments(cluster: string): FirstMoments | null {
   const [from] = useUrlParam('from')

@@ -29,11 +29,14 @@ const offered: readonly FilterName[] = [
 ]
 const ofKubernetes: readonly FilterName[] = ['namespace', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
-/** These are worked out over the whole range by the ledger, busiest first. */
+/** The top writers query counts the values of these filters over the whole time range. */
 type Counted = 'resource' | 'namespace' | 'manager'
 const isCounted = (name: ListFilter): name is Counted => name !== 'op' && name !== 'significance'
 
-/** Narrows the change log, with the values of the range offered. Null: all clusters, whose values nobody counts. */
+/**
+ * Adds a filter to the change log and suggests values from the time range. A null `cluster` means all clusters, for
+ * which values are not counted and must be typed.
+ */
 export function AddFilter({ cluster, actions }: { cluster: string | null; actions: FilterActions }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const body = (name: FilterName, done: () => void) => {
@@ -123,7 +126,7 @@ function TextValue({
       <label>
         <span className="menu-label">{filterWords[name]}</span>
         <input
-          // biome-ignore lint/a11y/noAutofocus: the reader asked for exactly this field
+          // biome-ignore lint/a11y/noAutofocus: the user has just opened this field
           autoFocus
           className="mono"
           placeholder={placeholders[name]}

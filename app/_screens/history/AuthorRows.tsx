@@ -6,7 +6,7 @@ import { certaintyText, personOf } from '@/lib/words/author'
 import { objectTitle } from './objectWords'
 import { useAuthor } from './useAuthor'
 
-/** Whose request made the change, from where and with what, where an audit log tells it; nothing otherwise. */
+/** Shows the user, address and client of the request that made a change. Renders nothing without an audit log. */
 export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<Change, 'revision' | 'epoch'> }) {
   const { data } = useAuthor(cluster, change)
   if (data?.known !== true) return null
@@ -93,10 +93,10 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
   )
 }
 
-/** Everybody who signs in is in the one that is left out. */
+/** Omits `system:authenticated`, which every signed-in user belongs to. */
 const groupsOf = ({ groups }: AuditRequestItem) => groups.filter((group) => group !== 'system:authenticated').join(', ')
 
-/** Only the last address is the connection's. The others come from headers that the client can set. */
+/** Only the last address comes from the connection. The others come from headers that the client can set. */
 function Requester({ request }: { request: AuditRequestItem }) {
   const forwarded = request.from.slice(0, -1)
   return (

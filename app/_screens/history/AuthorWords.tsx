@@ -4,7 +4,7 @@ import type { Change } from '@/lib/contract'
 import { personOf, writerOf } from '@/lib/words/author'
 import { useAuthor } from './useAuthor'
 
-/** " by alice with kubectl", and for whom, where a controller did it for somebody. */
+/** Renders " by alice with kubectl". If a controller made the change, also names the user who triggered it. */
 export function AuthorWords({ cluster, change }: { cluster: string; change: Change }) {
   const writer = writerOf(change)
   const because = useAuthor(cluster, change.by === undefined ? null : change).data?.because ?? []

@@ -6,7 +6,7 @@ import { writerOf } from '@/lib/words/author'
 
 const done = { create: 'created', update: 'changed', delete: 'deleted' } as const
 
-/** "deployments web changed by alice with kubectl", with the way to that version. */
+/** Renders "deployments web changed by alice with kubectl", with a link to that version. */
 export function ChangeLine({ cluster, change }: { cluster: string; change: Change }) {
   const writer = writerOf(change)
   return (

@@ -23,15 +23,15 @@ import { objectTitle, objectWords, typeWord } from './objectWords'
 
 interface ChangePanelProps {
   readonly cluster: string
-  /** Names the change, see changeId.ts. */
+  /** The ID of the change. See changeId.ts for the format. */
   readonly at: string
   readonly newestEpoch: number
-  /** Changes already read. */
+  /** Changes that are already loaded. Any other change is fetched. */
   readonly known: readonly Change[]
   readonly onClose: () => void
 }
 
-/** One change in detail: what it replaced, which fields, by whom. */
+/** Shows the details of one change: the previous version, the changed fields and the author. */
 export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: ChangePanelProps) {
   const id = parseChangeId(at)
   const here = id === null ? undefined : known.find((change) => isNamed(change, id, newestEpoch))
@@ -54,7 +54,7 @@ export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: Change
   )
 }
 
-/** All changes of the one revision: a transaction writes many keys at once. */
+/** Requests all changes of the revision, because one transaction can write many keys. */
 function farParams(id: ChangeId | null, newestEpoch: number) {
   const revision = id?.revision ?? '0'
   return { fromRevision: revision, toRevision: revision, epoch: id?.epoch ?? newestEpoch, limit: 1000 }
@@ -177,7 +177,7 @@ function Selected({ cluster, change, newestEpoch, onClose }: SelectedProps) {
   )
 }
 
-/** The version before may lie in a gap: a fact about the record, not a failure. */
+/** The previous version may fall in a gap. That is shown as missing history, not as a failure. */
 function notComparable(error: unknown, onRetry: () => void) {
   if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
     return <UnknownState title="The previous version is not recorded">{error.detail}</UnknownState>

@@ -6,13 +6,13 @@ import { isKubernetesObject } from '@/lib/core/resourceLabel'
 import { authorOf, certaintyText, writerOf } from '@/lib/words/author'
 import { objectWords } from './objectWords'
 
-/** The words and marks of one change, the same wherever it is listed. */
+/** Labels and icons that are shared by every list of changes. */
 
 const opMarks = {
   create: { sign: '+', word: 'created' },
   update: { sign: '~', word: 'updated' },
   delete: { sign: '−', word: 'deleted' },
-  /** Between two moments of which retention has removed one. */
+  /** Used when retention has pruned one of the two compared versions. */
   unknown: { sign: '?', word: 'not known' },
 } as const
 
@@ -25,7 +25,7 @@ export function OpMark({ op }: { op: keyof typeof opMarks }) {
   )
 }
 
-/** "Deployment checkout shop"; a plain key as it is. */
+/** Renders "Deployment checkout shop" for a Kubernetes object, or the key itself for a plain key. */
 export function ObjectName({
   change,
 }: {
@@ -41,7 +41,7 @@ export function ObjectName({
   )
 }
 
-/** A time that was not observed says so. */
+/** Marks a time that was not observed as an estimate. */
 export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
   if (change.atSource === 'observed') return <Time value={change.at} as={as} />
   const words = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactMoment(Date.parse(change.at))}`
@@ -68,7 +68,7 @@ export function Manager({ change }: { change: Change }) {
   )
 }
 
-/** The person where an audit log names one; fainter, the manager. */
+/** Shows the user from the audit log if there is one, and otherwise the field manager, dimmed. */
 export function Writer({ change }: { change: Change }) {
   const { by } = change
   if (by === undefined) {

@@ -37,12 +37,12 @@ interface ChangesPanelProps {
   readonly onOpen: (change: Change) => void
 }
 
-/** Without an audit log the manager is all that is known; with one it says less than the person. */
+/** Without an audit log only the field manager is known. With one, the more useful author column replaces it. */
 const withoutWho = changeColumns.filter(({ id }) => id !== 'by')
 const ofPlainKeys = withoutWho.filter(({ id }) => id !== 'manager')
 const withWho = changeColumns.map((column) => (column.id === 'manager' ? { ...column, optional: true } : column))
 
-/** The log: how many and when, then each change, with leader changes and gaps of the record between them. */
+/** Shows a histogram of the changes, followed by the list of changes with leader changes and gaps between them. */
 export function ChangesPanel(props: ChangesPanelProps) {
   const { cluster, actions, log, selected, newestEpoch, onOpen } = props
   const hasKubernetes = useHasKubernetes(cluster)
@@ -106,11 +106,12 @@ function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
   const leaders = useLeaderChanges(cluster, params).data
   const items = query.data?.items
   const last = items?.[items.length - 1]
-  // Rows leave at the bottom when the range moves past them; while none does, the clock changes nothing.
+  // Drop rows once the range has moved past them. Until then, keep `fromMs` constant so that clock ticks reuse the
+  // memo.
   const passed = last !== undefined && Date.parse(last.at) < span.fromMs
   const fromMs = passed ? span.fromMs : 0
   const more = query.data !== undefined && query.data.nextCursor !== null
-  // A gap that reaches to now, or from before the range, is cut anew with every tick: its edges decide.
+  // Gaps that extend beyond the range are clipped again on every clock tick, so memoize on their values.
   const edges = JSON.stringify(gaps)
   return useMemo(() => {
     const cut: readonly ChartGap[] = JSON.parse(edges)
@@ -166,9 +167,9 @@ interface FootProps {
   readonly cluster: string
   readonly read: number
   readonly census: Census | null
-  /** Set when the last older page could not be read. */
+  /** Set when loading the next older page has failed. */
   readonly onRetry: (() => void) | null
-  /** Null where nothing is hidden. */
+  /** The number of hidden noise writes, or null if noise is shown. */
   readonly hidden: number | null
   readonly onShow: () => void
 }

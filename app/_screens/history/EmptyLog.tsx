@@ -14,7 +14,7 @@ interface EmptyLogProps {
   readonly hidden: number | null
 }
 
-/** Says what was asked and where the nearest answer is: an older change, a filter to take away, or noise. */
+/** The empty state of the change log. Links to the latest match, and offers to clear the filters or show noise. */
 export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
   const { filters } = actions
   const { nowMs } = useRange()
@@ -54,7 +54,7 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
 
 const AROUND_MS = 5 * 60_000
 
-/** The same filters, with a range around a moment. */
+/** Returns a link with the same filters and a time range centered on `ms`. */
 function aroundHref(ms: number): string {
   const params = new URLSearchParams(window.location.search)
   params.delete('zoom')

@@ -13,7 +13,7 @@ import { lineWords, type WordPart } from './wordDiff'
 const MOST_LINES = 30
 const MOST_LINE_CHARS = 600
 
-/** Which fields changed, from what to what; for values without fields, which lines. */
+/** Lists the changed fields with their old and new values. For a value without fields, lists the changed lines. */
 export function FieldList({ answer, moreHref }: { answer: DiffAnswer; moreHref: string }) {
   if (answer.language === 'redacted') return <Redacted answer={answer} />
   if (!answer.from.exists || !answer.to.exists) return <Life answer={answer} />
@@ -66,7 +66,7 @@ const Added = ({ parts }: { parts: readonly WordPart[] }) => (
   </ins>
 )
 
-/** Plain text and JSON without fields: the changed lines themselves. */
+/** Shows the changed lines of plain text, or of JSON that has no fields. */
 function Lines({ answer, moreHref }: { answer: DiffAnswer; moreHref: string }) {
   const pairs = useMemo(() => changedPairs(answer), [answer])
   if (pairs.length === 0) return <h3>The value is the same as before</h3>
@@ -108,7 +108,7 @@ function alone(text: string): readonly WordPart[] {
 
 const MOST_SHOWN_CHARS = 4000
 
-/** Created or deleted: the whole value is what came or went. */
+/** Shows the whole value of a key that was created or deleted. */
 function Life({ answer }: { answer: DiffAnswer }) {
   const created = answer.to.exists
   const text = created ? answer.after : answer.before
@@ -136,7 +136,7 @@ function Life({ answer }: { answer: DiffAnswer }) {
   )
 }
 
-/** Secrets: how long, and whether they are the same. */
+/** Shows the length of a secret value and whether it changed. */
 function Redacted({ answer }: { answer: DiffAnswer }) {
   const { before, after, changed } = redactedWords(answer)
   const entries = prepareEntries(answer)

@@ -13,14 +13,14 @@ import { AddFilter } from './AddFilter'
 import { activeFilters, hidesNoise, listFilters, looksForSomething, namedKey } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
 
-/** Search, what the log is narrowed to, and whether it shows heartbeats and status writes. */
+/** The search field, the active filters and the toggle for noise (heartbeats and status writes). */
 export function FilterBar({
   cluster,
   actions,
   hiddenNoise,
   children,
 }: {
-  /** Null: all clusters. */
+  /** Null means all clusters. */
   cluster: string | null
   actions: FilterActions
   hiddenNoise: number | null
@@ -31,7 +31,7 @@ export function FilterBar({
   const active = activeFilters(filters)
   const shared = useSharedSearch()
   const named = namedKey(filters)
-  // With a search or a chosen significance, noise is decided by that.
+  // A search or a significance filter overrides the noise toggle.
   const ruled = looksForSomething(filters) || filters.lists.significance.length > 0
   return (
     <Chips>

@@ -6,7 +6,7 @@ import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-/** The Argo CD or Flux sync behind a change, or that the change bypassed it. */
+/** Shows the Argo CD or Flux sync that caused a change, or flags the change as a manual edit. */
 export function GitopsRows({
   cluster,
   change,

@@ -18,10 +18,10 @@ import { useChangeLog } from './useChangeLog'
 import { useHistoryFilters } from './useHistoryFilters'
 import './history.css'
 
-/** Loaded when a change is chosen. */
+/** Loaded when a change is first selected. */
 const ChangePanel = dynamic(async () => (await import('./ChangePanel')).ChangePanel, { ssr: false })
 
-/** What changed, when, and by whom: the change log of one cluster, and beside it one change in detail. */
+/** Shows the change log of one cluster, with the selected change in a side panel. */
 export function HistoryScreen({ cluster }: { cluster: string }) {
   const range = useRange()
   const known = useCluster(cluster).data
@@ -68,8 +68,8 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
 }
 
 /**
- * Who searches means all times; otherwise the log opens on a range in which there is something. Null: the usual one is
- * fine.
+ * Returns a range that covers all history for a search, and otherwise one that includes the latest matching change.
+ * Returns null if the default range is sufficient.
  */
 function useWideEnough(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()

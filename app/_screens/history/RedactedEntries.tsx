@@ -2,7 +2,7 @@ import type { EntryChange } from './prepareEntries'
 
 const order = { replaced: 0, added: 1, removed: 2, equal: 3 } as const
 
-/** The entries of a Secret by name: length, fingerprint, and whether they differ between the two versions. */
+/** Lists the entries of a Secret with their length, their fingerprint and whether they changed. */
 export function RedactedEntries({ entries }: { entries: readonly EntryChange[] }) {
   const sorted = [...entries].sort((a, b) => order[a.state] - order[b.state])
   return (

@@ -4,7 +4,7 @@ import { Time } from '@/app/_ui/Figures'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import type { LogRow } from './prepareRows'
 
-/** What stands between the changes: a change of leader, or a time of which nothing is recorded. */
+/** A full-width row between changes that shows a leader change or a gap. */
 export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (term: string) => string }) {
   if (row.kind === 'leader') {
     const { leader } = row

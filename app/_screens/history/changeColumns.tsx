@@ -7,7 +7,7 @@ import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '
 import { objectTitle, typeWord } from './objectWords'
 import type { LogRow } from './prepareRows'
 
-/** Cells exist for changes only: leader changes and gaps span the row. */
+/** Defines a column that has cells only for changes. Leader changes and gaps span the whole row. */
 function column(
   given: Omit<Column<LogRow>, 'cell' | 'text'> & {
     readonly cell: (change: Change) => React.ReactNode
@@ -21,7 +21,7 @@ function column(
   }
 }
 
-/** Always newest first: rows in between stand at their moment, so there is nothing to sort by. */
+/** The columns are not sortable, because leader changes and gaps are positioned by time. */
 export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'time',

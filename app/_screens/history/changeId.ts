@@ -1,11 +1,11 @@
 import type { Change } from '@/lib/contract'
 
 /**
- * Names one change in an address: `4388091427`, `4388091427.2` for a later place in a transaction, `e2-4388091427`
- * when the epoch is not the record's newest. Pure.
+ * Identifies a change in a URL. The forms are `4388091427`, `4388091427.2` for a later change in the same transaction,
+ * and `e2-4388091427` for an epoch other than the newest.
  */
 export interface ChangeId {
-  /** Null: the newest epoch. */
+  /** Null means the newest epoch. */
   readonly epoch: number | null
   readonly revision: string
   readonly ordinal: number
@@ -31,7 +31,7 @@ export function isNamed(change: Change, id: ChangeId, newestEpoch: number): bool
   return change.revision === id.revision && change.ordinal === id.ordinal && change.epoch === (id.epoch ?? newestEpoch)
 }
 
-/** Unique and stable: keys of rows. */
+/** Returns a unique and stable row key. */
 export const rowIdOf = (
   change: Pick<Change, 'epoch' | 'revision' | 'ordinal'> & { readonly cluster?: string },
 ): string =>

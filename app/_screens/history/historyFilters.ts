@@ -1,10 +1,7 @@
 import type { Query } from '@/app/_client/api'
 import type { KeyName } from '@/lib/contract'
 
-/**
- * What the change log is narrowed to, and its place in the address. Pure codec: what cannot be read is left out,
- * never an error, because people edit links.
- */
+/** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
 
 export const listFilters = ['resource', 'namespace', 'manager', 'op', 'significance'] as const
 export type ListFilter = (typeof listFilters)[number]
@@ -16,11 +13,11 @@ export interface HistoryFilters {
   readonly q: string
   readonly lists: Readonly<Record<ListFilter, readonly string[]>>
   readonly texts: Readonly<Record<TextFilter, string>>
-  /** Heartbeats and status writes were asked for. */
+  /** Whether to show heartbeats and status writes. */
   readonly noise: boolean
 }
 
-/** The values that an operation or a significance may have; any other in a link is left out. */
+/** The valid values of the enum filters. Other values in a URL are ignored. */
 export const closedValues = {
   op: ['create', 'update', 'delete'],
   significance: ['spec', 'metadata', 'status', 'heartbeat', 'none'],
@@ -56,35 +53,35 @@ export function parseFilters(params: URLSearchParams): HistoryFilters {
   }
 }
 
-/** Commas separate; one inside an item is written %2C, as the kit's lists do. */
+/** Splits on commas. A comma inside an item is encoded as %2C, as in `useUrlList`. */
 export function splitList(text: string): readonly string[] {
   const items = text.split(',').filter((item) => item !== '')
   return [...new Set(items.map((item) => item.replaceAll('%2C', ',').replaceAll('%25', '%')))]
 }
 
-/** The parameter of a list; null takes it out of the address. */
+/** Encodes a list as a URL parameter. An empty list yields null, which removes the parameter. */
 export function joinList(items: readonly string[]): string | null {
   if (items.length === 0) return null
   return items.map((item) => item.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',')
 }
 
-/** Somebody looking for a key or a word wants everything about it, whoever wrote it. */
+/** Whether the user searches for text or a key. A search shows all matching changes, including noise. */
 export function looksForSomething({ q, texts }: HistoryFilters): boolean {
   return q !== '' || texts.prefix !== '' || texts.key !== '' || texts.keyBase64 !== ''
 }
 
-/** Which significances the log shows; null means all of them. */
+/** Returns the significances that the log shows, or null for all of them. */
 export function shownSignificances(filters: HistoryFilters): readonly string[] | null {
   if (filters.lists.significance.length > 0) return filters.lists.significance
   return filters.noise || looksForSomething(filters) ? null : meaningful
 }
 
-/** Heartbeats and status writes are left out by the rule above, not by the reader's own choice. */
+/** Whether heartbeats and status writes are hidden by default, as opposed to by a significance filter. */
 export function hidesNoise(filters: HistoryFilters): boolean {
   return filters.lists.significance.length === 0 && shownSignificances(filters) !== null
 }
 
-/** Nothing but range and significance narrows: then the totals over time are the whole cluster's. */
+/** Whether no filter other than significance is set, so that the cluster-wide totals apply. */
 export function isWhole(filters: HistoryFilters): boolean {
   const { resource, namespace, manager, op } = filters.lists
   const lists = [resource, namespace, manager, op]
@@ -96,13 +93,13 @@ export function isWhole(filters: HistoryFilters): boolean {
   )
 }
 
-/** The one key that the log is narrowed to; neither is set when it is not. */
+/** Returns the single key that the log is filtered to, or an empty object. */
 export function namedKey({ texts }: HistoryFilters): KeyName {
   if (texts.key !== '') return { key: texts.key }
   return texts.keyBase64 === '' ? {} : { keyBase64: texts.keyBase64 }
 }
 
-/** As the API takes them. A key wins over a prefix: it takes only one. */
+/** Converts the filters to API parameters. The API accepts a key or a prefix, so the key takes precedence. */
 export function requestParams(filters: HistoryFilters): Query<'changes'> {
   const { lists, texts, q } = filters
   const asked = (text: string) => (text === '' ? undefined : text)
@@ -142,7 +139,7 @@ export const filterWords: Readonly<Record<FilterName, string>> = {
   keyBase64: 'key, base64',
 }
 
-/** One chip each, in a fixed order. */
+/** Returns one chip per active filter, in a fixed order. */
 export function activeFilters({ lists, texts }: HistoryFilters): readonly ActiveFilter[] {
   const chips = [
     ...listFilters.map((filter) => ({ filter, value: lists[filter].join(' or ') })),
@@ -151,7 +148,7 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
   return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, words: filterWords[chip.filter] }))
 }
 
-/** What "clear all" takes out of the address. */
+/** The URL update that removes every filter. */
 export const allFilterParams: Readonly<Record<string, null>> = Object.fromEntries(
   ['q', 'noise', ...listFilters, ...textFilters].map((name) => [name, null]),
 )

@@ -1,16 +1,16 @@
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from './changeId'
 
-/** In a list of several clusters each change names its own. */
+/** `cluster` is set in lists that span several clusters. */
 export type LoggedChange = Change & { readonly cluster?: string }
 
 /**
- * The change log as far as it has been read, newest first. The newest page is read again with every change, older
- * ones once: a recorded change never changes, so what is known stays and only the head is joined on. Pure.
+ * The loaded part of the change log, newest first. Recorded changes are immutable, so only the newest page is
+ * refetched, and older pages are loaded once.
  */
 export interface ChangeLog {
   readonly items: readonly LoggedChange[]
-  /** Continues after the last item; null when there is nothing older. */
+  /** The cursor for the next older page, or null if there is none. */
   readonly nextCursor: string | null
 }
 
@@ -19,10 +19,10 @@ interface Page {
   readonly nextCursor: string | null
 }
 
-/** Beyond this the list starts over from its head: a tab that lives for days must not grow for ever. */
+/** A larger log is reset to its newest page, which bounds memory in a tab that stays open for days. */
 export const MOST_ITEMS = 150_000
 
-/** The newest page read again. Where it does not reach what is known, there is a hole: the known part is dropped. */
+/** Merges a refetched newest page. If it does not overlap the loaded items, they are dropped to avoid a hole. */
 export function joinHead(known: ChangeLog | undefined, head: Page): ChangeLog {
   const last = head.items[head.items.length - 1]
   if (known === undefined || last === undefined || head.nextCursor === null) return head
@@ -33,7 +33,7 @@ export function joinHead(known: ChangeLog | undefined, head: Page): ChangeLog {
   return { items, nextCursor: known.nextCursor }
 }
 
-/** An older page; `after` is the cursor it was read with: if the log moved on meanwhile, it does not fit and is left. */
+/** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
 export function joinOlder(known: ChangeLog, after: string, page: Page): ChangeLog {
   if (known.nextCursor !== after) return known
   return { items: [...known.items, ...page.items], nextCursor: page.nextCursor }

@@ -2,9 +2,9 @@ import { keyText, showLine } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/resourceLabel'
 
-/** How an object is named to people: Deployment checkout shop. Plain keys are their own name. Pure. */
+/** Display names for objects, such as "Deployment checkout shop". A plain key is displayed as it is. */
 
-/** Plural to kind where the rule below would not find it. */
+/** Kinds that cannot be derived from their resource name by the rule below. */
 const irregular: Readonly<Record<string, string>> = {
   apiservices: 'APIService',
   certificatesigningrequests: 'CertificateSigningRequest',
@@ -50,7 +50,7 @@ const irregular: Readonly<Record<string, string>> = {
   volumeattachments: 'VolumeAttachment',
 }
 
-/** `deployments` to Deployment. Custom resources keep their own plural where discovery told no kind. */
+/** Converts `deployments` to `Deployment`. A custom resource without a discovered kind keeps its plural name. */
 export function kindWords(resource: string): string {
   const known = irregular[resource]
   if (known !== undefined) return known
@@ -60,7 +60,7 @@ export function kindWords(resource: string): string {
 }
 
 export interface ObjectWords {
-  /** Null: a plain key. */
+  /** Null for a plain key. */
   readonly kind: string | null
   readonly name: string
   readonly where: string | null
@@ -75,7 +75,7 @@ export function objectWords(change: Named): ObjectWords {
   return { kind: change.kind ?? showLine(kindWords(change.resource)), name: showLine(change.name), where }
 }
 
-/** "Deployment shop/checkout", for titles. */
+/** Formats a title such as "Deployment shop/checkout". */
 export function objectTitle(change: Named): string {
   const { kind, name, where } = objectWords(change)
   return kind === null ? name : `${kind} ${where === null ? '' : `${where}/`}${name}`
@@ -83,6 +83,6 @@ export function objectTitle(change: Named): string {
 
 const plainTypes: Partial<Record<Change['significance'], string>> = { spec: 'config', metadata: 'event' }
 
-/** Only Kubernetes objects have a spec and metadata. */
+/** Labels the significance of a change. Plain keys use "config" and "event" instead of "spec" and "metadata". */
 export const typeWord = (change: Pick<Change, 'resource' | 'name' | 'significance'>): string =>
   (isKubernetesObject(change) ? null : plainTypes[change.significance]) ?? change.significance

@@ -2,12 +2,12 @@ import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import type { Change, SeriesAnswer } from '@/lib/contract'
 
-/** How many changes of each sort a range holds, in total and over time. Pure. */
+/** Counts the changes in a time range by category, in total and per time bucket. */
 
 export const sorts = ['spec', 'metadata', 'delete', 'status', 'heartbeat', 'none'] as const
 export type Sort = (typeof sorts)[number]
 
-/** A delete is counted as one, whatever it deleted: it reads first. */
+/** Deletions are the most notable changes, so they have their own category regardless of significance. */
 export const sortOf = (change: Pick<Change, 'op' | 'significance'>): Sort =>
   change.op === 'delete' ? 'delete' : change.significance
 
@@ -24,7 +24,7 @@ export interface Census {
   readonly total: number
   readonly counts: Readonly<Record<Sort, number>>
   readonly series: readonly ChartSeries[]
-  /** False: only the newest were counted, down to `fromMs`. */
+  /** False if only the newest changes, back to `fromMs`, were counted. */
   readonly complete: boolean
   readonly fromMs: number
 }
@@ -36,7 +36,7 @@ export interface Buckets {
   readonly fromMs: number
 }
 
-/** Counted one by one. `complete` false: there are older ones that were not read. */
+/** Counts individual changes. Pass false for `complete` if there are older changes that are not loaded. */
 export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets, complete: boolean): Census {
   const counts = noCounts()
   const buckets = new Map<number, Record<Sort, number>>()
@@ -62,7 +62,7 @@ export function censusOf(changes: readonly Change[], { stepMs, fromMs }: Buckets
   }
 }
 
-/** From the server's totals by significance: exact however many there are, but deletes are not told apart. */
+/** Uses the server's totals by significance. They are exact at any volume, but do not count deletions separately. */
 export function censusOfActivity(answer: SeriesAnswer, shown: readonly string[] | null, fromMs: number): Census {
   const counts = noCounts()
   const points = new Map<Sort, readonly (readonly [number, number | null])[]>()
@@ -95,7 +95,7 @@ const sumOf = (points: readonly (readonly [number, number | null])[]) =>
 
 const noise: ReadonlySet<string> = new Set(['status', 'heartbeat', 'none'])
 
-/** Writes that the default view leaves out. */
+/** Counts the writes that the default view hides. */
 export function hiddenNoise(answer: SeriesAnswer | undefined): number | null {
   if (answer === undefined) return null
   return answer.series
@@ -103,7 +103,7 @@ export function hiddenNoise(answer: SeriesAnswer | undefined): number | null {
     .reduce((sum, { points }) => sum + sumOf(points), 0)
 }
 
-/** "38 changes", "1,000+ changes". */
+/** Formats "38 changes" or "1,000+ changes". */
 export function totalWords({ total, complete }: Pick<Census, 'total' | 'complete'>): string {
   return `${formatCount(total)}${complete ? '' : '+'} ${total === 1 && complete ? 'change' : 'changes'}`
 }
@@ -121,6 +121,6 @@ export function countWords(sort: Sort, count: number): string {
   return `${formatCount(count)} ${sort === 'delete' && count === 1 ? 'delete' : sortWords[sort]}`
 }
 
-/** Names the series as the rows of plain keys do. */
+/** Renames the series to the labels that plain keys use. */
 export const inPlainWords = (series: readonly ChartSeries[]): ChartSeries[] =>
   series.map((one) => ({ ...one, name: one.name.replace('spec', 'config').replace('metadata', 'event') }))

@@ -1,15 +1,15 @@
 import type { DiffAnswer } from '@/lib/contract'
 
-/** The entries of a redacted Secret at two moments: which are equal, and which are not. Pure. */
+/** How one entry of a redacted Secret differs between two versions. */
 export interface EntryChange {
   readonly name: string
-  /** "1.2 KiB, fingerprint 0f…"; null when the entry is not there. */
+  /** A description such as "1.2 KiB, fingerprint 0f…", or null if the entry does not exist. */
   readonly before: string | null
   readonly after: string | null
   readonly state: 'equal' | 'replaced' | 'added' | 'removed'
 }
 
-/** Null when either side's entries are not recorded: older records hold the fingerprint of the whole only. */
+/** Returns null if either side has no recorded entries. Older history has only a fingerprint of the whole value. */
 export function prepareEntries(answer: Pick<DiffAnswer, 'before' | 'after'>): readonly EntryChange[] | null {
   const [old, now] = [entriesOf(answer.before), entriesOf(answer.after)]
   if (old === null || now === null || old.size + now.size === 0) return null
@@ -20,7 +20,7 @@ export function prepareEntries(answer: Pick<DiffAnswer, 'before' | 'after'>): re
   })
 }
 
-/** The lines under the first; a value that does not exist has no entries, and that is known. */
+/** Parses the entry lines after the header. A missing value has no entries. A header alone means they are unknown. */
 function entriesOf(printed: string): ReadonlyMap<string, string> | null {
   const lines = printed.split('\n').filter((line) => line !== '')
   if (lines.length === 1) return null

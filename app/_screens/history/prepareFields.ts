@@ -2,7 +2,7 @@ import type { DiffAnswer } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/exactJson'
 import { type WordPart, wordDiff } from './wordDiff'
 
-/** The fields that a change changed, as the side panel lists them. Pure and bounded. */
+/** Prepares the changed fields for the side panel, with limits on their number and length. */
 
 export interface FieldChange {
   readonly path: string
@@ -12,9 +12,9 @@ export interface FieldChange {
 
 export interface FieldChanges {
   readonly fields: readonly FieldChange[]
-  /** Fields that differ with every write and say nothing: counted, not listed. */
+  /** The number of server-managed fields that changed. They change with every write, so they are not listed. */
   readonly unimportant: number
-  /** Left out because there are so many. */
+  /** The number of fields omitted because of the limit. */
   readonly more: number
 }
 
@@ -25,7 +25,7 @@ const unimportantPath = /^metadata\.(resourceVersion|managedFields|generation)\b
 
 export function prepareFields(changes: DiffAnswer['changes']): FieldChanges {
   const important = changes.filter(({ path }) => !unimportantPath.test(path))
-  // A write that touched nothing else is shown with what it touched.
+  // If only server-managed fields changed, list those.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
   return {
     fields: listed.slice(0, MOST_FIELDS).map(({ path, op, before, after }) => {
@@ -39,10 +39,10 @@ export function prepareFields(changes: DiffAnswer['changes']): FieldChanges {
   }
 }
 
-/** Nothing to compare with: the line's own wash says it all. */
+/** An added or removed value needs no word highlighting, because the whole line is already colored. */
 const allNew = (text: string | null) => (text === null ? null : [{ text, changed: false }])
 
-/** Text as it is, anything else as JSON; long ones end in how much was cut. */
+/** Formats a string as it is and anything else as JSON. Truncated values end with the number of omitted characters. */
 function valueText(value: unknown): string {
   const text = typeof value === 'string' ? value : stringifyExactJson(value, 2)
   if (text === '') return '""'
@@ -56,7 +56,7 @@ export interface RedactedWords {
   readonly changed: boolean
 }
 
-/** "14.2 KiB" of a redacted side; the fingerprints tell whether the two are equal. */
+/** Extracts the size of each redacted side, such as "14.2 KiB". The values are equal if their fingerprints are. */
 export function redactedWords(answer: Pick<DiffAnswer, 'before' | 'after'>): RedactedWords {
   const size = (text: string) => /redacted, ([\d.]+ [KMGi]*B)/.exec(text)?.[1] ?? null
   return { before: size(answer.before), after: size(answer.after), changed: answer.before !== answer.after }

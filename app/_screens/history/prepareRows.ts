@@ -3,10 +3,7 @@ import type { Change, LeaderChange } from '@/lib/contract'
 import { rowIdOf } from './changeId'
 import type { LoggedChange } from './mergePages'
 
-/**
- * Rows of the change log: changes newest first, and between them, at their moment, the leader changes and the gaps
- * of the record, so that nobody reads over a time of which nothing is known. Pure.
- */
+/** A row of the change log. Leader changes and gaps are interleaved by time, so that missing history is visible. */
 export type LogRow =
   | { readonly kind: 'change'; readonly id: string; readonly change: LoggedChange }
   | { readonly kind: 'leader'; readonly id: string; readonly leader: LeaderChange }
@@ -14,7 +11,9 @@ export type LogRow =
 
 export interface PrepareRowsInput {
   readonly changes: readonly Change[]
-  /** Older changes are still to be read: what lies before the last one waits for them. */
+  /**
+   * True if older changes are not loaded yet. Leader changes and gaps before the last loaded change are then omitted.
+   */
   readonly more: boolean
   readonly leaders: readonly LeaderChange[]
   readonly gaps: readonly ChartGap[]
@@ -26,7 +25,7 @@ interface Between {
   readonly row: LogRow
 }
 
-/** A recorded change never changes: with each new one a hundred thousand others would be read again. */
+/** Caches rows, because changes are immutable and each new one would otherwise rebuild up to 100,000 rows. */
 const known = new WeakMap<Change, Between>()
 function rowOf(change: Change): Between {
   const row = known.get(change) ?? { ms: Date.parse(change.at), row: { kind: 'change', id: rowIdOf(change), change } }
@@ -49,7 +48,7 @@ export function prepareRows({ changes, more, leaders, gaps, fromMs }: PrepareRow
   return rows
 }
 
-/** A gap stands where it ends: below the first change recorded after it. Its end is that change's own time. */
+/** A gap ends at the time of the first change after it, so it is moved back slightly to sort below that change. */
 function betweens(leaders: readonly LeaderChange[], gaps: readonly ChartGap[]): readonly Between[] {
   const all: Between[] = [
     ...leaders.map((leader) => ({

@@ -2,7 +2,7 @@ import { skipToken, useQuery } from '@tanstack/react-query'
 import { ask } from '@/app/_client/api'
 import type { Change } from '@/lib/contract'
 
-/** Whose request made a change. Null: nobody asks. */
+/** Fetches the request that made a change. A null `change` disables the query. */
 export function useAuthor(cluster: string, change: Pick<Change, 'revision' | 'epoch'> | null) {
   return useQuery({
     queryKey: ['changes', cluster, 'author', change?.epoch, change?.revision],
@@ -10,7 +10,7 @@ export function useAuthor(cluster: string, change: Pick<Change, 'revision' | 'ep
       change === null
         ? skipToken
         : ({ signal }) => ask('author', { cluster, revision: change.revision, epoch: change.epoch }, signal),
-    // An audit event may come half a minute after its change.
+    // An audit event can arrive 30 seconds after its change.
     meta: { everyMs: 10_000 },
   })
 }

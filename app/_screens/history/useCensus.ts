@@ -10,21 +10,21 @@ import { type HistoryFilters, isWhole, shownSignificances } from './historyFilte
 import type { ChangeLog } from './mergePages'
 import { type Census, censusOf, censusOfActivity, hiddenNoise } from './prepareCensus'
 
-/** As many as the API answers at once. */
+/** The API's maximum page size. */
 const MOST_COUNTED = 1000
 const COUNT_EVERY_MS = 2000
 const BARS = 90
 
 export interface CensusAnswer {
   readonly census: Census | null
-  /** Of the whole range, whatever the filters; null while unknown. */
+  /** The number of noise writes in the whole time range, regardless of filters. Null while it is unknown. */
   readonly hiddenNoise: number | null
   readonly stepMs: number
 }
 
 /**
- * How many changes match, by sort and over time. The log itself when all of it has been read; else up to a thousand
- * counted apart, at a bounded rate; beyond that the server's totals, which only the unfiltered log has.
+ * Counts the matching changes by category and time. Uses the log if it is fully loaded, and otherwise a rate-limited
+ * query for up to MAX_COUNTED changes. Beyond that, an unfiltered log uses the server's totals.
  */
 export function useCensus(
   cluster: string,
@@ -34,7 +34,7 @@ export function useCensus(
 ): CensusAnswer {
   const { span, params: range } = useRange()
   const stepMs = stepForSpan(span.toMs - span.fromMs, BARS)
-  // The same request as the ruler's while the page is not zoomed.
+  // Unless the page is zoomed, this shares its request with the time ruler.
   const activity = useActivity(cluster, { metric: 'changes', by: 'significance', ...range, stepMs, top: 8 })
   const partial = log !== undefined && log.nextCursor !== null
   const counted = useQuery({

@@ -4,10 +4,9 @@ import { ask, type Query } from '@/app/_client/api'
 import { type Log, useLog } from './useLog'
 
 const HEAD = 100
-/** Who scrolls on means to get somewhere. */
+/** Older pages are larger, because a user who scrolls usually wants to go far back. */
 const OLDER = 1000
 
-/** The change log of a cluster under some filters. */
 export function useChangeLog(cluster: string, params: Query<'changes'>): Log {
   return useLog(
     ['changes', cluster, 'log', params],

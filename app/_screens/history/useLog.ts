@@ -12,15 +12,15 @@ export interface PageRequest {
 
 export interface Log {
   readonly query: UseQueryResult<ChangeLog>
-  /** Reads on where the log ends; does nothing while that is under way, or when there is nothing older. */
+  /** Loads the next older page. Does nothing if it is already loading or there is none. */
   readonly readOlder: () => void
-  /** The last page asked for could not be read; asking again tries again. */
+  /** True if loading the older page failed. Calling `readOlder` again retries. */
   readonly olderFailed: boolean
 }
 
 /**
- * A list of changes, newest first. A `changed` frame reads the newest page again, and only that: it is small, so a
- * new change is on the page at once, and what was paged in before stays (see mergePages.ts).
+ * Loads a paged list of changes, newest first. A `changed` event refetches only the small newest page, so new changes
+ * appear quickly and older pages stay loaded (see mergePages.ts).
  */
 export function useLog(
   queryKey: readonly unknown[],
@@ -34,7 +34,7 @@ export function useLog(
       const head = await readPage({ limit: sizes.head }, signal)
       return joinHead(client.getQueryData<ChangeLog>(queryKey), head)
     },
-    // Items keep their identity in joinHead; comparing thousands of them again would cost the paint.
+    // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
   })
   const reading = useRef<string | null>(null)

@@ -1,6 +1,6 @@
 import { diffArrays } from 'diff'
 
-/** Which words of a replaced line or value differ. Pure and bounded: it runs while somebody scrolls. */
+/** Finds the words that differ between two texts. The work is bounded, because it runs during scrolling. */
 
 export interface WordPart {
   readonly text: string
@@ -12,18 +12,18 @@ export interface WordDiff {
   readonly after: readonly WordPart[]
 }
 
-/** Longer texts are compared by their common head and tail only, which is linear. */
+/** Longer texts are compared only by common prefix and suffix, which takes linear time. */
 const MOST_CHARS = 4000
 const MOST_EDITS = 200
-/** With less in common than this share, two texts are simply two texts. */
+/** Texts that share less than this fraction are treated as entirely different. */
 const LEAST_COMMON = 0.15
 const LONG_WORD = 40
 
-/** A value may be one line of a megabyte: what is drawn of it is this much around the first difference. */
+/** A single line can be a megabyte long, so only this many characters around the first difference are rendered. */
 const MOST_DRAWN = 2000
 const BEFORE_DIFFERENCE = 120
 
-/** The words of a replaced line, cut to a stretch around the difference where it is long. */
+/** Diffs the words of a replaced line. A long line is truncated to a window around the first difference. */
 export function lineWords(before: string, after: string): WordDiff {
   if (Math.max(before.length, after.length) <= MOST_DRAWN) return wordDiff(before, after)
   const start = Math.max(0, commonHead(before, after) - BEFORE_DIFFERENCE)
@@ -47,7 +47,7 @@ function commonHead(a: string, b: string): number {
   return head
 }
 
-/** Versions and paths' segments are words: `1.9.3`, `spec`, `400m`. */
+/** Splits at whitespace and punctuation, but keeps versions and quantities such as `1.9.3` and `400m` whole. */
 const tokens = (text: string): string[] => text.match(/[\s"'=,:;/[\]{}()<>]|[^\s"'=,:;/[\]{}()<>]+/g) ?? []
 
 export function wordDiff(before: string, after: string): WordDiff {
@@ -57,7 +57,7 @@ export function wordDiff(before: string, after: string): WordDiff {
   if (steps === undefined) return endsDiff(before, after)
   const common = steps.reduce((sum, step) => (step.added || step.removed ? sum : sum + inked(step.value)), 0)
   if (common < LEAST_COMMON * Math.max(inked([before]), inked([after]))) {
-    // One long word, as base64 is: its letters are compared instead.
+    // For one long token, such as base64, compare the common prefix and suffix instead.
     const longest = Math.max(before.length, after.length)
     const ends = commonHead(before, after) + commonTail(before, after)
     return longest > LONG_WORD && ends > longest / 2
@@ -71,7 +71,7 @@ export function wordDiff(before: string, after: string): WordDiff {
   return { before: side('added'), after: side('removed') }
 }
 
-/** Letters that a reader sees: shared spaces and punctuation make no two lines alike. */
+/** Ignores whitespace and punctuation, because sharing them does not make two lines similar. */
 const inked = (parts: readonly string[]) => parts.join('').replace(/[\s"'=,:;/[\]{}()<>]/g, '').length
 
 const plain = (text: string): readonly WordPart[] => (text === '' ? [] : [{ text, changed: false }])
@@ -86,7 +86,7 @@ function commonTail(a: string, b: string): number {
 
 function endsDiff(before: string, after: string): WordDiff {
   const head = commonHead(before, after)
-  // Head and tail must not overlap in the shorter text: `aa` in `aaa`.
+  // The prefix and suffix must not overlap in the shorter text, as they would for `aa` and `aaa`.
   const tail = Math.min(commonTail(before, after), Math.min(before.length, after.length) - head)
   const cut = (text: string) => [
     ...plain(text.slice(0, head)),
@@ -96,7 +96,7 @@ function endsDiff(before: string, after: string): WordDiff {
   return { before: cut(before), after: cut(after) }
 }
 
-/** Neighbours of the same sort become one; a space between two changed words belongs to them. */
+/** Merges adjacent parts with the same state. A space between two changed words counts as changed. */
 function joined(parts: readonly WordPart[]): readonly WordPart[] {
   const out: { text: string; changed: boolean }[] = []
   parts.forEach((part, index) => {

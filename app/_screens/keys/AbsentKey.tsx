@@ -10,11 +10,11 @@ interface AbsentKeyProps {
   readonly cluster: string
   readonly name: KeyName
   readonly shown: ShownMoment
-  /** The server's: when it was deleted, or that it did not exist. */
+  /** The server's message, which says when the key was deleted or that it did not exist. */
   readonly sentence: string
 }
 
-/** The key does not exist at the moment: the way to the nearest moment at which it did. */
+/** Shown when the key does not exist at the selected point in time. Links to the nearest point at which it did. */
 export function AbsentKey({ cluster, name, shown, sentence }: AbsentKeyProps) {
   const { revision } = shown
   const nearest = useQuery({

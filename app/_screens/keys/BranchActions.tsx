@@ -11,12 +11,12 @@ interface BranchActionsProps {
   readonly cluster: string
   readonly row: TreeRow | null
   readonly prefix: string
-  /** The moment shown, as the API takes it. */
+  /** The selected point in time, as an API parameter. */
   readonly at: string
   readonly onPrefix: (prefix: string) => void
 }
 
-/** The row in focus in full, and where it leads: the tree itself holds no buttons to tab through. */
+/** Shows the full path and the actions of the focused row, so that the tree needs no tab stops of its own. */
 export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActionsProps) {
   if (row === null || !('node' in row)) {
     return (
@@ -56,7 +56,7 @@ export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActi
   )
 }
 
-/** The change log of everything under a prefix, in the page's range. */
+/** Links to the change log for a prefix in the page's time range. */
 export function ChangesLink(props: { cluster: string; prefix: string; className?: string; children: React.ReactNode }) {
   const shared = useSharedSearch()
   return (

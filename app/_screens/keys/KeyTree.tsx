@@ -23,13 +23,10 @@ export interface KeyTreeProps {
 
 const ROW_PX = 28
 const OVERSCAN = 16
-/** Letters typed within this time belong to one word. */
+/** Letters typed within this interval form one type-ahead search. */
 const TYPING_MS = 700
 
-/**
- * One focusable tree; the row in focus is named by `aria-activedescendant`, so that the focus survives rows coming and
- * going while the keyspace changes under it.
- */
+/** The tree is a single focusable element that uses `aria-activedescendant`, so focus survives live row updates. */
 export function KeyTree(props: KeyTreeProps) {
   const { rows, selected } = props
   const scroller = useRef<HTMLDivElement>(null)
@@ -40,7 +37,7 @@ export function KeyTree(props: KeyTreeProps) {
   const activeIndex = useActiveIndex(rows, focusId)
   const active = rows[activeIndex] ?? null
   const { onActive } = props
-  // Without a row that somebody went to, or once it is gone, the actions below are those of the whole tree.
+  // If the user has not focused a row, or it has disappeared, the footer actions apply to the whole tree.
   const chosen = active?.id === focusId ? active : null
   useEffect(() => onActive(chosen), [chosen, onActive])
   const virtual = useVirtualizer({
@@ -49,13 +46,13 @@ export function KeyTree(props: KeyTreeProps) {
     estimateSize: () => ROW_PX,
     overscan: OVERSCAN,
     initialRect: { width: 1000, height: 800 },
-    // A page's rows share ids only if the server answered twice the same: the place keeps them apart.
+    // The index is only a fallback for a row that no longer exists.
     getItemKey: (index) => rows[index]?.id ?? index,
   })
   useRevealOnce(rows, selectedId, (index) => virtual.scrollToIndex(index, { align: 'center' }))
 
   const items = virtual.getVirtualItems()
-  // Scrolled out of sight it has no element to name; the next key press brings it back.
+  // A row that is scrolled out of view has no element to reference. The next key press scrolls it back.
   const isDrawn = active !== null && items.some((item) => item.index === activeIndex)
   const focusRow = (index: number) => {
     setActiveId(rows[index]?.id ?? null)
@@ -123,12 +120,12 @@ export function KeyTree(props: KeyTreeProps) {
 
 const rowDomId = (index: number) => `key-row-${index}`
 
-/** Where the row in focus stands now; the first row when it has gone. */
+/** Returns the index of the focused row, or 0 if it no longer exists. */
 function useActiveIndex(rows: readonly TreeRow[], id: string | null): number {
   return useMemo(() => Math.max(0, id === null ? 0 : rows.findIndex((row) => row.id === id)), [rows, id])
 }
 
-/** A linked key is brought into view once, when its row is there; afterwards the reader scrolls. */
+/** Scrolls to the key in the URL once, when its row first appears. */
 function useRevealOnce(rows: readonly TreeRow[], id: string | null, reveal: (index: number) => void) {
   const done = useRef(id === null)
   const show = useRef(reveal)

@@ -26,7 +26,7 @@ export interface KeyTreePanelProps {
   readonly onSelect: (name: KeyName) => void
 }
 
-/** The tree with its filter; below it what can be done with the row that has the focus. */
+/** Shows the key tree with its prefix filter, and the actions for the focused row. */
 export function KeyTreePanel(props: KeyTreePanelProps) {
   const { cluster, shown, tree, prefix, onPrefix } = props
   const [active, setActive] = useState<TreeRow | null>(null)
@@ -73,7 +73,7 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
   )
 }
 
-/** A moment that the record does not hold: why, and the way to the nearest that it does. Also over older data. */
+/** If the selected time is not recorded, explains why and offers the nearest recorded time. Overrides stale data. */
 function useUncovered(cluster: string, shown: ShownMoment, error: unknown) {
   const epoch = useCluster(cluster).data?.epoch ?? null
   if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') return null

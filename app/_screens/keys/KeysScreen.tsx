@@ -14,7 +14,7 @@ import { useTree } from './useTree'
 import { ValuePanel } from './ValuePanel'
 import './keys.css'
 
-/** What is in the keyspace at a moment, how big each branch is, and what is in the chosen key. */
+/** Shows the keyspace at a point in time, with the size of each branch and the value of the selected key. */
 export function KeysScreen({ cluster }: { cluster: string }) {
   const known = useCluster(cluster)
   const shown = useMoment(cluster)

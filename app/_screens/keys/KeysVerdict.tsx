@@ -21,7 +21,7 @@ interface KeysVerdictProps {
   readonly prefix: string
 }
 
-/** How much there is, as of when; and the control that chooses when. */
+/** Shows the size of the keyspace at the selected point in time, and the control that selects it. */
 export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) {
   const gap = useGapAt(cluster, shown.revision)
   const uncovered = root.error instanceof ApiProblem && root.error.code === 'NOT_COVERED'
@@ -53,7 +53,7 @@ export function KeysVerdict({ cluster, shown, root, prefix }: KeysVerdictProps) 
   )
 }
 
-/** From the moment shown to now; from the start of the range where now is shown. */
+/** Links to a comparison of the selected point with now. If that point is now, compares from the range start. */
 function CompareWith({ cluster, shown, prefix }: { cluster: string; shown: ShownMoment; prefix: string }) {
   const shared = useSharedSearch()
   const ends = shown.moment.kind === 'now' ? { to: 'now' } : { from: shown.at, to: 'now' }

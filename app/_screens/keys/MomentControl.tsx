@@ -11,7 +11,7 @@ import { MomentMenu } from './MomentMenu'
 import { type Moment, momentLabel, now } from './prepareMoment'
 import { type ShownMoment, useSteps } from './useMoment'
 
-/** When the keyspace is shown: one change back, the moment itself, one change on, and back to now. */
+/** Selects a point in history. Has buttons for the previous change, the next change and returning to now. */
 export function MomentControl({
   cluster,
   shown,
@@ -21,7 +21,7 @@ export function MomentControl({
   cluster: string
   shown: ShownMoment
   prefix: string
-  /** False where now is not where one comes from. */
+  /** Whether to show the "Back to now" button. */
   leadsBack?: boolean
 }) {
   const { nowMs } = useRange()

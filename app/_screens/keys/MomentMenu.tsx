@@ -17,7 +17,7 @@ interface MomentMenuProps {
 
 const GAPS_SHOWN = 3
 
-/** Now, a revision or time typed in, the ends of the page's range, and what is not recorded. */
+/** Offers now, a typed revision or time, and the ends of the page's time range. Also lists the latest gaps. */
 export function MomentMenu({ cluster, shown, onChoose }: MomentMenuProps) {
   const { span, following, nowMs } = useRange()
   const [typed, setTyped] = useState(shown.moment.kind === 'revision' ? shown.moment.revision : '')

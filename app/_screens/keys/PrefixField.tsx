@@ -4,7 +4,6 @@ import { useEffect, useRef, useState } from 'react'
 import { IconButton } from '@/app/_ui/Button'
 import { Icon } from '@/app/_ui/Icon'
 
-/** Typing rests this long before the server is asked. */
 const REST_MS = 200
 
 interface PrefixFieldProps {
@@ -12,11 +11,11 @@ interface PrefixFieldProps {
   readonly onPrefix: (prefix: string, entry?: 'push' | 'replace') => void
 }
 
-/** Keys that begin with what is typed; the address follows once typing rests. */
+/** A debounced input for the key prefix filter. */
 export function PrefixField({ prefix, onPrefix }: PrefixFieldProps) {
   const [typed, setTyped] = useState(prefix)
   const sent = useRef(prefix)
-  // The address changed by other means: back button, "only this branch".
+  // Follow URL changes from elsewhere, such as the back button or "Only this prefix".
   useEffect(() => {
     if (prefix === sent.current) return
     sent.current = prefix

@@ -13,7 +13,7 @@ const columns = [
   { id: 'revision', head: 'Revision', end: true },
 ] as const
 
-/** Heads that sort within each branch. */
+/** Column headers that sort the rows within each branch. */
 export function TreeHead({ sort }: { sort: Sort }) {
   const [, setSort] = useUrlParam('sort')
   return (

@@ -19,7 +19,7 @@ interface TreeRowViewProps {
 export function TreeRowView({ row, domId, active, selected, topPx, onChoose }: TreeRowViewProps) {
   const indent = { paddingLeft: `calc(var(--panel-pad) + ${(row.depth - 1) * 16}px)` }
   return (
-    // biome-ignore lint/a11y/useKeyWithClickEvents: the tree around it takes the keys
+    // biome-ignore lint/a11y/useKeyWithClickEvents: the enclosing tree handles the keyboard
     <div
       id={domId}
       role="treeitem"
@@ -41,7 +41,7 @@ export function TreeRowView({ row, domId, active, selected, topPx, onChoose }: T
   )
 }
 
-/** The tree keeps the focus; a row is only named by it. */
+/** Keeps DOM focus on the tree, which references the active row through `aria-activedescendant`. */
 function keepFocus(event: React.MouseEvent<HTMLElement>) {
   event.preventDefault()
   event.currentTarget.closest<HTMLElement>('[role=tree]')?.focus({ preventScroll: true })
@@ -75,7 +75,7 @@ function NodeCells({ row, indent }: { row: TreeRow & { kind: 'branch' | 'key' };
   )
 }
 
-/** Escapes are marked: the text shown is not the key. */
+/** Flags a name that contains escapes, because the displayed text then differs from the key. */
 export function NameText({ name }: { name: Shown }) {
   if (name.text === '') return <span className="dim">the prefix itself is a key</span>
   return (

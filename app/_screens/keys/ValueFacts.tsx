@@ -9,10 +9,10 @@ import { changeBefore } from './keysQueries'
 
 const opWords = { create: 'created', update: 'updated', delete: 'deleted' } as const
 
-/** The facts of the version: revisions, lease, size, and who wrote it. */
+/** Shows the metadata of a version: its revisions, lease, size and author. */
 export function ValueFacts({ cluster, name, value }: { cluster: string; name: KeyName; value: AnswerOf<'value'> }) {
   const written = useQuery({
-    // The change that made this version never changes.
+    // The change that created this version is immutable, so the result never goes stale.
     queryKey: ['moment', cluster, 'change of', name, value.modRevision],
     queryFn: ({ signal }) => changeBefore(cluster, { toRevision: value.modRevision }, { name }, signal),
     staleTime: Number.POSITIVE_INFINITY,

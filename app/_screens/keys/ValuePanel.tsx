@@ -25,7 +25,7 @@ interface ValuePanelProps {
   readonly onClose: () => void
 }
 
-/** What is in one key at the moment, and how it came there. */
+/** Shows the value and metadata of one key at the selected point in time. */
 export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   const full = showKey(name)
   const branch = branchOf(name.key ?? '')
@@ -55,7 +55,7 @@ export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   )
 }
 
-/** Made anew for each key, so that what stands in while another moment loads is of the same key. */
+/** Remounted for each key, so that the placeholder shown while another time loads never belongs to another key. */
 function Content({ cluster, name, shown }: Omit<ValuePanelProps, 'onClose'>) {
   const value = useQuery(valueQuery(cluster, name, { at: shown.at }))
   const { error, data } = value

@@ -1,8 +1,8 @@
 import { branchesOf } from '@/app/_client/keyName'
 
 /**
- * Of the open branches those that can be seen: inside the shown root and with every branch around them open. They
- * are asked for at once, not one after the other's answer. Branches whose names are not text are asked for as they are.
+ * Returns the open branches that are under `base` and whose ancestors are all open, so that they can be fetched in
+ * parallel. Open branches with non-UTF-8 names are always included.
  */
 export function branchesToAsk(open: readonly string[], base: string): readonly string[] {
   const set = new Set(open)

@@ -4,25 +4,22 @@ import type { QueryClient } from '@tanstack/react-query'
 import { ask } from '@/app/_client/api'
 import type { Change, KeyItem, KeyName } from '@/lib/contract'
 
-/**
- * What this screen asks. `now` belongs to the live topic and is asked again when something was written; a past moment
- * stands still, so its answers are kept and no write asks for them again.
- */
+/** Queries of the keys screen. Queries for `now` are refetched on writes. Those for a past time stay cached. */
 export const PAGE_KEYS = 1000
 const SETTLED_MS = 30_000
 const HEAVY_MS = 1000
-/** Levels without a choice that are skipped at the root: `/`, `/registry/`. */
+/** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped at the root. */
 const SKIPPED_LEVELS = 6
 
 const topicOf = (at: string) => (at === 'now' ? 'changes' : 'moment')
 
-/** A branch by its bytes: as text, or as base64 (URL alphabet) when it is not UTF-8. */
+/** Identifies a branch by its text, or by base64url if it is not UTF-8. */
 export interface BranchName {
   readonly prefix: string
   readonly prefixBase64?: string | undefined
 }
 
-/** Stable name in maps and in the address. A text branch ends in "/", which the URL alphabet does not have. */
+/** A stable ID for maps and URLs. The two forms cannot collide, because text ends in "/" and base64url has none. */
 export const branchId = ({ prefix, prefixBase64 }: BranchName): string =>
   prefixBase64 === undefined ? prefix : `base64:${prefixBase64}`
 
@@ -32,7 +29,7 @@ export function branchOfId(id: string): BranchName {
 }
 
 export interface Level {
-  /** The branch whose children these are: under the one asked for when levels without a choice were skipped. */
+  /** The parent of `items`. It is deeper than the requested branch if single-child levels were skipped. */
   readonly base: BranchName
   readonly items: readonly KeyItem[]
   readonly nextCursor: string | null
@@ -44,7 +41,7 @@ export interface LevelQuestion {
   readonly branch: BranchName
   readonly pages: number
   readonly isRoot: boolean
-  /** Keys in the branch as far as known: a large one is asked for less often. */
+  /** The last known number of keys in the branch. Large branches are refetched less often. */
   readonly count: number
 }
 
@@ -64,7 +61,7 @@ export function levelQuery(client: QueryClient, question: LevelQuestion) {
     queryFn: async ({ signal }: { signal: AbortSignal }): Promise<Level> => {
       const known = client.getQueryData<Level>(keyOf(question.pages))
       const shorter = client.getQueryData<Level>(keyOf(question.pages - 1))
-      // One page more goes on behind the pages that are there: the cursor pins their moment.
+      // To load one more page, extend the cached pages. Their cursor pins the revision.
       const grows = known === undefined && shorter !== undefined && shorter.nextCursor !== null
       return grows ? await nextPage(question, shorter, signal) : await readLevel(question, signal)
     },
@@ -105,14 +102,13 @@ async function nextPage(question: LevelQuestion, level: Level, signal: AbortSign
   return { base: level.base, items: [...level.items, ...page.items], nextCursor: page.nextCursor }
 }
 
-/** `raw` also asks for the stored bytes where the answer would hold only the decoded object. */
 interface Bound {
-  /** Under this prefix only; everything when empty. */
+  /** Restricts the search to this prefix. An empty prefix matches all keys. */
   readonly prefix?: string
   readonly name?: KeyName
 }
 
-/** The newest recorded change at or before a moment. */
+/** Returns the newest recorded change at or before a revision or time. */
 export async function changeBefore(
   cluster: string,
   at: { readonly toRevision: string } | { readonly to: string },
@@ -123,7 +119,7 @@ export async function changeBefore(
   return page.items[0] ?? null
 }
 
-/** The oldest recorded change from a revision on. */
+/** Returns the oldest recorded change at or after a revision. */
 export async function changeFrom(
   cluster: string,
   fromRevision: string,

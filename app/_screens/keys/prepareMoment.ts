@@ -2,7 +2,7 @@ import { formatMoment, timeZone } from '@/app/_client/format'
 import type { Cluster, Problem } from '@/lib/contract'
 import { readRevision, readTime } from '@/lib/core/typedTime'
 
-/** The moment at which the keyspace is shown. A codec for the address, and a reader of what people type. */
+/** A point in history at which the keyspace is shown. */
 export type Moment =
   | { readonly kind: 'now' }
   | { readonly kind: 'revision'; readonly revision: string }
@@ -12,7 +12,7 @@ export const now: Moment = { kind: 'now' }
 
 const clean = (digits: string) => digits.replace(/^0+(?=\d)/, '')
 
-/** The `at` of the address. Links get edited and cut: what cannot be read means now. */
+/** Parses a URL parameter. Falls back to now for invalid text, because users edit and truncate links. */
 export function parseMoment(text: string | null): Moment {
   if (text === null) return now
   if (/^\d{1,19}$/.test(text)) return { kind: 'revision', revision: clean(text) }
@@ -20,7 +20,7 @@ export function parseMoment(text: string | null): Moment {
   return Number.isFinite(ms) ? { kind: 'time', ms } : now
 }
 
-/** As the address and the API take it. */
+/** Formats a point as a URL or API parameter. */
 export function momentAt(moment: Moment): string {
   if (moment.kind === 'now') return 'now'
   return moment.kind === 'revision' ? moment.revision : new Date(moment.ms).toISOString()
@@ -32,8 +32,8 @@ export function momentLabel(moment: Moment, nowMs: number): string {
 }
 
 /**
- * What a person types: `now`, a revision (spaces and commas between its digits are fine), and every time that
- * lib/core/typedTime reads, by the reader's own clock. Null when it is none.
+ * Parses user input: `now`, a revision (optionally with spaces or commas), or any time that lib/core/typedTime accepts,
+ * in the user's time zone. Returns null for anything else.
  */
 export function readMoment(typed: string, nowMs: number): Moment | null {
   const text = typed.trim()
@@ -44,7 +44,7 @@ export function readMoment(typed: string, nowMs: number): Moment | null {
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 
-/** Of the nearest recorded range, the end that lies closer to the moment asked for. Null when nothing is recorded. */
+/** Returns the end of the nearest recorded range that is closest to the requested point, or null if there is none. */
 export function nearestMoment(moment: Moment, nearest: Problem['nearest'], epoch: number | null): Moment | null {
   if (nearest === null || nearest === undefined) return null
   const { fromRevision, toRevision, from, to } = nearest
@@ -53,13 +53,13 @@ export function nearestMoment(moment: Moment, nearest: Problem['nearest'], epoch
     if (fromMs !== null && moment.ms < fromMs) return { kind: 'time', ms: fromMs }
     if (to !== null) return { kind: 'time', ms: Date.parse(to) }
   }
-  // A revision names the newest epoch's: one of an older epoch can only be reached by its time.
+  // A bare revision refers to the newest epoch, so a point in an older epoch must be identified by time.
   if (epoch !== null && nearest.epoch !== epoch) return to === null ? null : { kind: 'time', ms: Date.parse(to) }
   const before = moment.kind === 'revision' && BigInt(moment.revision) < BigInt(fromRevision)
   return { kind: 'revision', revision: before ? fromRevision : toRevision }
 }
 
-/** The gap that a revision directly follows or lies in. */
+/** Returns the gap of the current epoch that contains the revision, including its bounds. */
 export function gapAt(
   cluster: Pick<Cluster, 'gaps' | 'epoch'>,
   revision: string | null,

@@ -3,13 +3,13 @@ import { compareValues, type Sort, type SortValue } from '@/app/_ui/table'
 import type { KeyItem, KeyName } from '@/lib/contract'
 import { type BranchName, branchId, type Level } from './keysQueries'
 
-/** The keyspace as the flat list of rows that the tree draws. Pure: levels, what is open and the order in, rows out. */
+/** Flattens the loaded levels of the keyspace into the rows of the tree. */
 
 interface Node {
   readonly id: string
   readonly label: Shown
   readonly valueBytes: number
-  /** Of the values of its level, as far as loaded. */
+  /** The node's fraction of the value bytes in the loaded part of its level. */
   readonly share: number
 }
 export interface BranchNode extends Node {
@@ -27,7 +27,7 @@ export type TreeNode = BranchNode | KeyNode
 
 interface Placed {
   readonly depth: number
-  /** Place among its siblings, from 1, for assistive technology. */
+  /** The 1-based position among its siblings, for assistive technology. */
   readonly position: number
   readonly siblings: number
 }
@@ -58,7 +58,7 @@ const sortValues: Readonly<Record<string, (node: TreeNode) => SortValue>> = {
   revision: (node) => (node.kind === 'key' ? BigInt(node.modRevision) : null),
 }
 
-/** The children of one branch, named and in order. The API's order is that of the keys' bytes. */
+/** Labels and sorts the children of one branch. The API returns them in key order. */
 export function prepareLevel(level: Level, sort: Sort): readonly TreeNode[] {
   const total = level.items.reduce((sum, item) => sum + item.valueBytes, 0)
   const base = {
@@ -104,13 +104,13 @@ function nodeOf(item: KeyItem, baseText: string, baseBytes: number, total: numbe
   }
 }
 
-/** A prefix that ends within a name leaves the whole name to be read. */
+/** Labels start after the last slash, so that a prefix that ends in the middle of a name does not truncate it. */
 const behind = (prefix: string): number => prefix.lastIndexOf('/') + 1
 
 export const keyNodeId = (name: KeyName): string =>
   name.keyBase64 === undefined ? `k ${name.key ?? ''}` : `x ${name.keyBase64}`
 
-/** Sorting and naming 100,000 keys is done once for each answer, not at each opened branch. */
+/** Caches prepared levels per response, so that opening a branch does not label and sort 100,000 keys again. */
 export function createLevelCache(): (level: Level, sort: Sort) => readonly TreeNode[] {
   const prepared = new WeakMap<Level, { readonly sort: string; readonly nodes: readonly TreeNode[] }>()
   return (level, sort) => {
@@ -176,7 +176,7 @@ function appendLevel(rows: TreeRow[], input: TreeInput, branch: string, depth: n
   })
 }
 
-/** Keys and bytes of a level; `more` when not all of it is loaded, so that the figures are a lower bound. */
+/** Totals the keys and bytes of a level. If `more` is true, it is partly loaded and the totals are lower bounds. */
 export function levelTotals(level: Level): {
   readonly keys: number
   readonly valueBytes: number
@@ -189,7 +189,7 @@ export function levelTotals(level: Level): {
   }
 }
 
-/** Few branches at the root are open from the start: the first look should show something. */
+/** If the root has at most this many branches, they start expanded so that the first view is not nearly empty. */
 const openFromStart = 4
 
 export function branchesOpenAtStart(level: Level): readonly string[] {

@@ -2,7 +2,7 @@ import { formatBytes, plural } from '@/app/_client/format'
 import type { Level } from './keysQueries'
 import { levelTotals } from './prepareTree'
 
-/** What the screen says first: how much there is. Lower bounds are said to be ones. */
+/** Formats the number and size of the keys. Says "More than" if the level is only partly loaded. */
 export function keysSentence(level: Level, prefix: string): string {
   const { keys, valueBytes, more } = levelTotals(level)
   const under = prefix === '' ? '' : ` under ${prefix}`

@@ -1,6 +1,6 @@
 import type { TreeRow } from './prepareTree'
 
-/** What a key press in the tree means: https://www.w3.org/WAI/ARIA/apg/patterns/treeview/. Pure. */
+/** The action for a key press in the tree. See https://www.w3.org/WAI/ARIA/apg/patterns/treeview/. */
 export type TreeAct =
   | { readonly kind: 'move'; readonly index: number }
   | { readonly kind: 'open' | 'close'; readonly row: TreeRow & { kind: 'branch' } }
@@ -47,10 +47,10 @@ export function parentIndex(rows: readonly TreeRow[], index: number): number | n
   return null
 }
 
-/** The next row whose name begins with what was typed, from the one after `index` around to it again. */
+/** Finds the next row after `index` whose name starts with the typed text, wrapping around. */
 export function findTyped(rows: readonly TreeRow[], index: number, typed: string): number | null {
   const wanted = typed.toLowerCase()
-  // A second letter narrows the search and may stay where it is; the first moves on.
+  // The first letter moves to the next match. Further letters refine the search and may match the current row.
   const first = typed.length > 1 ? index : index + 1
   for (let i = 0; i < rows.length; i++) {
     const at = (first + i + rows.length) % rows.length

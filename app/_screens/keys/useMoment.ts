@@ -9,15 +9,15 @@ import { type Moment, momentAt, now, parseMoment } from './prepareMoment'
 
 export interface ShownMoment {
   readonly moment: Moment
-  /** As the API takes it. */
+  /** The point as an API parameter. */
   readonly at: string
-  /** Newest recorded revision at the moment, and when it was written; null while not known. */
+  /** The newest recorded revision at this point, or null while it is unknown. `writtenAt` is its time. */
   readonly revision: string | null
   readonly writtenAt: string | null
   readonly set: (moment: Moment) => void
 }
 
-/** The chosen moment, from a parameter of the address or what stands for a missing one, and what is known of it. */
+/** Reads the selected point from the URL parameter `name`, or from `fallback`, and resolves its revision. */
 export function useMoment(cluster: string, name = 'at', missing: string | null = null): ShownMoment {
   const [param, setParam] = useUrlParam(name)
   const moment = parseMoment(param ?? missing)
@@ -48,10 +48,7 @@ export function useMoment(cluster: string, name = 'at', missing: string | null =
 
 export type Direction = 'back' | 'forward'
 
-/**
- * One step: to the state before the newest change at the moment, or to the next change after it; with a prefix, only
- * changes under it count. Behind the newest change comes now.
- */
+/** Steps to the previous or next change under the prefix. Stepping past the newest change selects now. */
 export function useSteps(cluster: string, shown: ShownMoment, prefix: string) {
   const [note, setNote] = useState<string | null>(null)
   const [busy, setBusy] = useState(false)

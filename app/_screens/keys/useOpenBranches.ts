@@ -3,13 +3,13 @@
 import { useState } from 'react'
 import { useUrlList } from '@/app/_client/useUrlState'
 
-/** An address carries as many; more stay in this page only. */
+/** A longer list of open branches is kept in component state instead of the URL. */
 const MOST_IN_ADDRESS = 12
 const LONGEST_ADDRESS = 1500
-/** Every branch closed, in the address: an absent list means "as the page likes". */
+/** Means "all closed" in the URL, because an absent list selects the default branches. */
 const NONE = '-'
 
-/** Which branches are open. `atStart` holds until something is opened or closed by hand. */
+/** Tracks the open branches. `initiallyOpen` applies until the user opens or closes one. */
 export function useOpenBranches(atStart: readonly string[]) {
   const [listed, setListed] = useUrlList('open')
   const [many, setMany] = useState<readonly string[] | null>(null)

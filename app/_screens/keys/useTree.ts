@@ -14,17 +14,17 @@ export interface TreeAsk {
   readonly at: string
   readonly prefix: string
   readonly sort: Sort
-  /** The chosen key when it is text: its branches are open from the start. */
+  /** The selected key, if it is valid UTF-8. Its ancestors start expanded. */
   readonly selectedKey: string | null
 }
 
-/** The levels of all open branches at the moment, as rows. */
+/** Loads all open branches at the selected point in time and flattens them into rows. */
 export function useTree({ cluster, at, prefix, sort, selectedKey }: TreeAsk) {
   const client = useQueryClient()
   const [pages, setPages] = useState<ReadonlyMap<string, number>>(new Map())
   const [nodesOf] = useState(createLevelCache)
   const [firstSelected] = useState(selectedKey)
-  // While another moment loads, branches stay as they were: the answers of the moment before stand in.
+  // The previous responses serve as placeholders while another point in time loads.
   const last = useRef(new Map<string, Level>())
   const keep = (id: string, level: Level | undefined) => {
     if (level !== undefined) last.current.set(`${cluster}\n${id}`, level)
@@ -62,7 +62,7 @@ export function useTree({ cluster, at, prefix, sort, selectedKey }: TreeAsk) {
   return {
     rows,
     root,
-    /** What is drawn belongs to another moment until the answer is there. */
+    /** True while placeholder rows from the previous point in time are shown. */
     stale: root.isPlaceholderData || queries.some((query) => query.isPlaceholderData),
     setOpen: change,
     showMore: (id: string) => setPages((old) => new Map(old).set(id, (old.get(id) ?? 1) + 1)),

@@ -8,7 +8,7 @@ import type { LedgerRow } from '@/lib/contract'
 
 const ROWS = 5
 
-/** Who wrote most in these two minutes: by what, and by whom. */
+/** Lists the resources and field managers with the most writes in the two minutes around a leader change. */
 export function BusiestSections({ cluster, around }: { cluster: string; around: Span }) {
   const range = { from: String(around.fromMs), to: String(around.toMs), limit: ROWS }
   const resources = useLedger(cluster, { by: 'resource', ...range })

@@ -13,13 +13,13 @@ const titles: Readonly<Record<string, string>> = {
   cpu: 'High CPU usage',
 }
 
-/** A cause's kind as a title: "Rolling restart". */
+/** Formats the kind of a cause as a title, such as "Rolling restart". */
 export function causeWords(kind: string): string {
   const words = kind.replaceAll('-', ' ')
   return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-/** Likely causes in order, each with its evidence; the bar shows its strength. */
+/** Lists the likely causes, strongest first, each with its evidence and a bar for its score. */
 export function Causes({ causes }: { causes: LeaderChange['causes'] }) {
   if (causes.length === 0) return <p className="incident-none">This change was not analyzed</p>
   const sorted = causes.toSorted((a, b) => b.score - a.score)

@@ -24,7 +24,7 @@ export interface ChangePanelProps {
   readonly onClose: () => void
 }
 
-/** One leader change as an incident: what happened, and what else did in these two minutes. */
+/** Shows one leader change with its likely causes and the activity in the two minutes around it. */
 export function ChangePanel({ cluster, selected, onClose }: ChangePanelProps) {
   const { change } = selected
   if (change === null) {
@@ -84,7 +84,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
   )
 }
 
-/** Where the panel stands below the content, opening it far up the page would otherwise seem to do nothing. */
+/** On narrow screens the panel is below the content, so scroll to it. Otherwise opening it would seem to do nothing. */
 function showWhereBelow(inside: HTMLElement | null) {
   if (inside === null || window.matchMedia('(min-width: 1100px)').matches) return
   inside.closest('aside')?.scrollIntoView({ block: 'nearest' })

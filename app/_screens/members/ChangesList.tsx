@@ -20,7 +20,7 @@ export interface ChangesListProps {
   readonly onSelect: (term: string) => void
 }
 
-/** Every change of the range: what the marks show, for the keyboard and for copying. */
+/** Lists the leader changes in the time range. Unlike the chart marks, the table supports the keyboard and copying. */
 export function ChangesList({ query, selectedTerm, onSelect }: ChangesListProps) {
   const { nowMs, span } = useRange()
   const rows = query.data ?? []

@@ -7,11 +7,11 @@ import type { LeaderChange } from '@/lib/contract'
 import { memberMetrics } from './memberMetrics'
 import { changesPerSecond, ofMember, prepareComparison, windowsOf } from './prepareComparison'
 
-/** As fine as the scrape; activity is summed in tens of seconds. */
+/** Matches the scrape interval. Activity is stored in 10-second buckets. */
 const STEP_MS = 5_000
 const ACTIVITY_STEP_MS = 10_000
 
-/** Usual against the two minutes around, of the leader that was lost. */
+/** Compares the previous leader's metrics in the two minutes around the change with their baseline. */
 export function ComparisonSection({ cluster, change }: { cluster: string; change: LeaderChange }) {
   const windows = useMemo(() => windowsOf(change), [change])
   const range = { from: String(windows.whole.fromMs), to: String(windows.whole.toMs) }

@@ -14,7 +14,7 @@ import { memberMetrics } from './memberMetrics'
 import { isUnmeasured, worstSeries } from './prepareMemberSeries'
 import { useUnobserved } from './useUnobserved'
 
-/** Size and the part of it in use, of the largest member: it is the one that meets the quota first. */
+/** Charts the total and in-use database size of the largest member, which reaches the quota first. */
 export function DatabasePanel({ cluster }: { cluster: SteadyCluster }) {
   const { params, span } = useRange()
   const { marks } = useChartScope()

@@ -33,7 +33,7 @@ export function IncidentFacts({ change }: { change: LeaderChange }) {
   )
 }
 
-/** Elections missed between two looks still show: the term moved by more than one. */
+/** The term can advance by more than one if several elections happened between two polls. */
 function termWords(change: LeaderChange): string {
   const from = BigInt(change.term) - BigInt(Math.max(1, change.elections))
   return `term ${from} to ${change.term}`

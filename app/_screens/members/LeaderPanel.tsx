@@ -24,17 +24,17 @@ import { useUnobserved } from './useUnobserved'
 export interface LeaderPanelProps {
   readonly cluster: string
   readonly members: readonly NamedMember[]
-  /** Of the page's range. */
+  /** The leader changes in the page's time range. */
   readonly changes: readonly LeaderChange[]
   readonly selected: LeaderChange | null
   readonly onSelect: (term: string) => void
 }
 
-/** The kit names a leader's mark by its term; other marks have no panel here. */
+/** The ID of a leader change mark is this prefix followed by the term. Other marks have no panel here. */
 const MARK = 'leader-'
 const termOf = (mark: ChartMark) => (mark.id.startsWith(MARK) ? mark.id.slice(MARK.length) : null)
 
-/** Lanes over charts, cause over effect: one x scale, one cursor, one axis. Not drawn again for each look at the members. */
+/** Shows member roles above metric charts on one time axis. Memoized so that member polls do not redraw it. */
 export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
   const { cluster, members, changes, selected, onSelect } = props
   const { params, span } = useRange()

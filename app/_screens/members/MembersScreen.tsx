@@ -22,12 +22,12 @@ import { RoundTripPanel } from './RoundTripPanel'
 import { useSelectedChange } from './useSelectedChange'
 import './members.css'
 
-/** Loaded when a change is chosen. */
+/** Loaded when a leader change is first selected. */
 const ChangePanel = dynamic(async () => (await import('./ChangePanel')).ChangePanel, { ssr: false })
 
 const noChanges: readonly LeaderChange[] = []
 
-/** Who leads and since when, which members are healthy, when and how leadership changed, and why it might have. */
+/** Shows the current leader, member health, and leader changes with their likely causes. */
 export function MembersScreen({ cluster: name }: { cluster: string }) {
   const range = useRange()
   const cluster = useSteadyCluster(name)

@@ -23,11 +23,11 @@ const NOW_STEP_MS = 15_000
 export interface MembersTableProps {
   readonly cluster: SteadyCluster
   readonly members: readonly Member[]
-  /** RFC 3339; null when nobody saw the leader's term begin. */
+  /** An RFC 3339 time, or null if the start of the leader's term was not observed. */
   readonly leaderSince: string | null
 }
 
-/** The members as they are now, whatever range the page shows. */
+/** Shows the current state of the members, regardless of the page's time range. */
 export function MembersTable({ cluster, members, leaderSince }: MembersTableProps) {
   const { nowMs } = useRange()
   const { only } = useIsolation(members)
@@ -69,7 +69,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   )
 }
 
-/** What needs words: members in trouble, each with its sentence, and the bugs of the versions that run. */
+/** Lists unhealthy and diverged members, alarms, and the known bugs of the running versions. */
 function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members: readonly Member[]; nowMs: number }) {
   if (cluster.state === 'archived') return null
   if (cluster.state === 'stopped')
@@ -110,7 +110,7 @@ function Troubles({ cluster, members, nowMs }: { cluster: SteadyCluster; members
   )
 }
 
-/** What may lose data is named; of the rest only how much there is, the table's popover lists it. */
+/** Names the most severe data loss bug and only counts the others, which the table's popover lists. */
 function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
   const { version, members, losing, others, fixedIn, fixedCount } = trouble
   const remedy = fixedIn === null ? 'No patch release has a fix' : `${fixedIn} fixes ${fixedCount}`
@@ -131,7 +131,7 @@ function VersionTroubleLine({ trouble }: { trouble: VersionTrouble }) {
   )
 }
 
-/** What the cluster does not let us see: no trouble, but it explains what is unknown in the table above. */
+/** Lists what etcdscope cannot read from the cluster, which explains unknown values in the table. */
 function Restrictions({ of: { restrictions } }: { of: SteadyCluster }) {
   if (restrictions.length === 0) return null
   return (

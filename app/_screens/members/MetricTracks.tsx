@@ -62,13 +62,13 @@ export function MetricTracks({
   )
 }
 
-/** The metric of the page's range, at a step that fits the width. */
+/** Queries a metric for the page's time range, at a step that fits the chart width. */
 function usePageSeries(cluster: string, metric: string, agg: 'p99' | 'max', everyMs = 0) {
   const { params, span } = useRange()
   return useSeries(cluster, { metric, ...params, stepMs: Math.max(everyMs, stepForSpan(span.toMs - span.fromMs)), agg })
 }
 
-/** What covers the plot while there is nothing to draw. */
+/** Returns the loading, error or empty state that covers the plot, if any. */
 function stateOf(query: UseQueryResult<SeriesAnswer>, series: readonly ChartSeries[], title: string) {
   return queryState(query, {
     plot: true,
@@ -86,7 +86,7 @@ interface LatencyTrackProps extends Bands {
   readonly heightPx: number
   readonly log?: boolean
   readonly thresholds: readonly Threshold[]
-  /** How often the metric is measured, and how far apart two measurements may be; default: as it is scraped. */
+  /** The sampling interval and the largest gap to bridge. Both default to values that suit the scrape interval. */
   readonly everyMs?: number
   readonly reachMs?: number
 }
@@ -139,7 +139,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   )
 }
 
-/** Counted in the record, so its gaps are the record's and not the members'. */
+/** Charts changes per second. They are counted from history, so the gaps are those of recording, not of polling. */
 export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
   const { params, span } = useRange()
   const query = useActivity(cluster, {
@@ -148,7 +148,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
     ...params,
     stepMs: stepForSpan(span.toMs - span.fromMs),
   })
-  // How much of the last bucket has passed is known as of the answer, not of now.
+  // The last bucket is partial as of the response time, not as of now.
   const askedMs = query.dataUpdatedAt
   const series = useMemo(
     () => [{ id: 'cluster', name: 'cluster', color: 'var(--text-2)', points: ratePerSecond(query.data, askedMs) }],

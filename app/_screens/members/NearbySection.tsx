@@ -10,14 +10,14 @@ import { memberMetrics } from './memberMetrics'
 import { windowsOf } from './prepareComparison'
 import { type Nearby, prepareNearby } from './prepareNearby'
 
-/** Causes come before effects: more from before the change than from after it. */
+/** Causes precede effects, so more rows are shown from before the leader change than from after it. */
 const ROWS_BEFORE = 5
 const ROWS_AFTER = 3
-/** A restart or a defragmentation matters from further away than a changed object. */
+/** Restarts and defragmentations are relevant over a wider window than object changes. */
 const MEMBER_REACH_MS = 5 * 60_000
 const STEP_MS = 15_000
 
-/** Configuration that changed, members that went away and databases that were defragmented around a leader change. */
+/** Lists the configuration changes, member outages and defragmentations around a leader change. */
 export function NearbySection({ cluster, change }: { cluster: string; change: LeaderChange }) {
   const { around, atMs } = windowsOf(change)
   const wide = { from: String(atMs - MEMBER_REACH_MS), to: String(atMs + MEMBER_REACH_MS) }

@@ -9,14 +9,14 @@ import { memberMetrics } from './memberMetrics'
 import { inOrder } from './memberNames'
 import { isUnmeasured, memberSeries } from './prepareMemberSeries'
 
-/** How busy etcd's members are, for screens about what may keep them busy. Nothing where it is not measured. */
+/** Charts the CPU usage of etcd members, for screens about load. Renders nothing if there is no data. */
 export function ProcessorChart({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const members = useMembers(cluster).data
   const stepMs = stepForSpan(span.toMs - span.fromMs)
   const { data } = useSeries(cluster, { metric: memberMetrics.cpu, ...params, stepMs, agg: 'rate' })
   const series = useMemo(() => memberSeries(data, inOrder(members ?? []), 2 * stepMs), [data, members, stepMs])
-  // Its place is kept until it is known whether there is anything to draw.
+  // Reserve the space until it is known whether there is data.
   if (data === undefined || members === undefined) return <div />
   if (isUnmeasured(series)) return null
   return (

@@ -9,7 +9,7 @@ import { isSimulated } from '@/lib/core/simulatedEtcd'
 import { memberName } from './memberNames'
 import { needsPatch } from './prepareMembers'
 
-/** The version; with known bugs a button that lists them, those first that may lose data. */
+/** Shows a member's version, with a popover that lists its known bugs. Data loss bugs come first. */
 export function VersionCell({ member }: { member: Member }) {
   const { version, knownBugs } = member
   if (version === null) return <span className="dim">unknown</span>

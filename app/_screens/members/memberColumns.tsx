@@ -9,7 +9,7 @@ import { memberName } from './memberNames'
 import type { MemberRow } from './prepareMembers'
 import { VersionCell } from './VersionCell'
 
-/** Of the quota: where etcd's own alert is critical, and well before it. */
+/** Fractions of the quota. The critical level matches etcd's own alert, and the warning comes well before it. */
 const QUOTA_WARN_SHARE = 0.8
 const QUOTA_CRITICAL_SHARE = 0.95
 
@@ -40,7 +40,7 @@ function latencyColumn(
   }
 }
 
-/** `nowMs` is the page's clock, for how long the leader has led. */
+/** `nowMs` is used to show how long the leader has been in office. */
 export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
   return [
     {
@@ -145,7 +145,7 @@ const shareOf = (member: MemberRow['member']) =>
     ? null
     : member.dbSizeBytes / member.quotaBytes
 
-/** File size, the part in use, and how much of the quota that is. */
+/** Shows the file size, the bytes in use and the share of the quota. */
 function Database({ member }: { member: MemberRow['member'] }) {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = member
   if (dbSizeBytes === null) return <Missing />
@@ -170,7 +170,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
   )
 }
 
-/** Whether it holds what the others hold, and by what that is known: hashes say more than revisions, and need root. */
+/** Shows whether the member's data matches the others. A hash is stronger evidence than a revision, but needs root. */
 function Agreement({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
   if (agrees === null) return <Missing words="not compared" />
   const title =

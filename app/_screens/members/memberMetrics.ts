@@ -1,4 +1,4 @@
-/** etcd's names of what this screen shows. */
+/** The etcd metrics that the members screen shows. */
 export const memberMetrics = {
   fsync: 'etcd_disk_wal_fsync_duration_seconds',
   commit: 'etcd_disk_backend_commit_duration_seconds',
@@ -10,13 +10,13 @@ export const memberMetrics = {
   defrag: 'etcd_disk_backend_defrag_duration_seconds',
 } as const
 
-/** "Now" of a figure in a table: the last minutes, so that one missed scrape is not an unknown. */
+/** The window for "current" values in tables. It spans minutes, so that one missed scrape leaves no blank. */
 export const recently = { from: '-5m', to: 'now' } as const
 
-/** etcd measures the round trip to a peer twice a minute (rafthttp's probing), whatever the scrape interval is. */
+/** etcd's rafthttp prober measures peer round trips twice a minute, regardless of the scrape interval. */
 export const ROUND_TRIP_EVERY_MS = 30_000
-/** Two measurements this far apart follow each other. */
+/** Round trip samples up to this far apart are joined by a line. */
 export const ROUND_TRIP_REACH_MS = 2.5 * ROUND_TRIP_EVERY_MS
 
-/** From these p99 on, etcd's own alerts warn. */
+/** The p99 values at which etcd's own alerts warn. */
 export const warnsFromSeconds = { fsync: 0.5, commit: 0.25, roundTrip: 0.15 } as const

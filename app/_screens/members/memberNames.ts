@@ -1,8 +1,6 @@
 import type { Member } from '@/lib/contract'
 
-/** Members as people call them, in one order on all parts of the screen. Pure. */
-
-/** What charts need of a member. It stays the same object while the figures beside it move each second. */
+/** The member fields that charts need. They stay stable while the member's status changes every second. */
 export type NamedMember = Pick<Member, 'id' | 'name'>
 
 /** A member that was added but never started has no name yet. */
@@ -10,7 +8,7 @@ export function memberName(member: NamedMember): string {
   return member.name === '' ? member.id : member.name
 }
 
-/** By name, numbers by value: the order fixes the colours, so it must not depend on who leads. */
+/** Sorts by name in natural order. The order determines the colours, so it must not depend on the leader. */
 export function inOrder<T extends NamedMember>(members: readonly T[]): readonly T[] {
   return [...members].sort((a, b) => memberName(a).localeCompare(memberName(b), 'en', { numeric: true }))
 }
@@ -18,8 +16,8 @@ export function inOrder<T extends NamedMember>(members: readonly T[]): readonly 
 const LEGEND_CHARS = 9
 
 /**
- * What tells the members apart: `etcd-eu-1a`, `etcd-eu-1b` become `1a`, `1b`. Only where the names are too long for
- * a legend, share a head up to a separator, and two characters remain.
+ * Strips the common prefix, so that `etcd-eu-1a` and `etcd-eu-1b` become `1a` and `1b`. Applies only if a name is too
+ * long for a legend, the prefix ends at a separator, and at least two characters remain.
  */
 export function shortNames(names: readonly string[]): readonly string[] {
   const [first = '', ...rest] = names

@@ -2,18 +2,18 @@ import type { Span } from '@/app/_client/urlState'
 import type { LeaderChange, SeriesAnswer } from '@/lib/contract'
 import { largest, summed } from './prepareMemberSeries'
 
-/** Around a leader change: what is usual, and what the two minutes around it saw. Pure. */
+/** Compares metrics in the two minutes around a leader change with their baseline. */
 
 const AROUND_MS = 60_000
 const USUAL_MS = 30 * 60_000
-/** The last half minute before the window may already be part of the trouble. */
+/** The baseline ends this long before the window, because the problem may have started earlier. */
 const APART_MS = 30_000
 
 export interface Windows {
   readonly atMs: number
   readonly usual: Span
   readonly around: Span
-  /** Both in one request. */
+  /** Covers both windows, so that one request fetches them. */
   readonly whole: Span
 }
 
@@ -31,11 +31,11 @@ export type ComparedMetric = 'fsync' | 'roundTrip' | 'pending' | 'cpu' | 'change
 export interface ComparedRow {
   readonly metric: ComparedMetric
   readonly label: string
-  /** The API's unit. */
+  /** The unit as the API names it. */
   readonly unit: string
-  /** Median of the half hour before; of `pending` the highest. Null: not measured. */
+  /** The median of the preceding half hour, or the maximum for `pending`. Null if it was not measured. */
   readonly usual: number | null
-  /** The highest of the two minutes. */
+  /** The maximum in the two minutes around the change. */
   readonly around: number | null
   readonly tone: 'warn' | 'critical' | undefined
 }
@@ -44,13 +44,13 @@ interface Rule {
   readonly label: string
   readonly unit: string
   readonly usual: 'median' | 'highest'
-  /** Below this it is not worth a colour, whatever it was before. */
+  /** Lower values are never highlighted, regardless of the baseline. */
   readonly floor: number
-  /** Where etcd's own alerts call it critical; not every metric has one. */
+  /** The critical threshold from etcd's own alerts, if the metric has one. */
   readonly critical?: number
 }
 
-/** Floors: etcd's advice for disks (10 ms), a tenth of the default election time-out, a core in full use. */
+/** The latency floor of 10 ms is etcd's recommendation for disks. The CPU floor is close to one full core. */
 const rules: Readonly<Record<ComparedMetric, Rule>> = {
   fsync: { label: 'WAL fsync p99', unit: 'seconds', usual: 'median', floor: 0.01, critical: 0.5 },
   roundTrip: { label: 'Peer round trip p99', unit: 'seconds', usual: 'median', floor: 0.01, critical: 0.15 },
@@ -59,7 +59,7 @@ const rules: Readonly<Record<ComparedMetric, Rule>> = {
   changes: { label: 'Changes/s', unit: '1/s', usual: 'median', floor: 50 },
 }
 
-/** This many times the usual stands out. */
+/** A value is highlighted from this multiple of the baseline. */
 const STANDS_OUT = 2
 
 export function prepareComparison(
@@ -95,13 +95,13 @@ function median(values: readonly number[]): number | null {
   return middle ?? null
 }
 
-/** The lines of one member; without one (no leader before), of all: the worst of them. */
+/** Returns the maximum over one member's series, or over all members if there was no previous leader. */
 export function ofMember(answer: SeriesAnswer | undefined, memberId: string | null): readonly Point[] {
   const own = answer?.series.filter(({ labels }) => memberId === null || labels.member_id === memberId) ?? []
   return largest(own.map(({ points }) => points))
 }
 
-/** Whole buckets of the record as changes a second. */
+/** Converts change counts in complete buckets to changes per second. */
 export function changesPerSecond(answer: SeriesAnswer | undefined): readonly Point[] {
   if (answer === undefined) return []
   return summed(answer.series.map(({ points }) => points)).map(([ms, value]) => [

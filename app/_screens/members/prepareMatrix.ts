@@ -3,14 +3,14 @@ import { warnsFromSeconds } from './memberMetrics'
 import { memberName, type NamedMember } from './memberNames'
 import { largest } from './prepareMemberSeries'
 
-/** Peer round trips as a matrix, from row to column. Pure. */
+/** A cell of the peer round trip matrix, measured from the row's member to the column's member. */
 
 export interface MatrixCell {
   readonly toId: string
-  /** Worst p99 of the window in seconds; null when it was not measured. */
+  /** The highest p99 in the window, or null if it was not measured. */
   readonly seconds: number | null
   readonly self: boolean
-  /** 0 to 4: under 1, 5, 20, 50 ms, and above. */
+  /** 0 to 4, for under 1 ms, 5 ms, 20 ms, 50 ms, and anything higher. */
   readonly shade: number
   readonly tone: 'warn' | 'critical' | undefined
 }
@@ -21,7 +21,7 @@ export interface MatrixRow {
 }
 
 const shadesFromSeconds = [0.001, 0.005, 0.02, 0.05]
-/** The default election time-out: a heartbeat that takes this long loses the leader. */
+/** The default election timeout. A heartbeat that takes this long triggers an election. */
 const ROUND_TRIP_CRITICAL_SECONDS = 1
 
 export function prepareMatrix(answer: SeriesAnswer | undefined, members: readonly NamedMember[]): readonly MatrixRow[] {
@@ -44,7 +44,7 @@ function cellOf(answer: SeriesAnswer | undefined, from: NamedMember, to: NamedMe
   }
 }
 
-/** The API names the peer; before it knows the name, the id stands there. */
+/** The `to` label is the peer's name, or its ID while the name is unknown. */
 function worst(answer: SeriesAnswer | undefined, from: NamedMember, to: NamedMember): number | null {
   const lists = (answer?.series ?? [])
     .filter(({ labels }) => labels.member_id === from.id && (labels.to === memberName(to) || labels.to === to.id))

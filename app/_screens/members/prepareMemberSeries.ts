@@ -2,11 +2,11 @@ import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import type { SeriesAnswer } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from './memberNames'
 
-/** From the API's series to the tracks' lines: one line a member, in its colour, missing stays missing. Pure. */
+/** Converts API series to chart lines, one per member. Missing values are never interpolated. */
 
 type Point = readonly [ms: number, value: number | null]
 
-/** The largest known value of each moment; null only where none of the series has one. */
+/** Returns the maximum at each timestamp, or null where no series has a value. */
 export function largest(lists: readonly (readonly Point[])[]): readonly Point[] {
   const byMoment = new Map<number, number | null>()
   for (const points of lists) {
@@ -28,7 +28,7 @@ export function median(lists: readonly (readonly Point[])[]): readonly Point[] {
     .map(([ms, values]) => [ms, values.sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? null])
 }
 
-/** The sum of each moment: a series without a value there adds nothing, and where none has one it is unknown. */
+/** Returns the sum at each timestamp, or null where no series has a value. */
 export function summed(lists: readonly (readonly Point[])[]): readonly Point[] {
   const byMoment = new Map<number, number | null>()
   for (const points of lists) {
@@ -41,8 +41,8 @@ export function summed(lists: readonly (readonly Point[])[]): readonly Point[] {
 }
 
 /**
- * Without the empty moments between two measurements at most `reachMs` apart: etcd had nothing to measure there, which
- * is how it samples and no absence. Longer silence stays a cut in the line.
+ * Removes the nulls between samples that are at most `maxGapMs` apart, because they only reflect etcd's sampling
+ * interval. Longer gaps still break the line.
  */
 export function bridged(points: readonly Point[], reachMs: number): readonly Point[] {
   const kept: Point[] = []
@@ -60,10 +60,10 @@ export function bridged(points: readonly Point[], reachMs: number): readonly Poi
   return [...kept, ...empty]
 }
 
-/** Three scrapes at the usual interval. */
+/** Three scrapes at the default interval. */
 const SAMPLE_REACH_MS = 15_000
 
-/** One line a member, in the members' order; of several series of one member (one a peer) the worst counts. */
+/** Builds one line per member, in order. If a member has several series (one per peer), the maximum is used. */
 export function memberSeries(
   answer: SeriesAnswer | undefined,
   members: readonly NamedMember[],
@@ -83,12 +83,12 @@ function seriesOf(answer: SeriesAnswer | undefined, member: NamedMember) {
   return own.map(({ points }) => points)
 }
 
-/** All members as one line: what the busiest of them has. */
+/** Builds one line with the maximum over all members. */
 export function worstSeries(answer: SeriesAnswer | undefined, id: string, name: string, color: string): ChartSeries {
   return { id, name, color, points: largest(answer?.series.map(({ points }) => points) ?? []) }
 }
 
-/** Changes in buckets to changes per second; the last bucket has not ended, so its rate counts what has passed. */
+/** Converts change counts per bucket to rates. The last bucket is partial, so its rate uses the elapsed time. */
 export function ratePerSecond(answer: SeriesAnswer | undefined, askedMs: number): readonly Point[] {
   if (answer === undefined) return []
   return summed(answer.series.map(({ points }) => points)).flatMap(([ms, value]): Point[] => {

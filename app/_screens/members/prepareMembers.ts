@@ -4,22 +4,22 @@ import { type Cluster, healthOf, type Member, type SeriesAnswer, wholeCluster } 
 import { inOrder, memberName } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
-/** A row of the members table: what the member says now beside what its metrics say. Pure. */
+/** A row of the members table, which combines a member's current status with its metrics. */
 
 export interface MemberRow {
   readonly member: Member
-  /** Unknown while no collector looks: what it said last is no news of the member. */
+  /** `unknown` while no collector is running, because the last status may be out of date. */
   readonly role: 'leader' | 'learner' | 'follower' | 'down' | 'unknown'
-  /** RFC 3339; of a leader, when it is known. */
+  /** When the member became leader, as an RFC 3339 time. Null for other members, or if it is unknown. */
   readonly since: string | null
-  /** Entries behind the newest of all members; null when it does not answer. */
+  /** How many entries it is behind the highest Raft index in the cluster. Null if it does not respond. */
   readonly raftLag: bigint | null
-  /** Entries written to its log and not yet applied. */
+  /** The number of entries in its log that are not applied yet. */
   readonly applyLag: bigint | null
   readonly fsyncSeconds: number | null
   readonly commitSeconds: number | null
   readonly roundTripSeconds: number | null
-  /** Its own, and those of the whole cluster; null while they cannot be known. */
+  /** Alarms on this member or on the whole cluster. Null while alarms cannot be read. */
   readonly alarms: readonly Cluster['alarms'][number]['type'][] | null
 }
 
@@ -58,7 +58,7 @@ function alarmsOn(member: Member, { alarms, alarmsKnown }: SteadyCluster): Membe
   return raised.length === 0 && !alarmsKnown ? null : [...new Set(raised.map(({ type }) => type))]
 }
 
-/** What a member measured last says nothing about now once it does not answer. */
+/** Discards the last measurement of a member that does not respond, because it is no longer current. */
 const now = (member: Member, value: number | null | undefined) => (member.latencyMs === null ? null : (value ?? null))
 
 function roleOf(member: Member): MemberRow['role'] {
@@ -75,7 +75,7 @@ function newestIndex(members: readonly Member[]): bigint | null {
   }, null)
 }
 
-/** Members are asked one after another: one asked earlier is not "ahead", so a lag is never negative. */
+/** Members are polled at slightly different times, so a negative lag is clamped to zero. */
 function behind(newest: bigint | null, index: string | null): bigint | null {
   if (newest === null || index === null) return null
   const lag = newest - BigInt(index)
@@ -92,16 +92,16 @@ export function needsPatch(version: string, { losesData, fixedIn }: Member['know
 
 export interface VersionTrouble {
   readonly version: string
-  /** Who runs it, where not all do. */
+  /** The members that run this version, or null if all do. */
   readonly members: string | null
   readonly losing: readonly Member['knownBugs'][number][]
   readonly others: readonly Member['knownBugs'][number][]
-  /** The patch release that fixes the most of them, and how many. Null if all need a newer minor version. */
+  /** The patch release that fixes the most bugs. Null if every fix needs a newer minor version. */
   readonly fixedIn: string | null
   readonly fixedCount: number
 }
 
-/** One for each version that runs and has known faults: in the middle of an upgrade there are several. */
+/** Returns one entry per running version with known bugs. There can be several during an upgrade. */
 export function versionTroubles(members: readonly Member[]): readonly VersionTrouble[] {
   const running = members.filter((member) => member.version !== null)
   const versions = [...new Set(running.map((member) => member.version ?? ''))].sort(byNumber)
@@ -125,5 +125,5 @@ export function versionTroubles(members: readonly Member[]): readonly VersionTro
 
 const line = (release: string) => release.split('.', 2).join('.')
 
-/** Versions part by part as numbers: 3.10 is above 3.9. */
+/** Compares version components numerically, so that 3.10 sorts after 3.9. */
 const byNumber = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true })

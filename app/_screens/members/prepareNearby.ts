@@ -1,7 +1,7 @@
 import { formatClock, formatDuration } from '@/app/_client/format'
 import type { Change, MemberState, SeriesAnswer } from '@/lib/contract'
 
-/** What else happened around a leader change, in the order of time: configuration, members away, defragmentation. Pure. */
+/** An event around a leader change: a configuration change, a member outage or a defragmentation. */
 
 export type Nearby =
   | { readonly kind: 'change'; readonly id: string; readonly atMs: number; readonly change: Change }

@@ -3,24 +3,24 @@ import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { LeaderChange, MemberState, SeriesAnswer } from '@/lib/contract'
 
-/** What the lanes show besides the recorded stretches: where nobody looked, and where nobody led. Pure. */
+/** Derives the unobserved and leaderless intervals that the lanes show in addition to the recorded states. */
 
-/** A stretch shorter than this is the interval between two looks, not an absence. */
+/** A shorter interval without states is the normal time between polls, not a gap. */
 const QUIET_MS = 15_000
 
-/** Where etcdscope itself stood still, looks pause for less: the collector draws no stretch over five seconds. */
+/** The shorter limit that applies if etcdscope stalled. The collector does not extend a state over a longer pause. */
 const STANDSTILL_MS = 5_000
-/** Of a gap; a process that gets little time stands still again and again, and looks in between come to nothing. */
+/** A stall explains a gap if it covers this fraction of it. A starved process stalls repeatedly within one gap. */
 const STANDSTILL_SHARE = 0.2
 
-/** When it was told, as a bucket of its series, and how long it was. */
+/** A collector stall. The span is the series bucket in which it was reported, and `forMs` is its duration. */
 interface Standstill extends Span {
   readonly forMs: number
 }
 
 /**
- * Where no member was observed at all: nobody was watching, or had begun to. Lanes and metrics stop there.
- * `standstills`: what the collector says of its own.
+ * Returns the intervals in which no member was observed. Lanes and metric lines are interrupted there. `stalls` are
+ * those that the collector reported about itself.
  */
 export function unobserved(
   states: readonly MemberState[] | undefined,
@@ -34,7 +34,7 @@ export function unobserved(
     .sort((a, b) => a.fromMs - b.fromMs)
   const gaps: ChartGap[] = []
   const add = (fromMs: number, toMs: number) => {
-    // Each is told right after it, which is when looks go on. A short one before the first look explains no long gap.
+    // A stall is reported right after it ends, when polling resumes. A short stall does not explain a long gap.
     const within = standstills.filter((one) => one.fromMs <= toMs + STANDSTILL_MS && one.toMs > fromMs)
     const isOurs = within.some((one) => one.forMs >= (toMs - fromMs) * STANDSTILL_SHARE)
     if (toMs - fromMs <= (isOurs ? STANDSTILL_MS : QUIET_MS)) return
@@ -60,15 +60,15 @@ export function withStart(gaps: readonly ChartGap[], connected: string | undefin
 export function standstillsOf(answer: SeriesAnswer | undefined): readonly Standstill[] {
   const points = answer?.series[0]?.points ?? []
   return points.flatMap(([fromMs, value], at) => {
-    // A sample stands for some buckets: the first of them is when it was told.
+    // A sample is repeated over several buckets. The first of them is when the stall was reported.
     const isTold = value !== null && points[at - 1]?.[1] !== value
     return isTold ? [{ fromMs, toMs: fromMs + (answer?.stepMs ?? 0), forMs: value * 1000 }] : []
   })
 }
 
 /**
- * Adds the upper bound of each unplanned change to the lanes of members whose own state says nothing about it.
- * A longer outage is drawn from observed states only.
+ * Adds the maximum leaderless time of each unplanned change to the lanes of members whose own states do not cover it. A
+ * longer outage is drawn from observed states only.
  */
 export function withLeaderless(states: readonly MemberState[], changes: readonly LeaderChange[]): readonly LaneState[] {
   const members = new Map(states.map((state) => [state.memberId, state.name]))
@@ -100,12 +100,12 @@ export function withLeaderless(states: readonly MemberState[], changes: readonly
   return added.length === 0 ? states : [...states, ...added]
 }
 
-/** It belonged to the cluster then: one that had left, or came later, lacked no leader. */
+/** Whether the member was in the cluster at that time. Members that had left or joined later are skipped. */
 function isNear(state: MemberState, fromMs: number, toMs: number): boolean {
   return Date.parse(state.from) < toMs + QUIET_MS && Date.parse(state.to) > fromMs - QUIET_MS
 }
 
-/** It was down, or itself seen without a leader, in that time. */
+/** Whether the state shows the member as down or without a leader in that interval. */
 function tellsMore(state: MemberState, fromMs: number, toMs: number): boolean {
   if (state.state !== 'down' && state.state !== 'no-leader') return false
   return Date.parse(state.from) < toMs && Date.parse(state.to) > fromMs

@@ -6,35 +6,30 @@ import { type Cluster, type LeaderChange, type Member, wholeCluster } from '@/li
 import { clusterHealth, clusterProblems, healthSentence } from '@/lib/words/clusterHealth'
 import { memberName } from './memberNames'
 
-/**
- * The first line of the page: is the cluster led, and how many failures away is it from not being? The worst fact
- * takes the sentence, everything else goes into the reasons. Pure; every case is a row of the test's table.
- */
+/** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
 
 export interface MembersVerdict {
   readonly tone: StatusTone
   readonly sentence: string
-  /** Who leads, for the first reason; null when nobody does or nobody can tell. */
+  /** The current leader, or null if there is none or it is unknown. */
   readonly leader: { readonly name: string; readonly words: string } | null
-  /** Further sentences, without a full stop. */
+  /** Additional sentences, without a final period. */
   readonly notes: readonly string[]
 }
 
 export interface VerdictInput {
   readonly cluster: Cluster
   readonly members: readonly Member[]
-  /** Of the page's range. */
-  /** Undefined until they have been read. */
+  /** The leader changes in the page's time range. Undefined until they are loaded. */
   readonly changes: readonly LeaderChange[] | undefined
-  /** Length of that range in words: "6 h". */
+  /** The formatted length of that range, such as "6 h". */
   readonly rangeWords: string
   readonly nowMs: number
 }
 
-/** Within it the clock alone says which day is meant. */
+/** Times within this period are shown without a date. */
 const HALF_DAY_MS = 12 * 3_600_000
 
-/** A member that answers, healthy or not. */
 const answers = (member: Member) => member.latencyMs !== null && member.revision !== null
 
 export function prepareVerdict(input: VerdictInput): MembersVerdict {
@@ -50,7 +45,7 @@ export function prepareVerdict(input: VerdictInput): MembersVerdict {
   return { ...headline, leader: leaderWords(input), notes: [...otherProblems, ...notesOf(input)] }
 }
 
-/** A sentence for each kind of alarm, the gravest first. */
+/** Returns one message per alarm type, most severe first. */
 export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]): readonly string[] {
   const sentence = (type: Cluster['alarms'][number]['type'], meaning: string) => {
     const raised = alarms.filter((alarm) => alarm.type === type).map(({ memberId }) => memberId)
@@ -67,8 +62,8 @@ export function alarmWords({ alarms }: SteadyCluster, members: readonly Member[]
 }
 
 /**
- * Since when the leader leads: the collector knows it from its own start on, the record of changes also before. Null
- * when neither saw it begin.
+ * Returns when the current leader was elected, or null if that was not observed. Falls back to the recorded leader
+ * changes for an election before the collector started.
  */
 export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChange[]): string | null {
   const { leader, raftTerm } = cluster
@@ -102,7 +97,7 @@ export function changeWords(changes: readonly LeaderChange[], rangeWords: string
   return `${counts} ${changes.length === 1 ? 'change' : 'changes'} in ${rangeWords}`
 }
 
-/** One sentence for a member that is not healthy: which, what, since when. */
+/** Describes an unhealthy member: its name, the error and when it last responded. */
 export function troubleOf(member: Member, nowMs: number): string {
   const what = member.error === null ? 'not healthy' : bare(member.error)
   const last =

@@ -8,15 +8,15 @@ import type { LeaderChange } from '@/lib/contract'
 export interface SelectedChange {
   readonly term: string | null
   readonly change: LeaderChange | null
-  /** Neither the range nor the whole record knows this term. */
+  /** True if no leader change to this term is recorded. */
   readonly missing: boolean
   readonly error: unknown
 }
 
-/** Leader changes are few: the whole record is asked only when a link points outside the range on show. */
+/** Leader changes are rare, so all history is queried if a link points outside the current time range. */
 const WHOLE_RECORD = { from: '-3650d', to: 'now' } as const
 
-/** The leader change that the address names by its term, wherever in the record it lies. */
+/** Finds the leader change to the given term anywhere in history. */
 export function useSelectedChange(cluster: string, term: string | null): SelectedChange {
   const { outerParams } = useRange()
   const near = useLeaderChanges(cluster, outerParams)

@@ -9,7 +9,7 @@ import { useRange } from '@/app/_client/range'
 import { type MemberState, standstillMetric } from '@/lib/contract/plain'
 import { standstillsOf, unobserved, withStart } from './prepareStates'
 
-/** The gaps of everything that is measured at the members, within the page's range. */
+/** Returns the intervals in the page's time range in which members were not observed. */
 export function useUnobserved(cluster: string, states: UseQueryResult<MemberState[]>): readonly ChartGap[] {
   const { span, params } = useRange()
   const { data, dataUpdatedAt: askedMs } = states

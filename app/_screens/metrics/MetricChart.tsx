@@ -55,10 +55,10 @@ export function MetricChart({ cluster, members, title, query, warnsAt, byMember 
   )
 }
 
-/** Counts recorded leader changes, because etcd's own counter starts again with each process. */
+/** Counts recorded leader changes, because etcd's own counter resets when a member restarts. */
 export function ElectionsChart({ cluster, title }: { cluster: string; title: string }) {
   const { span, nowMs } = useRange()
-  // Whole days keep the query the same while the range follows the clock.
+  // Rounding to whole days keeps the query stable while the time range follows the clock.
   const day = Math.floor(span.fromMs / DAY_MS) - 1
   const changes = useLeaderChanges(cluster, {
     from: String(day * DAY_MS),

@@ -11,17 +11,17 @@ export interface MetricPanel {
   readonly id: string
   readonly group: string
   readonly title: string
-  /** One line on what is normal. */
+  /** A one-line description of normal values. */
   readonly normal: string
   /** Null for the panel that counts recorded leader changes. */
   readonly query: MetricQuery | null
-  /** Where the built-in rules warn. */
+  /** The warning threshold of the built-in rules. */
   readonly warnsAt?: number
-  /** How often etcd measures it, if that is less often than it is scraped. */
+  /** etcd's sampling interval, if it is longer than the scrape interval. */
   readonly everyMs?: number
   /** The rule template to offer instead of a rule on the query. */
   readonly template?: string
-  /** Why it may have no data. */
+  /** Explains why the metric may have no data. */
   readonly missing?: string
 }
 

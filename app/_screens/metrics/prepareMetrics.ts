@@ -7,8 +7,8 @@ import { bridged } from '../members/prepareMemberSeries'
 export const DAY_MS = 86_400_000
 
 /**
- * One line for each series of a response, named by its labels. A line of a whole member has that member's colour and
- * ID. Removed members keep their lines.
+ * Builds one line per series, named by its labels. A series with only member labels uses that member's colour and ID.
+ * Removed members keep their lines.
  */
 export function labelledSeries(
   answer: SeriesAnswer | undefined,
@@ -30,7 +30,7 @@ export function labelledSeries(
   })
 }
 
-/** The number of leader changes in the 24 hours before each time of the span. */
+/** Counts the leader changes in a sliding 24-hour window over the span. */
 export function electionsPerDay(changesMs: readonly number[], { fromMs, toMs }: Span): readonly StepPoint[] {
   const edges = changesMs.flatMap((ms) => [ms, ms + DAY_MS]).filter((ms) => ms > fromMs && ms <= toMs)
   return [fromMs, ...edges.sort((a, b) => a - b)].map((ms) => [

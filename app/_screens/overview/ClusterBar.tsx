@@ -8,18 +8,18 @@ import { Select } from '@/app/_ui/Select'
 import type { Cluster } from '@/lib/contract'
 import { chosenOf, labelsOf, withChosen } from './chooseClusters'
 
-/** Fewer are seen at a glance. */
+/** Fewer clusters than this need no filter bar, unless they have labels. */
 const MANY = 6
-/** No label is named so, and an option must have a value. */
+/** A select option cannot have an empty value, and no label can have this name. */
 const NO_GROUP = ' '
 
 interface ClusterBarProps {
   readonly clusters: readonly Cluster[]
-  /** How many of those shown need attention. */
+  /** The number of clusters that match the label filters and need attention. */
   readonly worried: number
 }
 
-/** What the overview is narrowed to, and what it is grouped by. Nothing for a few clusters without labels. */
+/** The filter and grouping controls of the overview. */
 export function ClusterBar({ clusters, worried }: ClusterBarProps) {
   const [wanted, setWanted] = useUrlList('label')
   const [group, setGroup] = useUrlParam('group')

@@ -20,7 +20,7 @@ import { OverviewCharts } from './OverviewCharts'
 import { useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
-/** Whether one cluster is healthy, whether its leader changed, and whether its workloads have converged. */
+/** Shows the health, leader changes and workload convergence of one cluster. */
 export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
   const { nowMs } = useRange()

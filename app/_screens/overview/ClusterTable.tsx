@@ -23,7 +23,6 @@ import type { KnownFacts } from './useClusterFacts'
 
 const COLUMNS = 8
 
-/** One row a cluster: what it is, how it is, who leads, how much it writes, how full it is, what is recorded. */
 interface ClusterTableProps {
   readonly clusters: readonly Cluster[]
   readonly factsOf: (cluster: string) => KnownFacts
@@ -131,7 +130,7 @@ function ClusterRow({ cluster, facts }: { cluster: Cluster; facts: KnownFacts })
   )
 }
 
-/** How many are not as they should be, and the way to them. What is well stays quiet. */
+/** Counts the unhealthy workloads and links to them. If all are healthy, the cell is dimmed. */
 function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFacts['workloads'] }) {
   const search = useSharedSearch()
   if (workloads === undefined) return <Reading />
@@ -161,7 +160,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: KnownFa
   )
 }
 
-/** How many fire, by the gravest, and the way to them. */
+/** Counts the firing alerts, shows the highest severity and links to them. */
 function Alerts({ cluster, alerts }: { cluster: string; alerts: KnownFacts['alerts'] }) {
   const search = useSharedSearch()
   if (alerts === undefined) return <Reading />
@@ -175,7 +174,7 @@ function Alerts({ cluster, alerts }: { cluster: string; alerts: KnownFacts['aler
   )
 }
 
-/** Not known yet, which is neither none nor zero. */
+/** A placeholder that distinguishes a loading value from none or zero. */
 const Reading = () => <span className="dim">…</span>
 
 function ChangeRate({ cluster, written }: { cluster: Cluster; written: KnownFacts['written'] }) {

@@ -14,7 +14,7 @@ import { heard, severityTone } from '@/lib/words/severity'
 
 const SHOWN = 6
 
-/** What fires now on these clusters, the gravest first, each rule once. */
+/** Lists the firing alerts of these clusters, grouped by rule and most severe first. */
 export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
   const query = useFiringAlerts(null)
   const { nowMs } = useRange()

@@ -17,22 +17,22 @@ import { Writer } from '../history/ChangeParts'
 import { type LatelyChange, latelyChanged, sortOut, withoutDerived } from './latelyChanged'
 
 const SHOWN = 8
-/** Read more than shown: each key stands once, and data and counters are left out afterwards. */
+/** Fetch more than is shown, because repeated keys, data keys and counters are filtered out afterwards. */
 const READ = 200
 const REFRESH_MS = 1000
 
 interface LatelyChangedProps {
   readonly clusters: readonly Cluster[]
-  /** All that are watched, not some of them. */
+  /** True if `clusters` contains every watched cluster. */
   readonly isWhole: boolean
-  /** Writes of the range that are not listed here; null while not known. */
+  /** The number of heartbeat and status writes in the time range, or null while it is unknown. */
   readonly noise: number | null
 }
 
-/** Configuration of all clusters, newest first; heartbeats and status are counted, not listed. */
+/** Lists recent configuration changes, newest first. Heartbeats and status writes are only counted. */
 export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) {
   const { params, isChosen } = useRange()
-  // Without a range of the reader's own the newest are shown, however old they are.
+  // Unless the user selected a time range, show the newest changes regardless of their age.
   const asked = isChosen ? params : {}
   const names = isWhole ? undefined : clusters.map(({ name }) => name)
   const queryOf = (op: Change['op'][]) => ({
@@ -59,7 +59,7 @@ export function LatelyChanged({ clusters, isWhole, noise }: LatelyChangedProps) 
   }))
   const changes = latelyChanged(pages, SHOWN)
   const data = pages.reduce((sum, page) => sum + sortOut(page.changes).data, 0)
-  // Nothing moves under the pointer: what is new waits until it is asked for, or until the reader has gone.
+  // Hold new rows while the pointer is over the list, until the user shows them or moves away.
   const held = useHeld(changes, rowId, true)
   const [first] = clusters
   const shared = useSharedSearch()

@@ -6,14 +6,14 @@ import type { Cluster, LeaderChange } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
 const DAY_MS = 86_400_000
-/** Of more clusters only those are listed whose leader changed. */
+/** With more clusters than this, only those whose leader changed are listed. */
 const MANY = 8
 
 type Move = Omit<LeaderChange, 'causes'>
 
 interface LeaderStripProps {
   readonly clusters: readonly Cluster[]
-  /** Undefined: not known yet. */
+  /** Returns undefined while the changes are unknown. */
   readonly changesOf: (cluster: string) => readonly Move[] | undefined
   readonly nowMs: number
 }
@@ -30,9 +30,9 @@ export const leaderChangeMarks = (changes: readonly Move[]) =>
     title: `${formatClock(Date.parse(change.at))}, ${change.fromName ?? 'unknown'} to ${change.toName}, ${change.classification}`,
   }))
 
-/** A day of leader changes, one line a cluster: solid where nobody asked for it, dashed where somebody did. */
+/** Shows 24 hours of leader changes, one row per cluster. Unplanned changes are solid and planned ones dashed. */
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
-  // Behind an apiserver nobody sees them, and none was seen of a member that never answered: that is not "none".
+  // Do not report "none" for an API server source or a cluster that never responded, where changes cannot be seen.
   const wordsOf = ({ name, source, clusterId }: Cluster) => {
     if (source === 'apiserver') return 'not visible'
     return clusterId === null ? 'not known' : leaderChangeWords(changesOf(name))

@@ -61,7 +61,7 @@ export const OverviewCharts = memo(function OverviewCharts({
   )
 })
 
-/** Returns a function that opens a screen zoomed to a span, and the span that a click on a time means. */
+/** `open` navigates to a screen zoomed to a span. `around` returns the span for a clicked time. */
 function useOpen(cluster: string) {
   const { state, span } = useRange()
   const shared = useSharedSearch()
@@ -85,7 +85,7 @@ function Revisions({ cluster }: OfCluster) {
   const counted = useActivity(cluster, { metric: 'changes', by: 'op', ...params, stepMs }, { enabled: isCounted })
   const name = isCounted ? 'Changes' : 'Revisions'
   const series = useMemo((): ChartSeries[] => {
-    // A member that catches up after a restart has a higher rate than the cluster.
+    // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
     const points = isCounted
       ? ratePerSecond(counted.data, counted.dataUpdatedAt)
       : bridged(median(measured.data?.series.map((one) => one.points) ?? []), 3 * stepMs)

@@ -20,7 +20,7 @@ import { LeaderStrip } from './LeaderStrip'
 import { type KnownFacts, useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
-/** All clusters: does any need attention, how is each, what fires, what changed lately, what fills the database. */
+/** Shows all clusters with their health, firing alerts, recent changes and database growth. */
 export function OverviewScreen() {
   const query = useClusters()
   const { nowMs } = useRange()
@@ -78,13 +78,13 @@ export function OverviewScreen() {
   )
 }
 
-/** Writes in the range that the list of changes leaves out; null where it is not known of every cluster. */
+/** Totals the noise writes in the time range. Returns null while any cluster's count is unknown. */
 function noiseOf(clusters: readonly Cluster[], factsOf: (cluster: string) => KnownFacts): number | null {
   const all = clusters.map(({ name }) => factsOf(name).written)
   return all.includes(undefined) ? null : all.reduce((sum, written) => sum + (written?.noise ?? 0), 0)
 }
 
-/** Whose database is nearest to its quota; null while nothing is recorded of any. */
+/** Returns the name of the cluster that is closest to its quota, or null if none has recorded history. */
 function fullestOf(clusters: readonly Cluster[]): string | null {
   const share = ({ dbSizeBytes, quotaBytes }: Cluster) => (dbSizeBytes ?? 0) / (quotaBytes ?? Number.POSITIVE_INFINITY)
   const live = clusters.filter(({ state, coverage }) => state !== 'archived' && coverage.length > 0)

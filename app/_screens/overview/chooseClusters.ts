@@ -1,14 +1,14 @@
 import type { Cluster } from '@/lib/contract'
 import { hasLabels, labelText } from '@/lib/core/clusterLabels'
 
-/** Which clusters the overview shows, and under which heads. Pure. */
+/** Filters and groups the clusters of the overview by their labels. */
 
 export interface LabelValues {
   readonly name: string
   readonly values: readonly { readonly value: string; readonly count: number }[]
 }
 
-/** Every label that a cluster has, each value with how many have it. */
+/** Lists every label with its values, and the number of clusters that have each value. */
 export function labelsOf(clusters: readonly Cluster[]): readonly LabelValues[] {
   const counts = new Map<string, Map<string, number>>()
   for (const { labels } of clusters) {
@@ -27,7 +27,7 @@ export function labelsOf(clusters: readonly Cluster[]): readonly LabelValues[] {
 export const withLabels = (clusters: readonly Cluster[], wanted: readonly string[]): readonly Cluster[] =>
   wanted.length === 0 ? clusters : clusters.filter(({ labels }) => hasLabels(labels, wanted))
 
-/** The chosen values of one label, out of all that are chosen. */
+/** Returns the values that the `name=value` filters select for one label. */
 export const chosenOf = (name: string, wanted: readonly string[]): readonly string[] =>
   wanted.filter((text) => text.startsWith(`${name}=`)).map((text) => text.slice(name.length + 1))
 
@@ -36,12 +36,12 @@ export function withChosen(wanted: readonly string[], name: string, values: read
 }
 
 export interface ClusterGroup {
-  /** Null: nothing groups them, or they lack the label. */
+  /** Null if the clusters are not grouped, or do not have the label. */
   readonly title: string | null
   readonly clusters: readonly Cluster[]
 }
 
-/** By the value of a label, those without it last. */
+/** Groups clusters by the value of a label. Clusters without the label come last. */
 export function groupClusters(clusters: readonly Cluster[], label: string | null): readonly ClusterGroup[] {
   if (label === null) return [{ title: null, clusters }]
   const groups = new Map<string | null, Cluster[]>()

@@ -1,9 +1,7 @@
-/** How much is written, from the answer behind a cluster's row. Pure. */
-
-/** Older than this many buckets is no "now" any more. */
+/** A bucket that is older than this many steps is not reported as the current rate. */
 const FRESH_STEPS = 4
 
-/** The newest complete bucket: the one that still fills would always read too low. */
+/** Returns the value of the newest complete bucket. The partial bucket would always read too low. */
 export function newestRate(
   points: readonly (readonly [number, number | null])[],
   stepMs: number,

@@ -1,17 +1,17 @@
 import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/resourceLabel'
 
-/** Which changes of all clusters are configuration that somebody made. Pure. */
+/** Selects the changes that are configuration made by users, as opposed to derived objects or application data. */
 
 export interface LatelyChange {
   readonly cluster: string
   /** The newest change of its key. */
   readonly change: Change
-  /** How often the key changed within what was read. */
+  /** How many of the loaded changes belong to the key. */
   readonly times: number
 }
 
-/** Made by controllers out of configuration: their own spec changes follow from another change. */
+/** Controllers generate these from other objects, so their spec changes are consequences of another change. */
 const derivedResources = [
   'pods',
   'replicasets',
@@ -24,7 +24,7 @@ const derivedResources = [
   'masterleases',
 ]
 const derived = new Set(derivedResources)
-/** For a question that leaves them out. */
+/** A `resource` filter that excludes the derived resources. */
 export const withoutDerived = derivedResources.map((resource) => `-${resource}`)
 
 function isDerived({ resource, significance }: Change): boolean {
@@ -33,9 +33,9 @@ function isDerived({ resource, significance }: Change): boolean {
   return derived.has(resource?.split('.')[0] ?? '')
 }
 
-/** A plain key whose number changes so often is a counter. */
+/** A plain key whose numeric value changes this many times is treated as a counter. */
 const COUNTER_TIMES = 10
-/** So many new plain keys beside each other are what a program stores, not how it is configured. */
+/** This many new plain keys under one prefix are treated as application data, not configuration. */
 const DATA_KEYS = 5
 
 const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
@@ -43,8 +43,8 @@ const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
 
 /**
- * Newest first, each key once. A key under a lease lives only as long as its client: sessions and locks are not
- * configuration, also not when they are deleted.
+ * Returns the newest configuration change of each key, newest first. Keys with a lease are sessions or locks, so they
+ * are excluded, and so are their deletions.
  */
 export function latelyChanged(
   pages: readonly { readonly cluster: string; readonly changes: readonly Change[] }[],
@@ -78,7 +78,7 @@ export function sortOut(changes: readonly Change[]): { configuration: readonly C
   return { configuration, data: written.length - configuration.length }
 }
 
-/** Takes changes newest first. */
+/** `changes` must be sorted newest first. */
 function oncePerKey(cluster: string, changes: readonly Change[]): readonly LatelyChange[] {
   const byKey = new Map<string, LatelyChange>()
   for (const change of changes) {

@@ -7,11 +7,11 @@ import { heard } from '@/lib/words/severity'
 import { useOverview } from './useOverview'
 
 export interface KnownFacts extends ClusterFacts {
-  /** How much is written; undefined: not known yet, or not at present. */
+  /** The write statistics, or undefined while they are unavailable. */
   readonly written: OverviewItem['written']
 }
 
-/** What the overview knows of each cluster beside its state: the same answers that its rows show. */
+/** Returns a lookup for the leader changes, workload health, write statistics and alerts of each cluster. */
 export function useClusterFacts(): (cluster: string) => KnownFacts {
   const known = new Map(useOverview().data?.items.map((item) => [item.cluster, item]))
   const alerts = useFiringAlerts(null).data

@@ -7,10 +7,10 @@ import { keepAnswer } from '@/app/_client/keepAnswer'
 import { useRange } from '@/app/_client/range'
 
 const SPARK_POINTS = 90
-/** Each answer counts the workloads of every cluster. */
+/** Refreshes are throttled, because each response counts the workloads of every cluster. */
 const COUNTING_MS = 5_000
 
-/** What is known of all clusters beside their state: one question for the rows, the verdict and the rail. */
+/** Fetches the overview of all clusters. The table, the headline and the sidebar share this query. */
 export function useOverview() {
   const { outer, outerParams, isSettled } = useRange()
   const step = `${stepForSpan(outer.toMs - outer.fromMs, SPARK_POINTS)}ms`

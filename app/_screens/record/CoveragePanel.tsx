@@ -9,7 +9,7 @@ import { gapsWithin } from '@/lib/contract/plain'
 import { ThinnedNote } from '../ThinnedNote'
 import { epochLines } from './prepareRecord'
 
-/** Which revisions of which epoch are stored, and every gap between them with its reason. */
+/** Shows the stored revision range of each epoch, and every gap with its reason. */
 export function CoveragePanel({ cluster }: { cluster: Cluster }) {
   const epochs = epochLines(cluster)
   const gaps = gapsWithin(cluster).length

@@ -7,7 +7,7 @@ import { EmptyState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
-/** Of a cluster that nothing is stored of: what stands in the way, and where to look. */
+/** Shown for a cluster without history. Gives the error, if any, and links to the connection test. */
 export function NothingYet({ cluster }: { cluster: Cluster }) {
   const mayTry = useRefusal('checkConnection') === null && cluster.source === 'etcd'
   return (

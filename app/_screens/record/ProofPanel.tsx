@@ -18,7 +18,7 @@ import { isHead, proofSentence } from './prepareRecord'
 import { isWhole, type ProofSpan, proofSpans, proofText, rangeSentence, startOfSpan } from './proofFile'
 import { type Check, useCheck } from './useCheck'
 
-/** Walks the hash chain and the coverage on request: it reads the whole record, so nothing starts it by itself. */
+/** Verifies the hash chain and the coverage. It reads the whole history, so it runs only on request. */
 export function ProofPanel({ cluster }: { cluster: string }) {
   const check = useCheck(cluster)
   const { nowMs } = useRange()

@@ -10,7 +10,7 @@ import { ProofPanel } from './ProofPanel'
 import { recordSentence } from './prepareRecord'
 import './record.css'
 
-/** What is recorded, what is not and why, and the proof that it was not altered. */
+/** Shows what is recorded and what is missing, and verifies that the history was not altered. */
 export function RecordScreen({ cluster: name }: { cluster: string }) {
   const { data: cluster, unknown } = useCluster(name)
   if (unknown) {

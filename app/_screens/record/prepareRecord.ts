@@ -4,14 +4,12 @@ import type { Cluster, VerifyAnswer } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/recordingScope'
 
-/** What the record holds of a cluster, in words. Pure. */
-
 export interface Sentence {
   readonly tone: StatusTone
   readonly sentence: string
 }
 
-/** Complete means: every revision between the first and the last is stored. It is no proof that nobody altered it. */
+/** "Complete" means that every revision between the first and the last is stored. It does not imply integrity. */
 export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): Sentence {
   if (cluster.coverage.length === 0) return { tone: 'unknown', sentence: 'Nothing recorded yet' }
   const gaps = gapsWithin(cluster).length
@@ -23,7 +21,7 @@ export function recordSentence(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epo
     : { tone: 'warn', sentence: `${plural(gaps, 'gap')}, each declared with its reason` }
 }
 
-/** The outcome of a check. `asked`: a head written down earlier was to be found. */
+/** Summarizes a verification. `hasExpectedHead` means that a previously saved head hash had to be in the chain. */
 export function proofSentence(answer: VerifyAnswer, asked: boolean): Sentence {
   const { firstBad, chain, audit } = answer
   if (firstBad !== null) {
@@ -55,14 +53,14 @@ export function proofSentence(answer: VerifyAnswer, asked: boolean): Sentence {
 export interface EpochLine {
   readonly epoch: number
   readonly startedAt: string
-  /** Null of the first one. */
+  /** Why the epoch started, or null for the first epoch. */
   readonly reason: string | null
-  /** Both null while nothing of it is recorded. */
+  /** Both revisions are null while nothing is recorded in the epoch. */
   readonly fromRevision: string | null
   readonly toRevision: string | null
 }
 
-/** One line an epoch, newest first: from its first to its last revision, the gaps in between told apart. */
+/** Returns the first and last recorded revision of each epoch, newest epoch first. Gaps are listed separately. */
 export function epochLines({ epochs, coverage }: Pick<Cluster, 'epochs' | 'coverage'>): EpochLine[] {
   return epochs
     .map((own) => {
@@ -81,7 +79,7 @@ export function epochLines({ epochs, coverage }: Pick<Cluster, 'epochs' | 'cover
 const lesser = (a: string, b: string): string => (BigInt(a) <= BigInt(b) ? a : b)
 const greater = (a: string, b: string): string => (BigInt(a) >= BigInt(b) ? a : b)
 
-/** Whether a text is what `verify` answers as the head of the chain. */
+/** Whether the text has the format of a chain head hash. */
 export function isHead(text: string): boolean {
   return /^[0-9a-f]{64}$/.test(text)
 }

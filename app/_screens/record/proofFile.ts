@@ -2,7 +2,7 @@ import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { VerifyAnswer } from '@/lib/contract'
 import { proofSentence } from './prepareRecord'
 
-/** The proof as a text that somebody keeps, and checks years later. Pure: the same answer gives the same file. */
+/** Formats a verification result as a text report for long-term storage. The output is deterministic. */
 export function proofText(answer: VerifyAnswer, cluster: string, askedHead: string): string {
   const { range, chain, checkedAt } = answer
   const lines = [
@@ -57,7 +57,7 @@ export const proofSpans = [
 ] as const
 export type ProofSpan = (typeof proofSpans)[number]['value']
 
-/** The start of this week or month; null where the reader names the moment, or it is the record's own. */
+/** Returns the start of the current week or month, or null for the other options. */
 export function startOfSpan(span: ProofSpan, nowMs: number): Date | null {
   if (span !== 'monday' && span !== 'month') return null
   const day = new Date(`${dateTimeField(nowMs)}Z`)

@@ -16,14 +16,14 @@ interface Asked {
 }
 
 export type Check = State & {
-  /** `head`: one that was written down earlier; empty for none. `from`: of the time that is asked about. */
+  /** `head` is a previously saved head hash, or empty. `from` is the start of the range to check for gaps. */
   readonly start: (asked: Asked) => void
   readonly cancel: () => void
 }
 
 const TICK_MS = 500
 
-/** One check of the record at a time; leaving the page ends it, on the server too. */
+/** Runs one verification at a time. Leaving the page cancels it, on the server too. */
 export function useCheck(cluster: string): Check {
   const [state, setState] = useState<State>({ state: 'idle' })
   const running = useRef<AbortController | null>(null)

@@ -13,7 +13,7 @@ import { ActivityTable } from './ActivityTable'
 import { prepareActivity, shownWords } from './prepareActivity'
 import { byOptions, metricOptions, topOptions, useActivityChoice } from './useActivityChoice'
 
-/** Writes over time, stacked by whoever or whatever one asks for, with the values under the cursor beside it. */
+/** Charts writes over time, stacked by the selected dimension, next to a table of the values under the cursor. */
 export function ActivityPanel({ cluster }: { cluster: string }) {
   const hasKubernetes = useHasKubernetes(cluster)
   const { params, span, nowMs } = useRange()

@@ -5,7 +5,7 @@ import { Swatch, useIsolation, useReading } from '@/app/_charts/Legend'
 import { formatClock, formatMetric, formatShare } from '@/app/_client/format'
 import type { ActivitySeries } from './prepareActivity'
 
-/** The legend as a table, in the order of the stack from the top: rate and share under the cursor, or the newest. */
+/** The chart legend as a table, top of the stack first. Shows rate and share at the cursor, or the newest values. */
 export function ActivityTable({ series, unit }: { series: readonly ActivitySeries[]; unit: string }) {
   const cursorMs = useCursor()
   const total = useTotal(series)
@@ -68,7 +68,7 @@ function Row({ series, all, unit, total }: RowProps) {
   )
 }
 
-/** The sum under the cursor; null where nothing was recorded. */
+/** Returns the sum of all series at the cursor, or null where nothing was recorded. */
 function useTotal(series: readonly ActivitySeries[]): number | null {
   const whole: ActivitySeries = {
     id: '__all',

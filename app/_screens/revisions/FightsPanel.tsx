@@ -11,7 +11,7 @@ import { objectHref } from '@/lib/contract/plain'
 
 const examined = 'the newest changes of this range'
 
-/** Fields that keep returning to an earlier value. */
+/** Lists field manager conflicts, which are fields that keep returning to an earlier value. */
 export function FightsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()

@@ -9,7 +9,7 @@ import type { HotLoop } from './prepareVerdict'
 
 const mostShown = 12
 
-/** Objects that somebody rewrites again and again without changing anything that matters. */
+/** Lists objects that are rewritten repeatedly without a meaningful change. */
 export function HotLoopsPanel({ cluster, loops }: { cluster: string; loops: readonly HotLoop[] }) {
   const shared = useSharedSearch()
   return (

@@ -12,7 +12,7 @@ import { queryState } from '@/app/_ui/States'
 
 const rowsShown = 16
 
-/** The busiest keys by time: a loop is a line, a burst is a column. */
+/** A heat map of the busiest keys over time. A write loop appears as a row and a burst as a column. */
 export function KeysHeatPanel({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const stepMs = stepForSpan(span.toMs - span.fromMs, 90)

@@ -15,7 +15,7 @@ import { hotLoops, revisionsVerdict } from './prepareVerdict'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
-/** How much is written, by whom, what it costs, and what of it is needless. */
+/** Shows the write volume, the top writers and redundant writes. */
 export function RevisionsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const known = useCluster(cluster)
@@ -54,7 +54,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/** Of the range, the part in which a record exists: rates over time before it would be too low. */
+/** Returns the length of the range after recording started. Including earlier time would understate the rates. */
 function recordedSpan(spanMs: number, toMs: number, firstTime: string | null): number {
   if (firstTime === null) return spanMs
   return Math.max(10_000, Math.min(spanMs, toMs - Date.parse(firstTime)))

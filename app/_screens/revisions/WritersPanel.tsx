@@ -14,11 +14,11 @@ import { useActivityChoice } from './useActivityChoice'
 
 const heads = { resource: 'Resource', namespace: 'Namespace', manager: 'Manager', key: 'Key' } as const
 
-/** Top writers most, and what it costs a day. Follows what the chart above is stacked by. */
+/** Lists the top writers and their bytes per day, grouped by the same dimension as the activity chart. */
 export function WritersPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const choice = useActivityChoice()
-  // Operations say nothing about cost; managers are the writers.
+  // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
   const query = useLedger(cluster, { by, limit: 100, ...params })
   const columns = useMemo(() => columnsBy(by), [by])

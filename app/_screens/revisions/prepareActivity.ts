@@ -1,7 +1,7 @@
 import { type ChartSeries, seriesColors } from '@/app/_charts/prepareSeries'
 import type { SeriesAnswer } from '@/lib/contract'
 
-/** From the API's counts a bucket to rates, in the order of the stack: the largest label lies at the bottom. Pure. */
+/** A series of the stacked activity chart. The largest series is at the bottom of the stack. */
 
 export interface ActivitySeries extends ChartSeries {
   /** Sum over the range, in the API's unit. */
@@ -9,14 +9,14 @@ export interface ActivitySeries extends ChartSeries {
   readonly isOther: boolean
 }
 
-/** What the record calls a change without that label. */
+/** Display names for changes that have no value for the label. */
 const unnamed: Readonly<Record<string, string>> = {
   resource: 'no resource',
   namespace: 'no namespace',
   manager: 'author unknown',
 }
 
-/** Counts per bucket as rates per second. The newest bucket is still filling, so it has no rate yet. */
+/** Converts counts per bucket to rates per second. The newest bucket is incomplete, so it has no rate yet. */
 export function prepareActivity(
   answer: SeriesAnswer | undefined,
   by: string,
@@ -51,7 +51,7 @@ function otherName(answer: SeriesAnswer): string {
   return hidden > 0 ? `other, ${hidden}` : 'other'
 }
 
-/** "8 of 64 shown, the rest as other". */
+/** Formats "8 of 64 shown, the rest as other". */
 export function shownWords(series: readonly ActivitySeries[], answer: SeriesAnswer | undefined): string {
   const named = series.filter((row) => !row.isOther).length
   const total = answer?.total ?? named

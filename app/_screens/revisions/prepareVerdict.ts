@@ -1,7 +1,7 @@
 import { formatBytes, formatCount, formatShare, plural } from '@/app/_client/format'
 import type { LedgerRow, SeriesAnswer } from '@/lib/contract'
 
-/** Changes of a key of which nearly none mattered: somebody rewrites it in a loop. */
+/** A key that is rewritten repeatedly, almost always without a meaningful change. */
 export interface HotLoop {
   readonly key: string
   readonly rewrites: number
@@ -9,12 +9,11 @@ export interface HotLoop {
   readonly everyMs: number
 }
 
-/** Fewer rewrites are not a loop, whatever they change. */
 const leastRewrites = 20
-/** Share of a key's changes without any meaning from which on it counts as a loop. */
+/** A key counts as a loop if at least this fraction of its changes is meaningless. */
 const meaninglessShare = 0.9
 
-/** What is rewritten by design, by renewing or by following Pods; a loop is something else. */
+/** Keys that are rewritten by design, because they are renewed or track Pods. */
 const renewsByDesign = /\/(leases|masterleases|peerserverleases|events|endpointslices|services\/endpoints)\//
 
 export function hotLoops(rows: readonly LedgerRow[], spanMs: number): readonly HotLoop[] {
@@ -31,7 +30,7 @@ const sum = (answer: SeriesAnswer, only: (label: string) => boolean) =>
     .flatMap((one) => one.points)
     .reduce((total, [, value]) => total + (value ?? 0), 0)
 
-/** What the screen says first: how much is written, and how much of it is configuration. */
+/** Summarizes the write rate, the share of configuration changes and the hot loops. */
 export function revisionsVerdict(input: {
   readonly changes: SeriesAnswer | undefined
   readonly bytes: SeriesAnswer | undefined

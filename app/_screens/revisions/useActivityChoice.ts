@@ -18,7 +18,7 @@ export const metricOptions = [
 
 export const topOptions = ['5', '8', '12', '25'].map((n) => ({ value: n, label: `Top ${n}` }))
 
-/** What is stacked, from the address. Anything unreadable is the default. */
+/** Keeps the options of the activity chart in the URL. Invalid values fall back to the defaults. */
 export function useActivityChoice() {
   const [by, setBy] = useUrlParam('by')
   const [metric, setMetric] = useUrlParam('metric')

@@ -9,7 +9,7 @@ import { FailedState, LoadingState } from '@/app/_ui/States'
 
 const engines = { sqlite: 'SQLite', postgresql: 'PostgreSQL' } as const
 
-/** What runs here, and where it keeps what it records. */
+/** Shows the version, the database and the clusters of this etcdscope instance. */
 export function AboutPanel() {
   const about = useAbout()
   const configuration = useConfiguration()

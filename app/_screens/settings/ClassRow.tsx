@@ -11,13 +11,13 @@ export interface ClassRowProps {
   readonly answer: RetentionAnswer
   readonly totalBytes: number
   readonly keptMs: number | null
-  /** What the draft would free of it; undefined while there is no draft or no answer. */
+  /** What the draft policy would free in this class. Undefined without a draft or a preview. */
   readonly freed: RetentionPreview['classes'][number] | undefined
-  /** Null: it is not changed here. */
+  /** Null makes the row read-only. */
   readonly onChange: ((keptMs: number | null) => void) | null
 }
 
-/** One class: what is in it, how long it is kept, what it costs. */
+/** Shows one retention class with its retention period and size. */
 export function ClassRow({ words, answer, totalBytes, keptMs, freed, onChange }: ClassRowProps) {
   const cost = answer.classes.find((each) => each.class === words.class)
   const since = wholeSince(answer.horizons, words.class)

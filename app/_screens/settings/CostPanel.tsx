@@ -10,10 +10,9 @@ import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
 
 const DAY_MS = 86_400_000
-/** Resources listed; the rest is small. */
 const SHOWN = 8
 
-/** What the record grows by a day: of this cluster by resource, then the other clusters. */
+/** Shows the daily growth of the history: by resource for this cluster, and in total for the others. */
 export function CostPanel({ cluster }: { cluster: string }) {
   const refusal = useRefusal('recordCosts')
   const query = useRecordCosts()
@@ -76,7 +75,7 @@ export function CostPanel({ cluster }: { cluster: string }) {
 interface CostRowProps {
   readonly changesPerDay: number
   readonly bytesPerDay: number
-  /** Of the greatest; null of a sum. */
+  /** The size relative to the largest resource, or null for a total row. */
   readonly share: number | null
   readonly children: React.ReactNode
 }

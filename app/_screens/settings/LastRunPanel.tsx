@@ -6,7 +6,7 @@ import { EmptyState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RetentionAnswer } from '@/lib/contract'
 
-/** What retention did when it ran last. */
+/** Shows the result of the last retention run. */
 export function LastRunPanel({ answer }: { answer: RetentionAnswer }) {
   const run = answer.lastRun
   return (

@@ -8,7 +8,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RedactionRuleItem } from '@/lib/contract'
 import { clearSentence, defaultsSentence, meaningOf } from './prepareRedaction'
 
-/** What is kept out of the record, rule by rule, with what each covers now: a rule that covers nothing must show. */
+/** Lists the redaction rules with their current matches, so that a rule that matches nothing stands out. */
 export function RedactionPanel({ cluster }: { cluster: string }) {
   const { data, isError, error, refetch } = useRedaction(cluster)
   const hasRules = data !== undefined && data.rules.length > 0
@@ -49,7 +49,7 @@ export function RedactionPanel({ cluster }: { cluster: string }) {
           </thead>
           <tbody>
             {data.rules.map((rule, i) => (
-              // The same rule may stand twice.
+              // The index is the key, because the same rule can appear twice.
               <RuleRow key={i} rule={rule} />
             ))}
           </tbody>

@@ -13,7 +13,7 @@ import { ClassRow } from './ClassRow'
 import { choiceOf, classWords, keepsAll, limitOf, samePolicy, sizeOptions } from './prepareRetention'
 import { SaveRetention } from './SaveRetention'
 
-/** Each class with its cost and how long it is kept; a draft shows what it would free before it is saved. */
+/** Edits the retention period of each class, and previews how much space the draft would free. */
 export function RetentionPanel({ cluster, answer }: { cluster: string; answer: RetentionAnswer }) {
   const [draft, setDraft] = useState<RetentionPolicy>(answer.policy)
   const refusal = useRefusal('setRetention')

@@ -16,7 +16,7 @@ export interface SaveRetentionProps {
   readonly onDiscard: () => void
 }
 
-/** What a draft would free, and the saving of it: removing cannot be undone, so it is asked once more. */
+/** Previews and saves a draft policy. Asks for confirmation if it removes changes, because that cannot be undone. */
 export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: SaveRetentionProps) {
   const client = useQueryClient()
   const [asked, setAsked] = useState<RetentionPolicy | null>(null)

@@ -13,7 +13,7 @@ import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
 import './settings.css'
 
-/** How long what is kept, what that costs, and what runs here. */
+/** Shows retention, storage growth, redaction, instance details and cluster administration. */
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useRetention(name)
@@ -35,7 +35,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
         sentence={sentence}
         reasons="The current version of a key is never removed. Every removal is logged in the hash chain."
       />
-      {/* Made anew when the policy changes elsewhere: a draft starts from what is in force. */}
+      {/* The key resets the draft when the saved policy is changed elsewhere. */}
       <RetentionPanel key={JSON.stringify(answer.policy)} cluster={name} answer={answer} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />

@@ -1,11 +1,9 @@
 import { formatCount } from '@/app/_client/format'
 import type { ProbableCredential, RedactionAnswer, RedactionRuleItem } from '@/lib/contract'
 
-/** What the redaction panel says. Pure. */
-
 const maxNamed = 3
 
-/** "whole values of tokens.example.io", "spec.password under /app/". */
+/** Describes what a rule redacts, such as "whole values of tokens.example.io". */
 export function meaningOf({ resources, keyPrefix, path }: RedactionRuleItem): string {
   const what = path ?? 'whole values'
   if (keyPrefix === '') return `${what} of every key`
@@ -15,7 +13,7 @@ export function meaningOf({ resources, keyPrefix, path }: RedactionRuleItem): st
   return `${what} of ${named}${resources.length > maxNamed ? ` and ${resources.length - maxNamed} more` : ''}`
 }
 
-/** Null when no rule came too late. */
+/** Warns about versions that were stored before their rule was added. Returns null if there are none. */
 export function clearSentence({ rules }: RedactionAnswer): string | null {
   const versions = rules.reduce((sum, { inClear }) => sum + inClear, 0)
   if (versions === 0) return null

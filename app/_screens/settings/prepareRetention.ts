@@ -8,7 +8,7 @@ import type {
   RetentionPreview,
 } from '@/lib/contract'
 
-/** What the retention panel says and offers. Pure. */
+/** Labels and options for the retention panel. */
 
 type AgeField = Exclude<keyof RetentionPolicy, 'maxDatabaseBytes'>
 
@@ -71,7 +71,7 @@ export interface Option {
   readonly label: string
 }
 
-/** Everything on offer, and what is set when it is none of it. Values are milliseconds or bytes. */
+/** Returns the standard periods, plus the current one if it is not among them. Values are in milliseconds. */
 export function ageOptions(set: number | null): Option[] {
   const offered = ages.some(({ ms }) => ms === set) ? ages : [{ ms: set, label: ageWords(set) }, ...ages]
   return offered.map(({ ms, label }) => ({ value: choiceOf(ms), label }))
@@ -82,7 +82,7 @@ export function sizeOptions(set: number | null): Option[] {
   return offered.map((bytes) => ({ value: choiceOf(bytes), label: bytes === null ? 'no limit' : formatBytes(bytes) }))
 }
 
-/** A select has no empty values. */
+/** A select option cannot have an empty value. */
 const unlimited = 'unlimited'
 
 export function choiceOf(limit: number | null): string {
@@ -108,7 +108,6 @@ export function samePolicy(a: RetentionPolicy, b: RetentionPolicy): boolean {
 
 export const keepsAll = (policy: RetentionPolicy): boolean => Object.values(policy).every((limit) => limit === null)
 
-/** The screen's one sentence. */
 export function retentionSentence(answer: RetentionAnswer): { tone: StatusTone; sentence: string } {
   const { policy, lastRun, usedBytes } = answer
   const size = `the database uses ${formatBytes(usedBytes)}`
@@ -121,14 +120,14 @@ export function retentionSentence(answer: RetentionAnswer): { tone: StatusTone; 
   return { tone: 'ok', sentence: `${ageSentence}${rest}; ${size}` }
 }
 
-/** "About 312,400 changes, 24.1 MiB, would go." */
+/** Formats "312,400 changes, about 24.1 MiB, would be removed." */
 export function previewSentence(preview: RetentionPreview): string {
   if (preview.changes === 0) return 'Nothing would be removed now.'
   const changes = preview.changes === 1 ? '1 change' : `${formatCount(preview.changes)} changes`
   return `${changes}, about ${formatBytes(preview.bytes)}, would be removed.`
 }
 
-/** From when on every change of a class is there: newer epochs hide older ones. */
+/** Returns the time since which a class is complete, according to the horizon of the newest epoch that has one. */
 export function wholeSince(horizons: readonly RetentionHorizon[], name: RetentionClass): string | null {
   return horizons.findLast((horizon) => horizon.class === name)?.at ?? null
 }

@@ -7,7 +7,7 @@ import type { CodeLine } from '@/lib/core/codeLine'
 
 const LINE_PX = 18
 
-/** Numbered, wrapped, virtual: a value of 40,000 lines costs what fits on the screen. */
+/** Shows numbered, wrapped lines. Only visible lines are rendered, so a value of 40,000 lines stays fast. */
 export function CodeView({ lines, label }: { lines: readonly CodeLine[]; label: string }) {
   const scroller = useRef<HTMLDivElement>(null)
   const numbers = useMemo(() => lineNumbers(lines), [lines])
@@ -20,7 +20,7 @@ export function CodeView({ lines, label }: { lines: readonly CodeLine[]; label: 
   })
   const digits = String(numbers.at(-1) ?? 1).length
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must take the arrow keys
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
     <section ref={scroller} className="code-view" aria-label={label} tabIndex={0}>
       <div style={{ height: virtual.getTotalSize() }}>
         {virtual.getVirtualItems().map((item) => {
@@ -44,7 +44,7 @@ export function CodeView({ lines, label }: { lines: readonly CodeLine[]; label: 
   )
 }
 
-/** What wraps hangs two characters inside its line. */
+/** Renders the tokens of a line, with a hanging indent of two characters where it wraps. */
 function Tokens({ line }: { line: CodeLine }) {
   const hang = `${line.indent + 2}ch`
   return (

@@ -6,7 +6,7 @@ import { hexRow, hexRowCount } from '@/lib/core/hexRows'
 
 const LINE_PX = 18
 
-/** Sixteen bytes a row, made when the row comes into view. */
+/** Shows 16 bytes per row. Rows are formatted when they scroll into view. */
 export function HexView({ bytes }: { bytes: Uint8Array }) {
   const scroller = useRef<HTMLDivElement>(null)
   const virtual = useVirtualizer({
@@ -17,7 +17,7 @@ export function HexView({ bytes }: { bytes: Uint8Array }) {
     initialRect: { width: 500, height: 800 },
   })
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must take the arrow keys
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
     <section ref={scroller} className="code-view hex-view" aria-label="Hex view" tabIndex={0}>
       <div style={{ height: virtual.getTotalSize() }}>
         {virtual.getVirtualItems().map((item) => {

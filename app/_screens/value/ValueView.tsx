@@ -33,7 +33,7 @@ interface ValueViewProps {
   readonly name: KeyName
   readonly at: string
   readonly epoch?: number | undefined
-  /** Which parameter of the address keeps the tab. */
+  /** The URL parameter that stores the selected tab. */
   readonly param: string
   readonly value: AnswerOf<'value'>
 }
@@ -48,7 +48,7 @@ const encodingWords = {
 const tabWords = { json: 'JSON', raw: 'Raw', hex: 'Hex' } as const
 const isRead = (tab: ValueTab) => tab === 'decoded' || tab === 'json'
 
-/** The value, as far as it may and can be read. */
+/** Shows a value in decoded, raw and hex tabs, or only its fingerprint if it is redacted. */
 export function ValueView(props: ValueViewProps) {
   const { value } = props
   if (value.redacted !== null) {

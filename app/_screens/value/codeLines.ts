@@ -4,7 +4,7 @@ export function textLines(text: string): readonly CodeLine[] {
   return text.split('\n').map((line) => ({ indent: 0, tokens: line === '' ? [] : [['plain', line]] }))
 }
 
-/** A browser lays out no line of a megabyte: longer ones are cut into pieces that follow each other. */
+/** Browsers cannot lay out a line of a megabyte, so longer lines are split into continuation lines. */
 export const LONGEST_LINE = 1000
 
 export function breakLong(lines: readonly CodeLine[], longest = LONGEST_LINE): readonly CodeLine[] {
@@ -36,7 +36,7 @@ function pieces(line: CodeLine, longest: number): CodeLine[] {
   return found
 }
 
-/** Never between the two halves of one character. */
+/** Returns the length of the next piece, extended by one if it would split a surrogate pair. */
 function cut(text: string, at: number, room: number): number {
   const last = text.charCodeAt(at + room - 1)
   return last >= 0xd800 && last <= 0xdbff && at + room < text.length ? room + 1 : room

@@ -9,14 +9,14 @@ import { breakLong, textLines } from './codeLines'
 
 export type ValueTab = 'decoded' | 'json' | 'raw' | 'hex'
 
-/** Decoded exists where it differs from the stored text; bytes that nothing can be read from open as hex. */
+/** Returns the tabs for an encoding, default first. Only structured values have a decoded tab. */
 export function tabsOf(encoding: AnswerOf<'value'>['encoding']): readonly ValueTab[] {
   if (encoding === 'kubernetes') return ['decoded', 'json', 'raw', 'hex']
   if (encoding === 'json') return ['decoded', 'raw', 'hex']
   return encoding === 'text' ? ['raw', 'hex'] : ['hex', 'raw']
 }
 
-/** Names that links of earlier versions have. */
+/** Tab names that links from earlier versions use. */
 const earlierNames: Readonly<Record<string, ValueTab>> = { yaml: 'decoded', json: 'decoded', text: 'raw' }
 
 export function tabOf(encoding: AnswerOf<'value'>['encoding'], wanted: string | null): ValueTab {
@@ -25,12 +25,12 @@ export function tabOf(encoding: AnswerOf<'value'>['encoding'], wanted: string | 
   return tabs.find((tab) => tab === wanted) ?? tabs.find((tab) => tab === meant) ?? tabs[0] ?? 'hex'
 }
 
-/** The stored bytes are asked for only where the answer does not hold them already. */
+/** The stored bytes need a separate request only if the response does not already contain them. */
 export function needsRaw(value: AnswerOf<'value'>, tab: ValueTab): boolean {
   return (tab === 'raw' || tab === 'hex') && value.text === undefined && value.base64 === undefined
 }
 
-/** How many managers stand in metadata.managedFields: bookkeeping that is longer than the object itself. */
+/** Counts the entries in metadata.managedFields, which is often longer than the rest of the object. */
 export function managersOf(value: AnswerOf<'value'>): number {
   const fields = isObject(value.object) && isObject(value.object.metadata) ? value.object.metadata.managedFields : null
   return value.encoding === 'kubernetes' && Array.isArray(fields) ? fields.length : 0
@@ -45,18 +45,18 @@ function withoutManagers(object: unknown): unknown {
   return { ...object, metadata }
 }
 
-/** `json`: an object that is decoded as YAML, in the other of its two forms. */
+/** Prints a decoded value. Kubernetes objects are printed as YAML, or as JSON in the `json` tab. */
 export function decodedLines(value: AnswerOf<'value'>, tab: ValueTab, managers: boolean): readonly CodeLine[] {
   if (value.encoding !== 'kubernetes') return breakLong(printJson(value.text ?? ''))
   const object = managers ? value.object : withoutManagers(value.object)
   return breakLong(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
-/** A file of it: with the line break at the end that YAML's block text counts on. */
+/** Returns the decoded value as file content. YAML block scalars depend on the final line break. */
 export const decodedText = (value: AnswerOf<'value'>, tab: ValueTab, managers: boolean): string =>
   `${codeText(decodedLines(value, tab, managers))}\n`
 
-/** Exactly what is stored, as far as it is text. */
+/** Prints the stored value as text, with escapes for bytes that are not text. */
 export function rawLines(value: AnswerOf<'value'>): readonly CodeLine[] {
   return breakLong(textLines(value.text ?? showBytes(bytesOfBase64(value.base64 ?? '')).text))
 }
@@ -66,7 +66,7 @@ export function rawBytes(value: AnswerOf<'value'>): Uint8Array {
   return new TextEncoder().encode(value.text ?? '')
 }
 
-/** What is copied from raw and hex: the text itself, or base64, which says the same and survives. */
+/** Returns what the raw and hex tabs copy: the text itself, or base64 so that binary data survives the clipboard. */
 export function rawCopy(value: AnswerOf<'value'>): { readonly label: string; readonly text: string } {
   if (value.text !== undefined) return { label: 'Copy text', text: value.text }
   return { label: 'Copy base64', text: value.base64 ?? '' }

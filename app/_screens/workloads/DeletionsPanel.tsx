@@ -9,10 +9,10 @@ import { Panel } from '@/app/_ui/Panel'
 import type { HangingDeletion } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 
-/** What goes within a minute hangs nowhere. */
+/** A deletion counts as stuck after this time. */
 const HANGS_MS = 60_000
 
-/** What somebody deleted and is still there, and who holds it. Nothing where nothing hangs. */
+/** Lists objects that are stuck in deletion, with the finalizers that block them. Renders nothing if there are none. */
 export function DeletionsPanel({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const shared = useSharedSearch()

@@ -1,10 +1,10 @@
 import { Revision } from '@/app/_ui/Figures'
 import { StaleNote } from '@/app/_ui/States'
 
-/** A live record is worked out a moment behind; only what is further behind is worth a word. */
+/** Derived state normally lags slightly behind a live recording, so a lag up to this many revisions is not reported. */
 const LIVE_LAG = 1000n
 
-/** While an older database is read again, later states of workloads are not worked out yet. */
+/** Warns that workload states are not up to date while older history is still being processed. */
 export function DerivedNote({ through, revision }: { through: string; revision: string }) {
   if (BigInt(through) + LIVE_LAG >= BigInt(revision)) return null
   return (

@@ -11,7 +11,7 @@ import { UnknownState } from '@/app/_ui/States'
 export const isNotCovered = (error: unknown): error is ApiProblem =>
   error instanceof ApiProblem && error.code === 'NOT_COVERED'
 
-/** The record does not hold this moment: says so, and leads to the nearest range that it does hold. */
+/** Explains that the selected time is not recorded, and offers the nearest recorded range. */
 export function NotCovered({ problem }: { problem: ApiProblem }) {
   const [, update] = useUrlState()
   const { nowMs } = useRange()

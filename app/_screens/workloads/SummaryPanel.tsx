@@ -24,7 +24,7 @@ const byOptions = [
   { value: 'kind', label: 'By kind' },
 ] as const
 
-/** How many had not converged over the range, how long rollouts took, and what became of them: whole and in parts. */
+/** Shows unconverged workloads over time, rollout durations and outcomes, for the cluster and by namespace or kind. */
 export function SummaryPanel({ cluster, actions }: { cluster: string; actions: FilterActions }) {
   const { params, span, zoomTo } = useRange()
   const { endMs } = useEnd()
@@ -169,7 +169,7 @@ function GroupSpark({ group }: { group: WorkloadGroup }) {
   )
 }
 
-/** `isBrief`: in a row, where the words stand above the table. */
+/** `isBrief` shows only the counts. Table rows use it, because the labels appear above the table. */
 function Outcomes({ outcomes, isBrief = false }: { outcomes: WorkloadGroup['outcomes']; isBrief?: boolean }) {
   const parts = outcomeParts(outcomes)
   if (parts.length === 0) return <span className="dim">no rollouts</span>

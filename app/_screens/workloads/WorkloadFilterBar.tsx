@@ -20,7 +20,7 @@ interface FilterBarProps {
   readonly list: WorkloadList | undefined
 }
 
-/** Which workloads are listed: a view by status, a text, and kinds, namespaces or states as chips. */
+/** The view switch, the search field and the filter chips of the workload list. */
 export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const { filters, setList, setQuery, setView, clear } = actions
   const active = activeFilters(filters)

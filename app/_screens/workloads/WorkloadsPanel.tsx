@@ -19,14 +19,14 @@ import { workloadColumns } from './workloadColumns'
 interface WorkloadsPanelProps {
   readonly cluster: string
   readonly query: UseQueryResult<WorkloadList>
-  /** Names the filters and the range: rows keep their places only within one list. */
+  /** Identifies the filters and the time range. Rows keep their positions only while it stays the same. */
   readonly listed: string
   readonly onClear: (() => void) | undefined
 }
 
 const keyOf = (row: ListRow) => row.id
 
-/** Every workload that matches: what is not Current first, then what carries an insight. */
+/** Lists the matching workloads: unconverged ones first, then those with findings. */
 export function WorkloadsPanel({ cluster, query, listed, onClear }: WorkloadsPanelProps) {
   const shared = useSharedSearch()
   const { span } = useRange()

@@ -70,7 +70,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
           listed={JSON.stringify(params)}
           onClear={narrowed ? actions.clear : undefined}
         />
-        {/* Below a list whose length is not known yet nothing could stand still. */}
+        {/* Wait for the list, because its height is unknown and the panels below it would shift. */}
         {!uncovered && !query.isPending && <SummaryPanel cluster={cluster} actions={actions} />}
       </div>
       {live && !query.isPending && <DeletionsPanel cluster={cluster} />}

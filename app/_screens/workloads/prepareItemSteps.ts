@@ -1,7 +1,7 @@
 import type { StepPoint } from '@/app/_charts/prepareSeries'
 import type { WorkloadHealth, WorkloadItem } from '@/lib/contract'
 
-/** From a workload's steps to the lines and washes of a chart. Pure. */
+/** A shaded chart interval in which a workload was not healthy. */
 
 export interface Wash {
   readonly fromMs: number
@@ -14,11 +14,11 @@ const tones = { Progressing: 'info', Degraded: 'critical', Suspended: 'unknown',
 
 interface StatusStep {
   readonly ms: number
-  /** Null: it was not there, or that is not recorded. */
+  /** Null if the workload did not exist or was not recorded. */
   readonly status: WorkloadHealth | null
 }
 
-/** When it was not healthy, and how: stretches of one tone, the last one up to the end. */
+/** Returns the intervals in which a workload was not healthy, merging neighbours of the same tone. */
 export function statusWashes(steps: readonly StatusStep[], endMs: number): readonly Wash[] {
   const washes: Wash[] = []
   steps.forEach(({ ms, status }, index) => {

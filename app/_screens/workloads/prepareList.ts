@@ -5,7 +5,7 @@ import type { InsightKind, WorkloadItem } from '@/lib/contract'
 import { notConverged, workloadWords } from '@/lib/words/clusterWords'
 import { healthForMs, healthTone, insightWords, isLong, isUnhealthy, placeName, worstTone } from './workloadWords'
 
-/** The list's rows in their groups, and the sentence over it. Pure. */
+/** Builds the grouped rows and the headline of the workload list. */
 
 export const groups = ['notCurrent', 'other', 'insight', 'current'] as const
 export type Group = (typeof groups)[number]
@@ -26,7 +26,7 @@ export function groupOf(item: WorkloadItem): Group {
   return item.insights.length > 0 ? 'insight' : 'current'
 }
 
-/** A head over each group that has any; a list of one group needs no heads. */
+/** Adds a header row above each non-empty group, unless there is only one group. */
 export function prepareListRows(items: readonly WorkloadItem[]): readonly ListRow[] {
   const parts = groups.map((group) => ({ group, items: items.filter((item) => groupOf(item) === group) }))
   const some = parts.filter((part) => part.items.length > 0)
@@ -38,7 +38,7 @@ export function prepareListRows(items: readonly WorkloadItem[]): readonly ListRo
   ])
 }
 
-/** Heads stay over their rows, and groups in their order, however the list is sorted. */
+/** Keeps the groups in order, and each header above its rows, regardless of the sort column. */
 export const rowRank = (row: ListRow): number => groups.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)
 
 export interface ListVerdict {
@@ -47,16 +47,16 @@ export interface ListVerdict {
   readonly reasons: string
 }
 
-/** So many are named; of more, the worst. */
+/** The headline names at most this many workloads, worst first. */
 const NAMED = 3
 
 export interface VerdictInput {
   readonly list: WorkloadList
-  /** The moment looked at. */
+  /** The time at which the workloads are shown. */
   readonly endMs: number
-  /** Said of the past: "at 14:02:11". Empty for now. */
+  /** A phrase for a past time, such as "at 14:02:11". Empty for now. */
   readonly when: string
-  /** Filters narrow what is counted. */
+  /** True if filters limit which workloads are counted. */
   readonly filtered: boolean
 }
 
@@ -113,10 +113,10 @@ function nodeFailures(items: readonly WorkloadItem[]): string {
   return [...byNode].map(([node, names]) => `Node ${node} is not ready, which affects ${listed(names)}. `).join('')
 }
 
-/** From so many on, one insight on several workloads hints at one cause: a node that is away, a registry. */
+/** The same warning on this many workloads suggests a common cause, such as a failed node or registry. */
 const SHARED = 3
 
-/** "Node not ready: 12 workloads." before what is said of each; empty when nothing is shared. */
+/** Formats the most common warning, such as "Node not ready: 12 workloads.", or returns "" if none is shared. */
 function sharedInsight(items: readonly WorkloadItem[]): string {
   const counts = new Map<InsightKind, number>()
   for (const { insights } of items) {
@@ -129,7 +129,9 @@ function sharedInsight(items: readonly WorkloadItem[]): string {
 
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']
 
-/** Degraded first, then what takes longer than it should; the newest trouble first: a Job that failed stays failed. */
+/**
+ * Sorts Degraded first, then overdue. Newer problems come first in a tie, because a failed Job stays failed forever.
+ */
 function byWorst(a: WorkloadItem, b: WorkloadItem, endMs: number): number {
   const rank = tones.indexOf(healthTone(a, endMs)) - tones.indexOf(healthTone(b, endMs))
   return rank === 0 ? healthForMs(a, endMs) - healthForMs(b, endMs) : rank

@@ -3,9 +3,7 @@ import { formatDuration, plural } from '@/app/_client/format'
 import type { RolloutOutcome, WorkloadGroup } from '@/lib/contract'
 import { outcomeWords } from './workloadWords'
 
-/** What the summaries of a cluster, a namespace or a kind say. Pure. */
-
-/** The worst first, as the list has them. */
+/** Worst first, as in the workload list. */
 export const outcomeOrder: readonly RolloutOutcome[] = [
   'failed',
   'rolled-back',
@@ -28,7 +26,7 @@ export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly Outc
   })
 }
 
-/** "41 pod templates converged, half of them within 48 s, 9 of 10 within 1 min 12 s": scaling takes another time. */
+/** Formats "41 pod templates converged, median 48 s, p90 1 min 12 s". Scaling is excluded, as its durations differ. */
 export function convergeWords({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
   if (count === 0 || p50Ms === null) return 'No pod template converged in this range'
   if (count === 1) return `1 pod template converged, in ${formatDuration(p50Ms)}`

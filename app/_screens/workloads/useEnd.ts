@@ -5,13 +5,13 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 
 export interface End {
-  /** The moment looked at: the end of the range, but neither the future nor after an archive's last change. */
+  /** The time at which workloads are shown: the end of the range, capped at now or at an archive's last change. */
   readonly endMs: number
-  /** It is now: sentences say "is", not "was". */
+  /** True if the range ends now, so that text uses the present tense. */
   readonly live: boolean
-  /** As the API takes a moment; `now` while the page follows the clock. */
+  /** The same time as an API parameter, or `now` while the page follows the clock. */
   readonly at: string
-  /** False until it is known whether the cluster is an archive: its last moment is not now. */
+  /** False until the cluster has loaded. Only then is it known whether it is an archive, which ends earlier. */
   readonly known: boolean
 }
 

@@ -21,7 +21,7 @@ export interface FilterActions {
   readonly clear: () => void
 }
 
-/** The filters of the address and the ways to change them. Typing in the search leaves no steps to go back through. */
+/** Reads and updates the filters in the URL. Typing in the search field adds no browser history entries. */
 export function useWorkloadFilters(): FilterActions {
   const text = useSearchParams().toString()
   const filters = useMemo(() => parseFilters(new URLSearchParams(text)), [text])

@@ -15,7 +15,7 @@ import type { ListRow } from './prepareList'
 import { useEnd } from './useEnd'
 import { healthTone, isShort, outcomeWords, reached, reachedWords } from './workloadWords'
 
-/** A column of the list from a column of workloads: group heads stand across all of them. */
+/** Adapts a column of workloads to list rows. Group headers span all columns and have no cells. */
 function of(column: {
   readonly id: string
   readonly head: string

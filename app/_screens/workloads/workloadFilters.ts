@@ -1,12 +1,12 @@
 import type { Query } from '@/app/_client/api'
 import { healthWords } from '@/lib/core/healthRule'
 
-/** What the list of workloads is narrowed to, and its place in the address. Pure codec: what cannot be read is left out. */
+/** Converts workload filters to and from URL parameters. Invalid values are ignored. */
 
 export const listFilters = ['kind', 'namespace', 'health', 'status'] as const
 export type ListFilter = (typeof listFilters)[number]
 
-/** `notCurrent` stands for all but Current. */
+/** The kstatus values. The filter also accepts `notCurrent`, which matches all except Current. */
 export const statuses = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'] as const
 const NOT_CURRENT = 'notCurrent'
 const NOT_CONVERGED = 'Degraded,Progressing'
@@ -14,7 +14,7 @@ const NOT_CONVERGED = 'Degraded,Progressing'
 export interface WorkloadFilters {
   readonly q: string
   readonly insight: boolean
-  /** A namespace that starts with a minus sign is left out. */
+  /** A leading minus sign excludes a namespace. */
   readonly lists: Readonly<Record<ListFilter, readonly string[]>>
 }
 
@@ -33,7 +33,7 @@ export function parseFilters(params: URLSearchParams): WorkloadFilters {
   }
 }
 
-/** The parameter of a list; null takes it out of the address. Kinds, namespaces and states hold no commas. */
+/** Encodes a list as a URL parameter, or null to remove it. The values never contain commas. */
 export const joinList = (items: readonly string[]): string | null => (items.length === 0 ? null : items.join(','))
 
 export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'workloads'> {
@@ -48,7 +48,7 @@ export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'wo
   }
 }
 
-/** The three views over the table; null when the filters are another choice. */
+/** The preset views of the list. `viewOf` returns null if the filters match none of them. */
 export type View = 'all' | 'notConverged' | 'insight'
 
 export function viewOf({ lists, insight }: WorkloadFilters): View | null {
@@ -63,7 +63,7 @@ export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'statu
   insight: { health: null, status: null, insight: 'true' },
 }
 
-/** Kind, namespace or text narrow what the verdict counts; status and insight only what is listed. */
+/** Kind, namespace and text filters limit what the headline counts. The others only limit what is listed. */
 export function narrows({ q, lists }: WorkloadFilters): boolean {
   return q !== '' || lists.kind.length > 0 || lists.namespace.length > 0
 }
@@ -73,7 +73,7 @@ export interface ActiveFilter {
   readonly value: string
 }
 
-/** One chip each; the states of a view stand in the switch, not in a chip. */
+/** Returns one chip per active filter, except for a health filter that the view switch already shows. */
 export function activeFilters(filters: WorkloadFilters): readonly ActiveFilter[] {
   return listFilters
     .filter((filter) => filter !== 'health' || viewOf(filters) === null)
@@ -86,7 +86,7 @@ function valueWords(value: string): string {
   return value.startsWith('-') ? `not ${value.slice(1)}` : value
 }
 
-/** What "clear all" takes out of the address. */
+/** The URL update that removes every filter. */
 export const allFilterParams: Readonly<Record<string, null>> = {
   q: null,
   insight: null,

@@ -3,11 +3,11 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
 import { needsAttention } from '@/lib/core/healthRule'
 
-/** Words and tones for the state of a workload. */
+/** Labels and tones for the state of a workload. */
 
-/** A rollout that takes this many times its usual time is not merely under way any more. */
+/** A rollout is overdue once it takes this multiple of its usual duration. */
 const LONG_RATIO = 2
-/** Without an earlier rollout to compare with, Kubernetes' own progress deadline is the measure. */
+/** Without an earlier rollout to compare with, Kubernetes' default progress deadline applies. */
 const LONG_MS = 600_000
 
 export function isLong(sinceMs: number, usualMs: number | null): boolean {
@@ -79,7 +79,7 @@ export interface Figures {
   readonly available: number | null
 }
 
-/** The figure that tells whether it does what it should: succeeded of completions, ready or available of desired. */
+/** The count that shows whether a workload is at its target: succeeded for a Job, otherwise available or ready. */
 export interface Reached {
   readonly have: number | null
   readonly want: number | null
@@ -99,7 +99,7 @@ export function isShort({ have, want }: Reached): boolean {
   return have !== null && want !== null && have < want
 }
 
-/** "4 of 6 available"; null where the kind counts nothing. */
+/** Formats "4 of 6 available", or returns null if the kind has no counts. */
 export function reachedWords(item: Figures): string | null {
   const figure = reached(item)
   if (figure === null) return null
@@ -107,7 +107,7 @@ export function reachedWords(item: Figures): string | null {
   return figure.want === null ? `${have} ${figure.word}` : `${have} of ${formatCount(figure.want)} ${figure.word}`
 }
 
-/** "shop/checkout"; a cluster-scoped object by its name alone. */
+/** Formats "shop/checkout", or only the name for a cluster-scoped object. */
 export const placeName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): string =>
   item.namespace === null ? item.name : `${item.namespace}/${item.name}`
 

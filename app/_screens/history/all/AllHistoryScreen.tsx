@@ -33,13 +33,13 @@ const clusterColumn: Column<LogRow> = {
   cell: (row) => <b>{clusterOf(row)}</b>,
   text: clusterOf,
 }
-/** What one cluster's log offers beside, its own page shows. */
+/** Makes room for the cluster column. The omitted columns are available on each cluster's own history page. */
 const columns = changeColumns
   .filter(({ id }) => id !== 'op' && id !== 'manager')
   .toSpliced(1, 0, clusterColumn)
   .map((column) => (column.id === 'revision' ? { ...column, optional: true } : column))
 
-/** What changed anywhere, when, and by whom: the change logs of all clusters as one. */
+/** Shows the change logs of all clusters, merged into one list. */
 export function AllHistoryScreen() {
   const { params: range, isChosen } = useRange()
   const clusters = useClusters().data ?? []
@@ -47,7 +47,7 @@ export function AllHistoryScreen() {
   const { filters } = actions
   const [label, setLabel] = useUrlList('label')
   const shared = useSharedSearch()
-  // Without a range of the reader's own the newest are shown, however old they are.
+  // Unless the user selected a time range, show the newest changes regardless of their age.
   const from = isChosen ? range.from : undefined
   const to = isChosen ? range.to : undefined
   const params = useMemo(

@@ -25,7 +25,7 @@ interface BlameViewProps {
   readonly foldUnimportant: boolean
 }
 
-/** One version's value, each line beside the version that last changed it. */
+/** Shows the value of one version, and for each line the version that last changed it. */
 export function BlameView({ cluster, named, version, foldUnimportant }: BlameViewProps) {
   const gone = version === null || version.op === 'delete'
   const query = useBlame(
@@ -80,7 +80,7 @@ export function BlameView({ cluster, named, version, foldUnimportant }: BlameVie
   )
 }
 
-/** The address of a version compared with the one before it. */
+/** Returns a function that links to the diff between a revision and the version before it. */
 function useVersionHref(cluster: string, named: KeyName, epoch: number): (revision: string) => string {
   const newestEpoch = useCluster(cluster).data?.epoch ?? 1
   const shared = useSharedSearch()

@@ -1,4 +1,4 @@
-/** A line of YAML: the field's name quieter than its value, so that values are found by eye. */
+/** Renders a line of YAML with the field name dimmed, so that the value stands out. */
 export function CodeText({ text }: { text: string }) {
   const match = /^(\s*(?:- )?)([^\s:'"#-][^:'"]*|"[^"]*"|'[^']*')(:(?:\s|$))/.exec(text)
   const name = match?.[2]

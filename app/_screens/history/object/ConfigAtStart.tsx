@@ -11,8 +11,8 @@ import { objectHref } from '@/lib/contract/plain'
 const kinds: Readonly<Record<string, 'ConfigMap' | 'Secret'>> = { configmaps: 'ConfigMap', secrets: 'Secret' }
 
 /**
- * Which version a running container was started with: of a ConfigMap or Secret all containers that read it, of a Pod
- * all that it reads. Derived, and each line says how.
+ * Shows which configuration version running containers started with, as inferred from timestamps. For a ConfigMap or
+ * Secret, lists the containers that read it. For a Pod, lists everything that it reads.
  */
 export function ConfigAtStart({ cluster, named }: { cluster: string; named: Change }) {
   const { resource, namespace, name } = named

@@ -31,7 +31,7 @@ interface DiffPanelProps {
   readonly named: KeyName
   readonly versions: readonly Change[]
   readonly choice: EndsChoice
-  /** A version named in the address is being looked for. */
+  /** True while older pages are being loaded to find a version that the URL names. */
   readonly seeking: boolean
 }
 
@@ -44,7 +44,7 @@ const modes = [
 type Mode = (typeof modes)[number]['value']
 const endWords = { split: 'To', inline: 'To', value: 'Value at', blame: 'Blame at' } as const
 
-/** Two versions compared, or the newer one alone: as it is stored, or each line with who changed it last. */
+/** Compares two versions, or shows only the newer one as a plain value or with blame. */
 export function DiffPanel({ cluster, named, versions, choice, seeking }: DiffPanelProps) {
   const { query, alone } = useObjectDiff(cluster, named, choice.compared)
   const [asked, setAsked] = useUrlParam('view')
@@ -174,7 +174,7 @@ function EndWords({ word, version }: { word: string; version: Change | null }) {
   )
 }
 
-/** Secrets: their length, and whether they are the same. */
+/** Shows the length of a secret value and whether it changed. */
 function RedactedDiff({ answer }: { answer: DiffAnswer }) {
   const { before, after, changed } = redactedWords(answer)
   const entries = prepareEntries(answer)

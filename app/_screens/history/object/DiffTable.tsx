@@ -17,15 +17,15 @@ interface DiffTableProps {
   readonly language: DiffAnswer['language']
   readonly split: boolean
   readonly foldUnimportant: boolean
-  /** There is no older version: what is shown is the value. */
+  /** True if there is no older version, so the table shows only the value. */
   readonly alone: boolean
-  /** Only the beginnings were compared. */
+  /** True if the values were truncated before they were compared. */
   readonly cut: boolean
 }
 
 const LINE_PX = 20
 
-/** The lines of two values: side by side or in one column, folded where they are equal or do not matter. */
+/** Renders a diff side by side or inline, with equal and server-managed lines folded. */
 export function DiffTable({ rows, language, split, foldUnimportant, alone, cut }: DiffTableProps) {
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set())
   const items = useMemo(
@@ -84,7 +84,7 @@ interface RowWords {
   readonly right: readonly WordPart[] | null
 }
 
-/** Words are compared for lines in sight only. */
+/** Computes the word diff during rendering, so that it runs only for visible lines. */
 function useWords({ left, right }: LineRow): RowWords {
   return useMemo(() => {
     if (left === null || right === null || !left.changed) return { left: null, right: null }

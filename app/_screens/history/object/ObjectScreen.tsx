@@ -28,7 +28,7 @@ import '../history.css'
 import './object.css'
 import { AuthorWords } from '../AuthorWords'
 
-/** One key: all its versions on a line of time, and any two of them side by side. */
+/** Shows all versions of one key on a timeline, and compares any two of them. */
 export function ObjectScreen({ cluster }: { cluster: string }) {
   const [key] = useUrlParam('key')
   const [keyBase64] = useUrlParam('keyBase64')
@@ -119,14 +119,14 @@ function Crumb({ cluster, named, children }: { cluster: string; named: Titled; c
   )
 }
 
-/** The version chosen as To, as a way back; a deletion holds nothing to export. */
+/** Export links for the version selected as To. A deletion has no value to export. */
 function ExportVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
   if (version === null || version.op === 'delete') return null
   const when = `at ${formatMoment(Date.parse(version.at), Date.now())}`
   return <ExportLinks cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
 }
 
-/** The version that the comparison begins with. */
+/** Offers a rollback to the version selected as From. */
 function RollBackVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
   if (version === null || version.op === 'delete' || version.redacted) return null
   const when = formatMoment(Date.parse(version.at), Date.now())
@@ -144,7 +144,7 @@ function RollBackVersion({ cluster, named, version }: { cluster: string; named: 
   )
 }
 
-/** Whether the key is there, since when it is as it is, and how large. */
+/** Summarizes the newest version: its size or deletion, its time and its author. */
 function StandingWords({ cluster, newest }: { cluster: string; newest: Change }) {
   const { nowMs } = useRange()
   if (newest.op === 'delete') {

@@ -22,7 +22,7 @@ interface TrackPanelProps {
   readonly cluster: string
   readonly named: KeyName
   readonly versions: readonly Change[]
-  /** There are older ones that were not read. */
+  /** True if there are older versions that are not loaded. */
   readonly more: boolean
   readonly choice: EndsChoice
 }
@@ -32,7 +32,7 @@ const spans = [
   { value: 'all', label: 'All versions' },
 ] as const
 
-/** The key, how many versions of which sort, and the track on which two of them are chosen. */
+/** Shows the key, its version counts by type, and the timeline on which two versions are selected. */
 export function TrackPanel({ cluster, named, versions, more, choice }: TrackPanelProps) {
   const { span: range, nowMs } = useRange()
   const { marks } = useChartScope()

@@ -20,8 +20,8 @@ export function ShapeGlyph({ shape }: { shape: Shape }) {
 const percent = (place: number) => `${place * 100}%`
 
 /**
- * Versions as bars, hollow bars and hairs. Two handles: they follow the pointer from version to version, and take
- * arrow keys (Shift: to the next configuration change).
+ * Draws versions on a timeline with From and To handles. The handles snap to versions when dragged, and respond to
+ * arrow keys. With Shift, they jump to the next configuration change.
  */
 export function VersionTrack({ versions, choice }: { versions: readonly Change[]; choice: EndsChoice }) {
   const { scale } = useChartScope()
@@ -39,7 +39,7 @@ export function VersionTrack({ versions, choice }: { versions: readonly Change[]
   const moveTo = (end: End, version: Change | null) => {
     if (version === null || version === ends[end]) return
     const other = ends[end === 'from' ? 'to' : 'from']
-    // A handle stops at the other one.
+    // A handle cannot pass the other handle.
     if (other !== null) {
       const [at, otherAt] = [versions.indexOf(version), versions.indexOf(other)]
       if (end === 'from' ? at <= otherAt : at >= otherAt) return
@@ -138,7 +138,7 @@ const stepOfKey: Readonly<Record<string, Step>> = {
   End: 'newest',
 }
 
-/** Outside the span it stands at the edge, so that it can be taken back in. */
+/** A handle whose version is outside the time span is pinned to the edge, so that it can be dragged back. */
 function Handle({ end, version, place, label, versions, choice }: HandleProps) {
   if (version === null || place === null) return null
   const key = (event: KeyboardEvent) => {

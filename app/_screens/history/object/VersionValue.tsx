@@ -14,7 +14,7 @@ interface VersionValueProps {
   readonly version: Change | null
 }
 
-/** One version as it is stored, in each form that makes sense for it. */
+/** Shows the stored value of one version, in each format that applies to it. */
 export function VersionValue({ cluster, named, version }: VersionValueProps) {
   const isGone = version === null || version.op === 'delete'
   const at = version?.revision ?? 'now'

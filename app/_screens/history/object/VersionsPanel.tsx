@@ -28,7 +28,7 @@ interface VersionsPanelProps {
 const ROW_PX = 58
 const noVersions: readonly Change[] = []
 
-/** Every version of the key, newest first: a click compares it with the one before, or chooses it as From. */
+/** Lists the versions of the key, newest first. Each can be selected as To or as From. */
 export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelProps) {
   const versions = log.query.data?.items ?? noVersions
   const [allText, setAll] = useUrlParam('versions')
@@ -70,7 +70,7 @@ export function VersionsPanel({ cluster, log, removed, choice }: VersionsPanelPr
         ref={scroller}
         className="version-list"
         aria-label="List of versions"
-        // biome-ignore lint/a11y/noNoninteractiveTabindex: a box that scrolls must be reachable with keys
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
         tabIndex={0}
       >
         <div style={{ height: virtual.getTotalSize(), position: 'relative' }}>

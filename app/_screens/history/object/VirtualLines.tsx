@@ -7,15 +7,15 @@ interface VirtualLinesProps {
   readonly count: number
   readonly linePx: number
   readonly label: string
-  /** One line; must not depend on its neighbours. */
+  /** Renders one line. It must not depend on neighbouring lines, which may not be rendered. */
   readonly children: (index: number) => ReactNode
   readonly className?: string
 }
 
-/** Up to here everything is simply there: the page scrolls, and the browser's own search finds all of it. */
+/** Up to this many lines are rendered in full, so that page scrolling and the browser's search work as usual. */
 const DRAWN_AT_ONCE = 400
 
-/** Many lines in a box that scrolls, of which only those in sight are drawn; few lines as they are. */
+/** Renders a short list of lines in full, and a long one as a virtualized scrolling region. */
 export function VirtualLines(props: VirtualLinesProps) {
   if (props.count > DRAWN_AT_ONCE) return <Windowed {...props} />
   return (
@@ -40,7 +40,7 @@ function Windowed({ count, linePx, label, children, className = '' }: VirtualLin
     <section
       ref={scroller}
       className={`lines lines-windowed ${className}`}
-      // biome-ignore lint/a11y/noNoninteractiveTabindex: a box that scrolls must be reachable with keys
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
       tabIndex={0}
       aria-label={label}
     >

@@ -19,7 +19,7 @@ import { nearbyRows } from './prepareNearby'
 const REACH_MS = 60_000
 const READ = 500
 const LIVE_EVERY_MS = 1000
-/** The record trails etcd by a little. */
+/** Allows for the lag between etcd and the recorded history. */
 const SETTLED_MS = 5000
 
 /** Other configuration changes in the same namespace or under the same prefix, within a minute of a version. */
@@ -40,7 +40,7 @@ export function WithinMinute({ cluster, version }: { cluster: string; version: C
   const settled = nowMs > atMs + REACH_MS + SETTLED_MS
   const query = useQuery({
     ...changesQuery(cluster, around),
-    // A minute that is over changes no more: no frame reads it again.
+    // A past window cannot change, so use a query key that live updates do not invalidate.
     ...(settled && { queryKey: ['recorded', cluster, 'around', around] }),
     enabled: version !== null,
     meta: { everyMs: LIVE_EVERY_MS },

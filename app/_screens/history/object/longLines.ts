@@ -1,6 +1,6 @@
 import { showLine } from '@/app/_client/keyName'
 
-/** A longer line is cut where it is drawn; copying takes the whole value. */
+/** Longer lines are truncated for display only. Copying uses the whole value. */
 const MOST_LINE_CHARS = 2000
 
 export function cutLine(text: string): string {
@@ -9,8 +9,7 @@ export function cutLine(text: string): string {
     : showLine(text)
 }
 
-/** As much as the server prints of one value. */
+/** The length at which the server truncates a printed value. */
 const MOST_PRINTED = 2 * 1024 * 1024
 
-/** A printed value of exactly this length was cut there. */
 export const isCut = (printed: string): boolean => printed.length >= MOST_PRINTED

@@ -1,25 +1,22 @@
 import type { BlameAnswer } from '@/lib/contract'
 import { unimportantSections } from './prepareFolds'
 
-/**
- * The lines of a value as blame shows them: runs of lines of one version named once, each version's age as one of
- * four steps, the fields that differ with every write behind one line. Pure.
- */
+/** Builds the rows of the blame view: groups lines by version, ranks their age and folds server-managed fields. */
 export type BlameItem =
   | {
       readonly kind: 'line'
       readonly id: string
-      /** From 1. */
+      /** Starts at 1. */
       readonly number: number
       readonly line: BlameLine
-      /** The first line of its run: it names the version. */
+      /** True for the first of consecutive lines from one version. Only that line shows the version. */
       readonly first: boolean
       readonly age: Age
     }
   | { readonly kind: 'fold'; readonly id: string; readonly name: string; readonly lines: number }
 
 export type BlameLine = BlameAnswer['lines'][number]
-/** 3: the newest in this value; 0: the oldest, and what is older than was looked at. */
+/** 3 is the newest version in this value. 0 is the oldest, or a line older than the versions that were examined. */
 export type Age = 0 | 1 | 2 | 3
 
 export interface BlameOptions {
@@ -62,7 +59,7 @@ function sectionsOf(lines: readonly BlameLine[]): readonly (string | null)[] {
   )
 }
 
-/** By the version's place between the oldest and the newest of this value: hours here, years there. */
+/** Assigns ages by rank among this value's versions, so that the scale works whether they span hours or years. */
 function agesOf(lines: readonly BlameLine[]): (line: BlameLine) => Age {
   const times = [...new Set(lines.flatMap(({ at }) => (at === null ? [] : [Date.parse(at)])))].sort((a, b) => a - b)
   const places = new Map(times.map((ms, place) => [ms, place]))

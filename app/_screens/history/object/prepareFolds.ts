@@ -1,22 +1,19 @@
 import type { DiffAnswer } from '@/lib/contract'
 import type { LineRow } from './prepareLines'
 
-/**
- * Which lines of a diff stand behind one that says what and how many they are: runs of equal lines, and the fields
- * that differ with every write. Pure.
- */
+/** Decides which lines of a diff are folded: runs of equal lines, and server-managed fields. */
 export type DiffItem =
   | { readonly kind: 'row'; readonly id: string; readonly row: LineRow }
   | { readonly kind: 'fold'; readonly id: string; readonly fold: Fold }
 
 export interface Fold {
-  /** Rows of the diff, from and up to but without. */
+  /** The range of folded rows. `to` is exclusive. */
   readonly from: number
   readonly to: number
-  /** The fields inside, by name: "annotations, labels". */
+  /** The names of the folded fields, such as "annotations" and "labels". */
   readonly names: readonly string[]
   readonly moreNames: number
-  /** Folded because it is unimportant, and not because it is equal. */
+  /** True if the rows are folded because they are server-managed, not because they are equal. */
   readonly unimportant: boolean
   readonly changedLines: number
 }
@@ -24,13 +21,13 @@ export interface Fold {
 export interface FoldOptions {
   readonly language: DiffAnswer['language']
   readonly foldUnimportant: boolean
-  /** Ids of folds that were opened. */
+  /** IDs of the folds that the user has expanded. */
   readonly opened: ReadonlySet<string>
 }
 
-/** Equal lines kept around a change. */
+/** The number of equal lines that stay visible around a change. */
 const CONTEXT = 3
-/** Shorter runs are not worth a click. */
+/** Shorter runs of equal lines are not folded. */
 const LEAST_FOLDED = 4
 const MOST_NAMES = 5
 
@@ -57,7 +54,7 @@ export function prepareDiffItems(rows: readonly LineRow[], options: FoldOptions)
   return items
 }
 
-/** Where the fold that begins here ends; the place itself when none does. */
+/** Returns the exclusive end of the fold that starts at `at`, or `at` if no fold starts there. */
 function foldEnd(
   rows: readonly LineRow[],
   kept: readonly boolean[],
@@ -72,7 +69,7 @@ function foldEnd(
 
 const isChanged = ({ left, right }: LineRow) => left?.changed === true || right?.changed === true
 
-/** Rows that stay: changed ones, and a few around them. Unimportant sections never stay and are no context. */
+/** Marks changed rows and their context as visible. Server-managed sections are never visible, even as context. */
 function keptRows(rows: readonly LineRow[], sections: readonly (string | null)[] | null): readonly boolean[] {
   const kept = rows.map(() => false)
   rows.forEach((row, index) => {
@@ -97,7 +94,7 @@ function foldOf(rows: readonly LineRow[], from: number, to: number, section: str
   }
 }
 
-/** The fields at the run's lowest indentation. */
+/** Returns the field names at the lowest indentation in the rows. */
 function namesOf(rows: readonly LineRow[]): readonly string[] {
   let lowest = Number.POSITIVE_INFINITY
   let names: string[] = []
@@ -115,12 +112,12 @@ function namesOf(rows: readonly LineRow[]): readonly string[] {
   return names
 }
 
-/** kubectl's copy of the whole object: it repeats each difference, on one endless line. */
+/** kubectl's copy of the whole object, which repeats every difference on one very long line. */
 const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:/
 
 const unimportantFields = ['managedFields', 'resourceVersion', 'selfLink'] as const
 
-/** By row: the unimportant field it belongs to, or null. Kubernetes' own layout: metadata is indented by two. */
+/** Returns the server-managed field of each row, or null. Assumes Kubernetes YAML with two-space indentation. */
 export function unimportantSections(rows: readonly LineRow[]): readonly (string | null)[] {
   const of = (side: 'left' | 'right') => sectionsOfSide(rows.map((row) => row[side]?.text ?? null))
   const left = of('left')
@@ -128,7 +125,7 @@ export function unimportantSections(rows: readonly LineRow[]): readonly (string 
   return rows.map((_, index) => {
     const [a, b] = [left[index] ?? null, right[index] ?? null]
     const row = rows[index]
-    // A row that is unimportant on one side only is shown: the other side matters.
+    // Keep a row visible if it is server-managed on only one side.
     if (row?.left !== null && row?.right !== null) return a === b ? a : null
     return a ?? b
   })
@@ -155,7 +152,7 @@ function sectionsOfSide(lines: readonly (string | null)[]): readonly (string | n
   })
 }
 
-/** "14 lines, equal", "214 lines, folded as unimportant: 6 changed". */
+/** Formats "14 lines, equal" or "214 lines, server-managed: 6 changed". */
 export function foldWords({ from, to, unimportant, changedLines }: Fold): string {
   const lines = `${(to - from).toLocaleString('en-US')} ${to - from === 1 ? 'line' : 'lines'}`
   if (!unimportant) return `${lines}, equal`
@@ -166,7 +163,7 @@ export type InlineLine =
   | { readonly kind: 'line'; readonly id: string; readonly side: 'equal' | 'removed' | 'added'; readonly row: LineRow }
   | { readonly kind: 'fold'; readonly id: string; readonly fold: Fold }
 
-/** The same for one column: what was removed stands above what was added in its place. */
+/** Converts side-by-side items to one column, with removed lines above the lines that replace them. */
 export function inlineItems(items: readonly DiffItem[]): readonly InlineLine[] {
   const lines: InlineLine[] = []
   let added: InlineLine[] = []

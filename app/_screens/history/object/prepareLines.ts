@@ -2,17 +2,17 @@ import { diffArrays } from 'diff'
 import type { DiffAnswer } from '@/lib/contract'
 
 /**
- * Two values as rows of lines, side by side, equal ones too. The lines that differ come from the server's unified
- * diff, which is bounded in time whatever the values are; everything between its hunks is equal. Pure.
+ * Converts two values to side-by-side rows. Changed lines come from the server's unified diff, which runs in bounded
+ * time. Everything between its hunks is equal.
  */
 export interface Line {
-  /** From 1. */
+  /** Starts at 1. */
   readonly number: number
   readonly text: string
   readonly changed: boolean
 }
 
-/** Both sides and unchanged: an equal line. One side null: added or removed. */
+/** One side is null for an added or removed line. */
 export interface LineRow {
   readonly left: Line | null
   readonly right: Line | null
@@ -20,9 +20,9 @@ export interface LineRow {
 
 type Texts = Pick<DiffAnswer, 'before' | 'after' | 'unified'>
 
-/** Larger blocks are paired by their place: matching by name is quadratic. */
+/** Larger blocks are paired by position, because matching by field name is quadratic. */
 const MOST_MATCHED = 300
-/** Past its own bounds the server answers one block around everything that differs: it is looked at again here. */
+/** At its limits, the server returns one hunk around all differences. Blocks of this size are diffed again. */
 const REFINE_FROM = 100
 const MOST_EDITS = 2000
 const REFINE_TIMEOUT_MS = 150
@@ -55,7 +55,7 @@ export function parseUnified({ before, after, unified }: Texts): readonly LineRo
       flush()
       const match = /^@@ -(\d+)(?:,(\d+))? /.exec(line)
       const start = Number(match?.[1] ?? 0)
-      // An empty old side starts at the line before it.
+      // If the old side of a hunk is empty, its start refers to the line before the hunk.
       equalUpTo(match?.[2] === '0' ? start : Math.max(0, start - 1))
     } else if (line.startsWith('-')) {
       removed.push({ number: left + 1, text: line.slice(1), changed: true })
@@ -73,7 +73,7 @@ export function parseUnified({ before, after, unified }: Texts): readonly LineRo
   return rows
 }
 
-/** Without the two lines that name the files; a value's own lines may look like anything. */
+/** Skips the file header by searching for the first hunk, because a value's own lines can look like a header. */
 function hunkLines(unified: string): readonly string[] {
   const lines = linesOf(unified)
   const first = lines.findIndex((line) => line.startsWith('@@'))
@@ -86,7 +86,7 @@ export function linesOf(text: string): string[] {
   return lines
 }
 
-/** Finds the lines that are equal inside a large block, where few differ; else the block stays as it is. */
+/** Finds equal lines inside a large block. Falls back to plain pairing if too many lines differ. */
 function refineBlock(removed: readonly Line[], added: readonly Line[]): readonly LineRow[] {
   if (Math.min(removed.length, added.length) < REFINE_FROM) return pairLines(removed, added)
   const steps = diffArrays(
@@ -120,7 +120,7 @@ function refineBlock(removed: readonly Line[], added: readonly Line[]): readonly
 
 const equal = (line: Line | undefined): Line | null => (line === undefined ? null : { ...line, changed: false })
 
-/** Stands removed lines beside the added ones that replace them: those that name the same field, then by place. */
+/** Pairs removed lines with their replacements, first by field name and then by position. */
 function pairLines(removed: readonly Line[], added: readonly Line[]): readonly LineRow[] {
   if (removed.length === 0) return added.map((right) => ({ left: null, right }))
   if (added.length === 0) return removed.map((left) => ({ left, right: null }))
@@ -145,12 +145,12 @@ function pairLines(removed: readonly Line[], added: readonly Line[]): readonly L
   return rows
 }
 
-/** `  replicas: 4` names `  replicas`; lines without a field name themselves. */
+/** Returns `  replicas` for `  replicas: 4`, or the whole text for a line without a field. */
 function fieldOf({ text }: Line): string {
   return /^(\s*(?:- )?[^\s:][^:]*):/.exec(text)?.[1] ?? text
 }
 
-/** Longest common subsequence, as pairs of places. */
+/** Returns the longest common subsequence as index pairs. */
 function commonFields(a: readonly string[], b: readonly string[]): readonly (readonly [number, number])[] {
   const width = b.length + 1
   const best = new Uint32Array((a.length + 1) * width)
@@ -174,13 +174,13 @@ function commonFields(a: readonly string[], b: readonly string[]): readonly (rea
 export interface DiffCounts {
   readonly added: number
   readonly removed: number
-  /** Runs of changed lines. */
+  /** The number of runs of changed lines. */
   readonly places: number
-  /** Changed lines of unimportant fields. */
+  /** The number of changed lines in server-managed fields. */
   readonly unimportant: number
 }
 
-/** `sections` names the unimportant field of a row: those are counted apart, however they are drawn. */
+/** Rows that have a server-managed field in `sections` are counted separately, whether or not they are folded. */
 export function countLines(rows: readonly LineRow[], sections: readonly (string | null)[] = []): DiffCounts {
   let added = 0
   let removed = 0

@@ -2,14 +2,14 @@ import { keyText } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
 
-/** The changes around one, each key once at its nearest: a counter's hundred writes are one line. Pure. */
+/** A key that changed near a given change. Each key has one row, with its change that is closest in time. */
 
 export interface NearbyRow {
   readonly change: Change
-  /** "−8 s" */
+  /** The formatted time offset, such as "−8 s". */
   readonly offset: string
   readonly self: boolean
-  /** How often this key changed around it. */
+  /** How many times the key changed in the window. */
   readonly times: number
 }
 

@@ -4,7 +4,7 @@ import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
 import { lifeStretches, type Shape, shapeOf } from './prepareVersions'
 
-/** The versions of a key on a line of time: bars for what matters, hairs for the rest. Pure. */
+/** Lays out the versions of a key on a timeline: bars for significant changes and thin ticks for status writes. */
 
 export interface TrackBar {
   readonly id: string
@@ -19,15 +19,15 @@ export interface TrackStretch {
 
 export interface Track {
   readonly bars: readonly TrackBar[]
-  /** One a pixel, however many status writes fall on it. */
+  /** Positions of status writes, at most one per pixel. */
   readonly hairs: readonly number[]
-  /** Where the key existed. */
+  /** The intervals in which the key existed. */
   readonly lives: readonly TrackStretch[]
-  /** Versions inside the span. */
+  /** The number of versions inside the time span. */
   readonly inside: number
 }
 
-/** Apart by less than this, two bars of one shape are one. */
+/** Bars of the same shape within this distance are merged. */
 const BAR_PX = 3
 
 const rank: Readonly<Record<TrackBar['shape'], number>> = { metadata: 0, spec: 1, delete: 2 }
@@ -51,7 +51,7 @@ export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx
     return to < 0 || from > 1 ? [] : [{ from, to: Math.max(from, to) }]
   })
   return {
-    // What matters more is drawn last, over the rest.
+    // Draw more significant bars last, on top of the others.
     bars: [...bars.values()].sort((a, b) => rank[a.shape] - rank[b.shape] || a.place - b.place),
     hairs: [...hairs].sort((a, b) => a - b),
     lives,
@@ -59,7 +59,7 @@ export function prepareTrack(versions: readonly Change[], scale: XScale, widthPx
   }
 }
 
-/** The version a pointer means: within reach the one that matters, else the nearest. */
+/** Returns the version nearest to the pointer. Within a few pixels, more significant versions take precedence. */
 export function nearestVersion(
   versions: readonly Change[],
   scale: XScale,
@@ -77,9 +77,9 @@ export function nearestVersion(
   return nearest?.version ?? null
 }
 
-/** From here on the time since the newest version is left out. */
+/** The idle time after the newest version is omitted if the key's age exceeds its active period by this factor. */
 const QUIET_FACTOR = 20
-/** A little air before the first and after the last, so that handles are not cut. */
+/** The padding at both ends as a fraction of the span, so that the handles are not clipped. */
 const AIR = 0.02
 const SHORTEST_MS = 10_000
 
@@ -87,13 +87,13 @@ export function wholeSpan(versions: readonly Change[], nowMs: number): Span {
   const [oldest, newest] = [versions.at(-1), versions[0]]
   const fromMs = oldest === undefined ? nowMs - SHORTEST_MS : Date.parse(oldest.at)
   const told = newest === undefined ? 0 : Date.parse(newest.at) - fromMs
-  // A key that has long been left alone: a line to the present would press its whole story into the first pixels.
+  // For a key that has long been idle, extending the axis to now would squeeze all versions into a few pixels.
   const quiet = told > 0 && nowMs - fromMs > QUIET_FACTOR * told
   const length = Math.max(SHORTEST_MS, quiet ? told : nowMs - fromMs)
   return { fromMs: fromMs - length * AIR, toMs: fromMs + length * (1 + AIR) }
 }
 
-/** Of the range, unless it holds too little of this key to choose two from. */
+/** Defaults to the page's time range, unless it contains fewer than two versions of the key. */
 export function trackSpan(
   versions: readonly Change[],
   range: Span,
@@ -110,14 +110,14 @@ export function trackSpan(
 
 export interface LabelSide {
   readonly side: 'left' | 'right'
-  /** On the second line, because the first is taken there. */
+  /** True if the label moves to the second line to avoid the other label. */
   readonly low: boolean
 }
 
-/** A handle's label with revision and time, at most. */
+/** The maximum width of a handle's label. */
 const LABEL_PX = 200
 
-/** Labels point away from each other where there is room; else they turn inwards, and To takes the second line. */
+/** Points the labels outwards if there is room, otherwise inwards. If they overlap, To moves to the second line. */
 export function labelSides(
   from: number | null,
   to: number | null,

@@ -2,7 +2,7 @@ import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, RemovedChanges } from '@/lib/contract'
 import { isNamed, parseChangeId, rowIdOf } from '../changeId'
 
-/** The versions of one key: which two are compared, how one steps through them, and how they are listed. Pure. */
+/** Pure functions that select, step through and list the versions of one key. */
 
 export type Shape = 'spec' | 'metadata' | 'status' | 'delete'
 
@@ -11,19 +11,19 @@ export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'
   return significance === 'spec' || significance === 'metadata' ? significance : 'status'
 }
 
-/** Configuration, and the end of the key's life: what one steps to with Shift, and what is listed first. */
+/** True for spec changes, metadata changes and deletions, which the version list shows by default. */
 export const matters = (version: Change): boolean => shapeOf(version) !== 'status'
 const isSpec = (version: Change): boolean => shapeOf(version) === 'spec' || shapeOf(version) === 'delete'
 
 export interface Ends {
-  /** Null: nothing recorded before `to`. */
+  /** Null if no version is recorded before `to`. */
   readonly from: Change | null
   readonly to: Change | null
-  /** Named in the address, but not among the versions read so far. */
+  /** True if the URL names a version that is not loaded. */
   readonly missing: boolean
 }
 
-/** Versions newest first. Without a choice: the newest configuration change, against the version before it. */
+/** Resolves the pair in the URL against `versions` (newest first). Defaults to the newest configuration change. */
 export function chosenEnds(
   versions: readonly Change[],
   fromText: string | null,
@@ -40,7 +40,7 @@ export function chosenEnds(
   const newest = [isSpec, matters, () => true].map((kind) => versions.findIndex(kind)).find((at) => at !== -1) ?? 0
   const missing = named.from === -1 || named.to === -1
   const asked = { to: named.to ?? newest, from: named.from ?? (named.to ?? newest) + 1 }
-  // A hand-made link may name them the wrong way round.
+  // A hand-written link may have the two versions in the wrong order.
   const turned = !missing && asked.from < asked.to
   const [to, from] = turned ? [asked.from, asked.to] : [asked.to, asked.from]
   return {
@@ -53,7 +53,7 @@ export function chosenEnds(
 export type End = 'from' | 'to'
 export type Step = 'older' | 'newer' | 'oldest' | 'newest'
 
-/** The version a handle moves to, or null at its end of the way. From stays older than To. */
+/** Returns the version that a handle moves to, or null if it cannot move. From always stays older than To. */
 export function stepVersion(
   versions: readonly Change[],
   ends: Ends,
@@ -78,7 +78,7 @@ export function stepVersion(
   return null
 }
 
-/** The pair around the next configuration change: it, against the version before it. */
+/** Returns the next configuration change in the given direction, paired with the version before it. */
 export function stepSpec(versions: readonly Change[], ends: Ends, step: 'older' | 'newer'): Ends | null {
   const at = ends.to === null ? -1 : versions.indexOf(ends.to)
   const by = step === 'older' ? 1 : -1
@@ -89,13 +89,13 @@ export function stepSpec(versions: readonly Change[], ends: Ends, step: 'older' 
   return null
 }
 
-/** A moment from which on the key existed, until it was deleted; null while it lives. */
+/** An interval in which the key existed. `toMs` is null if the key still exists. */
 export interface Life {
   readonly fromMs: number
   readonly toMs: number | null
 }
 
-/** Deleted and made again is one story: the stretches in which the key existed, oldest first. */
+/** Returns the intervals in which the key existed, oldest first. A key that was re-created has several. */
 export function lifeStretches(versions: readonly Change[]): readonly Life[] {
   const lives: { fromMs: number; toMs: number | null }[] = []
   for (const version of versions.toReversed()) {
@@ -115,14 +115,14 @@ export type VersionRow =
   | { readonly kind: 'gap'; readonly id: string; readonly gap: ChartGap }
   /** Changes that retention removed. */
   | { readonly kind: 'removed'; readonly id: string; readonly removed: RemovedChanges }
-  /** Between a deletion and the creation after it. */
+  /** The time between a deletion and the next creation. */
   | { readonly kind: 'absent'; readonly id: string; readonly forMs: number }
 
 export interface VersionRowsInput {
   readonly versions: readonly Change[]
   readonly gaps: readonly ChartGap[]
   readonly removed?: readonly RemovedChanges[]
-  /** Status writes too. */
+  /** Whether to include status writes. */
   readonly all: boolean
   readonly ends: Ends
 }
@@ -147,7 +147,7 @@ export function prepareVersionRows({
     if (older === undefined) return
     const [ms, olderMs] = [Date.parse(version.at), Date.parse(older.at)]
     for (const gap of missing) {
-      // A gap without a version on its older side says nothing about this key.
+      // Show only gaps that start between two versions of this key.
       if (gap.fromMs >= olderMs && gap.fromMs < ms) rows.push({ kind: 'gap', id: `gap-${gap.fromMs}`, gap })
     }
     if (older.op === 'delete' && version.op !== 'delete')

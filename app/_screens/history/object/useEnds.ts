@@ -7,15 +7,15 @@ import { changeIdText } from '../changeId'
 import { chosenEnds, type End, type Ends } from './prepareVersions'
 
 export interface EndsChoice {
-  /** Where the handles stand, at once. */
+  /** The versions that the handles show. They update immediately during a drag. */
   readonly ends: Ends
-  /** What is compared: the address's, so that a drag over a hundred versions asks for one comparison. */
+  /** The versions in the URL, which are the ones compared. A drag therefore requests only one diff, when it ends. */
   readonly compared: Ends
-  /** From and To keep their order: setting one past the other moves the other along. */
+  /** Selects a version. If it passes the other end, that end moves too, so that From stays older than To. */
   readonly set: (end: End, version: Change, entry?: 'push' | 'replace') => void
-  /** Moves a handle without writing the address. */
+  /** Moves a handle without updating the URL. */
   readonly preview: (end: End, version: Change) => void
-  /** Writes what the preview shows. */
+  /** Writes the previewed pair to the URL. */
   readonly settle: () => void
   readonly setBoth: (ends: Ends) => void
 }
@@ -25,12 +25,12 @@ interface Texts {
   readonly to: string | null
 }
 
-/** The two versions compared, from the address and back into it. */
+/** Keeps the two compared versions in the URL. */
 export function useEnds(versions: readonly Change[], newestEpoch: number): EndsChoice {
   const [from] = useUrlParam('from')
   const [to] = useUrlParam('to')
   const [ahead, setAhead] = useState<Texts | null>(null)
-  // The address has caught up, or went elsewhere: it is the truth again.
+  // Drop the pending selection whenever the URL changes.
   useEffect(() => setAhead(null), [from, to])
   const compared = useMemo(() => chosenEnds(versions, from, to, newestEpoch), [versions, from, to, newestEpoch])
   const ends = useMemo(

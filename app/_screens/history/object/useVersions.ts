@@ -9,14 +9,14 @@ import { type Log, useLog } from '../useLog'
 
 const HEAD = 100
 const OLDER = 500
-/** Read without being asked, so that the track shows a whole story; older ones on request. */
+/** This many versions load automatically to fill the timeline. Older ones load on request. */
 const READ_AT_ONCE = 1000
-/** How far back a version named in the address is looked for. */
+/** The maximum number of versions to load in search of one that the URL names. */
 const SOUGHT = 20_000
 const REMOVED_MS = 10_000
 const nothingRemoved: readonly RemovedChanges[] = []
 
-/** The versions of one key, newest first. */
+/** Loads the versions of one key, newest first. */
 export function useVersions(cluster: string, named: KeyName): Log {
   const key = keyParams(named)
   return useLog(
@@ -26,7 +26,7 @@ export function useVersions(cluster: string, named: KeyName): Log {
   )
 }
 
-/** What retention removed of the key, newest first. */
+/** Loads the ranges of the key's changes that retention has pruned, newest first. */
 export function useRemoved(cluster: string, named: KeyName): readonly RemovedChanges[] {
   const key = keyParams(named)
   const query = useQuery({
@@ -37,7 +37,7 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
   return query.data ?? nothingRemoved
 }
 
-/** Reads on by itself; true while it looks for a version that the address names (`seek`). */
+/** Loads older pages automatically. Returns true while it searches for a version that the URL names (`seek`). */
 export function useReadOn({ query, readOlder, olderFailed }: Log, seek: boolean): boolean {
   const read = query.data?.items.length ?? 0
   const more = !olderFailed && query.data !== undefined && query.data.nextCursor !== null

@@ -10,7 +10,7 @@ function subscribe(listener: () => void): () => void {
   return () => media.removeEventListener('change', listener)
 }
 
-/** Two columns of code fit. True on the server: most readers have the room. */
+/** Whether the viewport fits two columns of code. Server rendering assumes that it does, as is true for most users. */
 export function useWide(): boolean {
   return useSyncExternalStore(
     subscribe,

@@ -27,7 +27,7 @@ const nothing: Readonly<Record<Kind, string>> = {
 }
 const pageSize = 200
 
-/** The requests that auditors ask for, one by one. */
+/** Lists the requests that matter to auditors: denied requests, exec and port-forward sessions, and Secret reads. */
 export function NotablePanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const [chosen, setChosen] = useUrlParam('kind')

@@ -17,7 +17,7 @@ import { brokenWatchWords, clientSeries, minuteMs, readerSentence } from './prep
 import { RejectedBatches } from './RejectedBatches'
 import './requests.css'
 
-/** Who asks the apiserver for what, and the requests that people look for one by one. */
+/** Shows API server requests by client, and lists notable requests individually. */
 export function RequestsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const query = useQuery({

@@ -6,19 +6,19 @@ import { shortUser } from '@/lib/words/author'
 type Client = AnswerOf<'clients'>['items'][number]
 
 export const minuteMs = 60_000
-/** More parts of a bar cannot be told apart. */
+/** More segments in a stacked bar are hard to distinguish. */
 const chartedMost = 6
 
 export const askedFor = ({ verb, resource, everywhere }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string =>
   `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
-/** The controllers of Kubernetes share one program: they are told apart by their accounts. */
+/** Kubernetes controllers share one binary, so they are identified by their service accounts. */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
   user.startsWith('system:serviceaccount:kube-system:') || tool === ''
     ? shortUser(user).replace('kube-system/', '')
     : tool
 
-/** Those who ask most; a minute without a request is zero, since the log tells of each. */
+/** Builds series for the busiest clients. A minute without requests is zero, because every request is logged. */
 export function clientSeries(
   clients: readonly Client[],
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
@@ -34,10 +34,10 @@ export function clientSeries(
   })
 }
 
-/** A few may be people who wait for something. */
+/** Fewer failed watches may just be users who interrupted a command. */
 const brokenFrom = 10
 
-/** The client whose watches break most; each new one begins with a list. Empty where all is well. */
+/** Describes the client whose watches fail most often, or returns "". Each restart begins with a list request. */
 export function brokenWatchWords(clients: readonly Client[]): string {
   const [worst] = clients
     .filter(({ verb, failed }) => verb === 'watch' && failed >= brokenFrom)
@@ -47,7 +47,7 @@ export function brokenWatchWords(clients: readonly Client[]): string {
   return `${formatCount(worst.failed)} times a watch of ${worst.resource} by ${who} was restarted within a minute.`
 }
 
-/** The reader that costs etcd most: lists over all namespaces read everything, each time. */
+/** Names the client with the most cluster-wide lists, which are costly because each reads the whole resource. */
 export function readerSentence(clients: readonly Client[]): string {
   const [reader] = clients
     .filter(({ verb, everywhere }) => verb === 'list' && everywhere)

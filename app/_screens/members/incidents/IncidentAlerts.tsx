@@ -8,7 +8,7 @@ import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
 import { severityTone } from '@/lib/words/severity'
 
-/** An alert holds for minutes before it fires: one that began to hold then, or fired then, belongs here. */
+/** Alerts can be pending for minutes, so an alert is related if it became active or fired within this window. */
 const AROUND_MS = 10 * 60_000
 
 export function IncidentAlerts({ cluster, change }: { cluster: string; change: LeaderChange }) {

@@ -25,11 +25,11 @@ import { useSelectedChange } from '../useSelectedChange'
 import { IncidentAlerts } from './IncidentAlerts'
 import '../members.css'
 
-/** What stands before and after the change on the charts of the page, unless the link says otherwise. */
+/** The default time range extends this far before and after the change. */
 const AROUND_MS = 5 * 60_000
 const noChanges: readonly LeaderChange[] = []
 
-/** One leader change on a page of its own: what happened, why it probably did, and what else did then. */
+/** Shows one leader change on its own page, with its likely causes and related events. */
 export function IncidentScreen({ cluster, parts: [term = ''] }: ScreenProps) {
   const selected = useSelectedChange(cluster, term)
   const { change } = selected
@@ -50,7 +50,7 @@ export function IncidentScreen({ cluster, parts: [term = ''] }: ScreenProps) {
   )
 }
 
-/** A link that names only the term shows the minutes around its change. */
+/** Centers the time range on the change, unless the URL specifies a range. */
 function useRangeAround(change: LeaderChange | null) {
   const atMs = change === null ? null : Date.parse(change.at)
   useOwnRange(atMs === null ? null : { kind: 'absolute', fromMs: atMs - AROUND_MS, toMs: atMs + AROUND_MS })

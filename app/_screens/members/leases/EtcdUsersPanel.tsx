@@ -18,7 +18,7 @@ function permissionWords({ type, from, to, prefix }: EtcdPermission): string {
   return to === null ? `${verbs[type]} ${first}` : `${verbs[type]} from ${first} to ${to.key ?? to.keyBase64}`
 }
 
-/** The users and roles of etcd, read-only. Asked for on request: the question itself passes through etcd's log. */
+/** Shows etcd's users and roles. They load only on demand, because these requests go through the Raft log. */
 export function EtcdUsersPanel({ cluster }: { cluster: string }) {
   const [isAsked, setIsAsked] = useState(false)
   const query = useQuery({

@@ -11,7 +11,7 @@ import { queryState, UnknownState } from '@/app/_ui/States'
 import type { Lease } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-/** Remaining times move by themselves; nobody reads them by the second. */
+/** Remaining TTLs change without any write, so they are polled. They need not be accurate to the second. */
 const askEveryMs = 15_000
 
 function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
@@ -82,7 +82,7 @@ function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
   ]
 }
 
-/** etcd's own leases as they are now: what they hold is deleted when nobody renews them. */
+/** Lists etcd's current leases. The keys attached to a lease are deleted when it expires. */
 export function LeasesPanel({ cluster }: { cluster: string }) {
   const shared = useSharedSearch()
   const query = useQuery({

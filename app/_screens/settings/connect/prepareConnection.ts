@@ -1,6 +1,6 @@
 import type { ConnectionAnswer, ConnectionInput } from '@/lib/contract'
 
-/** What a tried connection came to, in words. Pure. */
+/** Summarizes a connection test. `works` is true if at least one endpoint passed. */
 
 export function connectionSentence({ endpoints }: ConnectionAnswer): {
   readonly works: boolean

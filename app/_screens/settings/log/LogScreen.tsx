@@ -18,7 +18,7 @@ import './log.css'
 const none: readonly OperatorLogEntry[] = []
 const pageSize = 200
 
-/** Who changed rules, silences, channels, retention, users and tokens, and whether the log itself is as it was written. */
+/** Shows who changed rules, silences, channels, retention, users and tokens, and whether the log is intact. */
 export function LogScreen() {
   const { nowMs } = useRange()
   const query = useInfiniteQuery({

@@ -1,15 +1,13 @@
 import type { OperatorLogEntry } from '@/lib/contract'
 
-/** What an entry of the log says in words. Pure. */
-
 export interface FieldChange {
   readonly field: string
-  /** Null: it was not set. */
+  /** Null if the field was not set. */
   readonly from: string | null
   readonly to: string | null
 }
 
-/** The fields that differ, by name; of what was made or deleted all of them. */
+/** Lists the fields that an entry changed. For a creation or deletion, that is every field that is set. */
 export function changedFields({ before, after }: Pick<OperatorLogEntry, 'before' | 'after'>): readonly FieldChange[] {
   const names = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})])
   return [...names]
@@ -26,7 +24,7 @@ export function verbOf({ before, after }: Pick<OperatorLogEntry, 'before' | 'aft
   return before === null ? 'created' : after === null ? 'deleted' : 'changed'
 }
 
-/** "role viewer → editor; a new password": the gist in one line. */
+/** Summarizes an entry in one line, such as "role viewer → editor; a new password". */
 export function gistOf(entry: OperatorLogEntry): string {
   const fields =
     entry.before === null || entry.after === null

@@ -6,7 +6,7 @@ interface GrantFieldsProps {
   readonly draft: GrantDraft
   readonly onChange: (part: Partial<GrantDraft>) => void
   readonly wrong: (field: string) => string | null
-  /** A token may be for sending audit events alone. */
+  /** Offers the sender role, which allows a token only to send audit events. */
   readonly maySend?: boolean
 }
 

@@ -22,7 +22,7 @@ import './people.css'
 const noUsers: readonly User[] = []
 const noTokens: readonly ApiToken[] = []
 
-/** Who may come in, and what scripts come in with. */
+/** Manages users and API tokens. */
 export function PeopleScreen() {
   const { nowMs } = useRange()
   const signIn = useSession().data?.signIn
@@ -113,7 +113,7 @@ export function PeopleScreen() {
   )
 }
 
-/** Asked once more: what uses it stops at once. */
+/** Requires a second click to confirm, because clients that use the token lose access immediately. */
 function EndToken({ token }: { token: ApiToken }) {
   const client = useQueryClient()
   const [sure, setSure] = useState(false)

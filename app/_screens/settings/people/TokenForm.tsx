@@ -13,7 +13,7 @@ import { ToldOnce } from './ToldOnce'
 
 const fields = ['name', 'role', 'clusters', 'namespaces', 'expiresAt']
 
-/** A token is made here and never changed: whoever wants other rights makes another one. */
+/** Creates a token. Tokens are immutable, so different permissions require a new token. */
 export function TokenForm({ onClose }: { onClose: () => void }) {
   const client = useQueryClient()
   const [name, setName] = useState('')

@@ -1,6 +1,6 @@
 import { CopyButton } from '@/app/_ui/CopyButton'
 
-/** A secret that only this answer tells: a link or a token. */
+/** Shows a link or token that the server returns only once. */
 export function ToldOnce({ sentence, secret }: { sentence: string; secret: string }) {
   return (
     <div className="told-once" role="status">

@@ -15,7 +15,7 @@ import { draftOfGrant, grantOfDraft, newGrant } from './grantDraft'
 import { ToldOnce } from './ToldOnce'
 
 interface UserFormProps {
-  /** Null for a new one. */
+  /** Null to create a user. */
   readonly user: User | null
   readonly nowMs: number
   readonly onClose: () => void
@@ -56,7 +56,7 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
   const elsewhere =
     [invite.error, end.error, remove.error].find((error) => error !== null) ??
     (save.error !== null && !fields.some((field) => wrong(field) !== null) ? save.error : null)
-  // The form stays, since the link stands in it.
+  // The form stays open after creation, because it shows the link for setting a password.
   const isCreated = user === null && save.isSuccess
   const isLocal = user === null || user.source === 'local'
   const submit = (event: FormEvent) => {

@@ -1,9 +1,9 @@
 import type { Grant, Role } from '@/lib/contract'
 
-/** A role and its limits while they are typed. Pure. */
+/** The form state of a role and its cluster and namespace limits. */
 export interface GrantDraft {
   readonly role: Role
-  /** Names with commas or blanks between them; empty: all. */
+  /** Names separated by commas or spaces. Empty means all. */
   readonly clusters: string
   readonly namespaces: string
 }

@@ -84,7 +84,7 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
   ]
 }
 
-/** Which Pods run on an old ConfigMap or Secret, of all namespaces in one place. */
+/** Lists the Pods in all namespaces that run on an outdated ConfigMap or Secret. */
 export function ConfigurationScreen({ cluster }: ScreenProps) {
   const query = usePodConfig(cluster, { stale: 'true' })
   const configs = useMemo(() => groupUses(query.data?.items ?? []), [query.data])

@@ -10,7 +10,7 @@ import { objectHref } from '@/lib/contract/plain'
 
 const named = 3
 
-/** With which key the apiserver encrypted each resource. Nothing where it encrypts none. */
+/** Shows the key with which the API server encrypted each resource. Renders nothing if no resource is encrypted. */
 export function EncryptionPanel({ cluster }: { cluster: string }) {
   const { data } = useQuery(
     keepAnswer({

@@ -1,22 +1,22 @@
 import type { PodConfigItem } from '@/lib/contract'
 
-/** One ConfigMap or Secret with everything that still runs on an earlier content of it. Pure. */
+/** A ConfigMap or Secret, with the Pods that still run on an earlier version of it. */
 export interface OldConfig {
   readonly key: string
   readonly kind: PodConfigItem['kind']
   readonly namespace: string
   readonly name: string
-  /** Null: it has been deleted since. */
+  /** Null if it has been deleted. */
   readonly currentRevision: string | null
-  /** The oldest that one of them was started with; null where it did not exist then. */
+  /** The oldest revision that any of the Pods started with. Null if it did not exist when one of them started. */
   readonly oldestRevision: string | null
-  /** Each Pod once, by name. */
+  /** The unique Pod names, sorted. */
   readonly pods: readonly string[]
-  /** Files that the kubelet has refreshed: the program may have read them again. */
+  /** True if every use is a volume. The kubelet refreshes those, so the program may have reloaded the files. */
   readonly refreshed: boolean
 }
 
-/** The most Pods first. */
+/** Groups uses by ConfigMap or Secret, sorted by number of Pods, most first. */
 export function groupUses(items: readonly PodConfigItem[]): readonly OldConfig[] {
   const byKey = new Map<string, PodConfigItem[]>()
   for (const item of items) byKey.set(item.key, [...(byKey.get(item.key) ?? []), item])

@@ -37,7 +37,7 @@ function explanation({ complete, outcome, workloads, changes, convergedMs }: Rel
   return convergedMs === null ? made : `${made} Its workloads converged after ${formatDuration(convergedMs)}.`
 }
 
-/** What one install, upgrade or rollback changed, and how its workloads did. */
+/** Shows what one Helm install, upgrade or rollback changed, and the health of its workloads. */
 export function ReleaseDetail({ cluster, revision }: { cluster: string; revision: ReleaseRevision }) {
   const { nowMs } = useRange()
   const { namespace, name, version, fromRevision } = revision

@@ -8,7 +8,7 @@ import { objectHref, workloadHref } from '@/lib/contract/plain'
 import { GitopsRows } from '../../history/GitopsRows'
 import { authorOf, placeName } from '../workloadWords'
 
-/** When the current problem began, and the change or Node behind it. */
+/** Shows when the current problem began, and the change or Node that caused it. */
 export function CausePanel({ cluster, answer, endMs }: { cluster: string; answer: WorkloadAnswer; endMs: number }) {
   const shared = useSharedSearch()
   const { cause, current } = answer

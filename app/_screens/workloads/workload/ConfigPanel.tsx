@@ -19,7 +19,7 @@ const standing = ({ stale }: Config): { readonly tone: StatusTone; readonly word
 
 const staleFirst = (a: Config, b: Config) => Number(b.stale === true) - Number(a.stale === true)
 
-/** Which version of its configuration each container was started with, and whether that is still the newest. */
+/** Shows the configuration version that each container started with, and whether it is still current. */
 export function ConfigPanel({ cluster, config }: { cluster: string; config: readonly Config[] }) {
   const shared = useSharedSearch()
   const containers = new Set(config.map(({ container }) => container))

@@ -10,7 +10,7 @@ import type { WorkloadAnswer } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
 const SHOWN = 8
-/** As many as the interface hands out. */
+/** The maximum number of events that the API returns. */
 const MOST = 200
 
 const NONE_RECORDED =
@@ -23,7 +23,7 @@ interface EventsPanelProps {
   readonly endMs: number
 }
 
-/** What Kubernetes reported about it and what it owns, newest first. */
+/** Lists the Kubernetes Events of the workload and the objects that it owns, newest first. */
 export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
   const shared = useSharedSearch()
   const [param, setParam] = useUrlParam('events')

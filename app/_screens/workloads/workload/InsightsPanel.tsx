@@ -9,7 +9,7 @@ import { insightWords } from '../workloadWords'
 
 const OBJECTS = 4
 
-/** Our own insights, apart from the status: what it is about is one click away. */
+/** Lists the findings that etcdscope derived for the workload, with links to the affected objects. */
 export function InsightsPanel({ cluster, insights }: { cluster: string; insights: readonly Insight[] }) {
   const shared = useSharedSearch()
   return (

@@ -12,7 +12,7 @@ import { prepareOwnership, type TreeRow, withoutGone } from './prepareOwnership'
 
 const MOST_ROWS = 200
 
-/** What it belongs to and what belongs to it, at the end of the range; what is gone is one click away. */
+/** Shows the owners and dependents of the workload at the end of the range. Deleted objects are hidden by default. */
 export function OwnershipPanel({ cluster, answer }: { cluster: string; answer: WorkloadAnswer }) {
   const [param, setParam] = useUrlParam('owned')
   const rows = useMemo(() => prepareOwnership(answer), [answer])

@@ -13,20 +13,19 @@ import { phasesOf, phaseWords, podsInOrder, preparePodLanes } from './preparePod
 interface PodLanesProps {
   readonly cluster: string
   readonly pods: readonly WorkloadPod[]
-  /** All of the range; more than `pods` when only the newest are here. */
+  /** The number of pods in the time range. It exceeds `pods.length` if only the newest were returned. */
   readonly total: number
-  /** The workload's name. */
   readonly of: string
   readonly endMs: number
   readonly selectedMarkId: string | null
 }
 
-/** So many lanes fit a screen; the rest are one click away. */
+/** This many lanes fit on a screen. The rest are shown on request. */
 const SHOWN = 16
 const CHAR_PX = 5.6
 const ENDS_PX = 12
 
-/** What each pod did, under what the workload as a whole did. */
+/** Shows the phases of each pod over time, below the replica chart. */
 export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: PodLanesProps) {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()

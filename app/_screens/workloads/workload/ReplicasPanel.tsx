@@ -30,10 +30,10 @@ interface ReplicasPanelProps {
   readonly onSelect: (generation: string | null) => void
 }
 
-/** More Services than these would push the rest of the page away; the panel of Services lists them all. */
+/** More charts would push the rest of the page down. The Services panel lists all Services. */
 const SERVICE_TRACKS = 3
 
-/** Desired against actual, the pods under it and the Services' endpoints under those: cause over effect. */
+/** Charts desired and actual replicas, pod phases and Service endpoints on one time axis. */
 export function ReplicasPanel({ cluster, answer, endMs, selected, onSelect }: ReplicasPanelProps) {
   const { marks } = useChartScope()
   const own = useMemo(() => rolloutMarks(answer.rollouts), [answer.rollouts])

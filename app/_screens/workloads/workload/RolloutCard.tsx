@@ -21,7 +21,7 @@ interface RolloutCardProps {
   readonly onClose: () => void
 }
 
-/** One rollout: what was changed, how long it took, and all that failed on the way. */
+/** Shows one rollout: what changed, how long it took and which failures occurred. */
 export function RolloutCard({ cluster, answer, rollout, endMs, onClose }: RolloutCardProps) {
   const shared = useSharedSearch()
   const compared = compareWords(rollout)

@@ -30,7 +30,7 @@ interface RolloutsPanelProps {
   readonly onSelect: (generation: string | null) => void
 }
 
-/** Each change of generation in the range, how long it took against earlier ones, and what became of it. */
+/** Lists the rollouts in the time range, with their outcome and their duration compared with earlier ones. */
 export function RolloutsPanel({ cluster, answer, endMs, selected, onSelect }: RolloutsPanelProps) {
   const { rollouts, converge, key } = answer
   const columns = useMemo(() => rolloutColumns({ cluster, key, rollouts, endMs }), [cluster, key, rollouts, endMs])
@@ -141,7 +141,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
   ]
 }
 
-/** Leads to what the generation changed: this version against the one before. */
+/** Links to the diff that started the rollout. */
 function ChangeCell({ cluster, objectKey, rollout }: { cluster: string; objectKey: string; rollout: Rollout }) {
   const shared = useSharedSearch()
   const writer = writerOf(rollout)
@@ -193,7 +193,7 @@ function Failures({ rollout }: { rollout: Rollout }) {
   )
 }
 
-/** CrashLoopBackOff may go on in the next line where one of its words begins. */
+/** Allows line breaks between the words of a name such as CrashLoopBackOff. */
 function Breakable({ text }: { text: string }) {
   const parts = text.split(/(?<=[a-z])(?=[A-Z])/)
   return parts.map((part, index) => (

@@ -10,7 +10,7 @@ type Autoscaler = NonNullable<WorkloadAnswer['autoscaler']>
 
 const count = (value: number | null) => value ?? 'not set'
 
-/** What scales it, within which bounds, and whether it can. */
+/** Shows the workload's autoscaler with its limits and state. */
 export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; autoscaler: Autoscaler }) {
   const shared = useSharedSearch()
   const { atLimit, blind, message } = autoscaler

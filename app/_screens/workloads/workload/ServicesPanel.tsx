@@ -14,7 +14,7 @@ interface ServicesPanelProps {
   readonly endMs: number
 }
 
-/** Each Service that takes the workload's pods: its endpoints, and which change took the last ready one away. */
+/** Lists the Services that select the workload's pods, and each change that removed the last ready endpoint. */
 export function ServicesPanel({ cluster, services, endMs }: ServicesPanelProps) {
   const shared = useSharedSearch()
   return (

@@ -6,7 +6,7 @@ import { Panel } from '@/app/_ui/Panel'
 import type { WorkloadItem } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-/** Every figure as it was worked out from the stored object, with the change that brought it. */
+/** Shows the status that was derived from the stored object, with a link to that revision. */
 export function StatusPanel({ cluster, item, endMs }: { cluster: string; item: WorkloadItem; endMs: number }) {
   const shared = useSharedSearch()
   const figures = (['desired', 'current', 'updated', 'ready', 'available'] as const).filter(

@@ -39,7 +39,7 @@ interface OfWorkload {
   readonly which: WorkloadName
 }
 
-/** One workload: desired against actual over time, its pods, rollouts, Services and configuration. */
+/** Shows one workload: its desired and actual replicas over time, pods, rollouts, Services and configuration. */
 export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', name = ''] }: ScreenProps) {
   const which = { kind, namespace: namespace === '-' ? null : namespace, name }
   const { params } = useRange()
@@ -64,7 +64,7 @@ export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', nam
   return <OfAnswer cluster={cluster} which={which} answer={query.data} stale={query.isError} />
 }
 
-/** The page begins before the newest rollout and the current problem. An archive is shown whole. */
+/** Returns a range that starts before both the newest rollout and the current problem. An archive keeps its range. */
 function useSinceRollout(cluster: string, answer: WorkloadAnswer | undefined): Range | null {
   const { nowMs } = useRange()
   const isArchive = useCluster(cluster).data?.state === 'archived'
@@ -75,7 +75,7 @@ function useSinceRollout(cluster: string, answer: WorkloadAnswer | undefined): R
 }
 const ROOM_BEFORE = 1.2
 
-/** What runs once, or only starts others, is never rolled out. */
+/** These kinds run once or only start other objects, so they have no rollouts. */
 const withoutRollouts = ['Pod', 'Job', 'CronJob']
 
 const detailTabs = [
@@ -100,7 +100,7 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
   const tab = tabs.find(({ value }) => value === wantedTab)?.value ?? 'events'
   const verdict = workloadVerdict({ answer, endMs, live, nowMs })
   const chosen = answer.rollouts.find(({ generation }) => generation === selected)
-  const shares = { cluster, answer, endMs, selected, onSelect: select }
+  const shares = { cluster, endMs, selected, onSelect: select }
   return (
     <div className="stack workload">
       <Crumb cluster={cluster} which={{ ...which, kind: answer.kind }}>
@@ -120,8 +120,8 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
       <CausePanel cluster={cluster} answer={answer} endMs={endMs} />
       <div className="workload-parts">
         <div className="stack">
-          <ReplicasPanel {...shares} />
-          {!withoutRollouts.includes(answer.kind) && <RolloutsPanel {...shares} />}
+          <ReplicasPanel {...shares} answer={answer} />
+          {!withoutRollouts.includes(answer.kind) && <RolloutsPanel {...shares} answer={answer} />}
           <div className="workload-tabs">
             <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
           </div>
@@ -131,7 +131,13 @@ function OfAnswer({ cluster, which, answer, stale }: OfAnswerProps) {
         </div>
         <div className="stack">
           {chosen !== undefined && (
-            <RolloutCard {...{ cluster, answer, endMs }} rollout={chosen} onClose={() => select(null)} />
+            <RolloutCard
+              cluster={cluster}
+              answer={answer}
+              endMs={endMs}
+              rollout={chosen}
+              onClose={() => select(null)}
+            />
           )}
           {current !== null && <InsightsPanel cluster={cluster} insights={current.insights} />}
           {answer.services.length > 0 && <ServicesPanel cluster={cluster} services={answer.services} endMs={endMs} />}

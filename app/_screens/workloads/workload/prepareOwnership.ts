@@ -1,6 +1,6 @@
 import type { OwnedObject, WorkloadAnswer } from '@/lib/contract'
 
-/** What belongs to a workload, as a tree: owners above it, what it owns and what serves it below. Pure. */
+/** A row of the ownership tree. Owners are above the workload, and owned and related objects are below it. */
 
 export interface TreeRow {
   readonly id: string
@@ -12,17 +12,17 @@ export interface TreeRow {
   readonly name: string
   readonly group: string
   readonly key: string
-  /** Where a pod runs. */
+  /** The Node that a pod runs on. */
   readonly node: OwnedObject | null
   readonly gone: boolean
 }
 
 type Root = Pick<WorkloadAnswer, 'key' | 'kind' | 'namespace' | 'name' | 'group' | 'ownership'>
 
-/** Deeper than this is a cycle in what was stored. */
+/** Limits the traversal, because stored owner references can form a cycle. */
 const DEEPEST = 8
 
-/** In the order of the answer; within it what lives before what is gone. A node stands in its pod's row. */
+/** Keeps the order of the response, but lists deleted siblings last. A Node is shown in its pod's row. */
 export function prepareOwnership(root: Root): readonly TreeRow[] {
   const owners = ownersOf(root)
   const below = root.ownership.filter(({ relation }) => relation !== 'owner' && relation !== 'node')
@@ -68,7 +68,7 @@ export function prepareOwnership(root: Root): readonly TreeRow[] {
   return rows
 }
 
-/** From the topmost owner down to the direct one. */
+/** Returns the owners from the topmost to the direct one. */
 function ownersOf(root: Root): readonly OwnedObject[] {
   const found: OwnedObject[] = []
   let key = root.key
@@ -81,7 +81,7 @@ function ownersOf(root: Root): readonly OwnedObject[] {
   return found
 }
 
-/** What is gone takes room: hidden unless asked for, with what hangs on it. */
+/** Removes deleted objects and their descendants. */
 export function withoutGone(rows: readonly TreeRow[]): readonly TreeRow[] {
   const shown: TreeRow[] = []
   let hiddenDepth = Number.POSITIVE_INFINITY

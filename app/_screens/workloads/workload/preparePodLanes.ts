@@ -2,7 +2,7 @@ import type { XScale } from '@/app/_charts/xScale'
 import { formatClock, formatDuration, plural } from '@/app/_client/format'
 import type { PodPhase, WorkloadPod } from '@/lib/contract'
 
-/** Pods as lanes on the page's x scale: one lane a pod, its phases as bars. Pure. */
+/** Lays out one lane per pod on the page's time scale, with a bar for each phase. */
 
 export const phaseWords: Readonly<Record<PodPhase, string>> = {
   pending: 'pending',
@@ -15,7 +15,7 @@ export const phaseWords: Readonly<Record<PodPhase, string>> = {
   unknown: 'unknown',
 }
 
-/** In the order of a pod's life, as the legend has them. */
+/** The order of a pod's lifecycle, which the legend uses. */
 export const phaseOrder: readonly PodPhase[] = [
   'pending',
   'notReady',
@@ -27,7 +27,7 @@ export const phaseOrder: readonly PodPhase[] = [
   'unknown',
 ]
 
-/** Where several fall on one pixel, what went wrong shows. */
+/** If several phases fall on one pixel, the one with the lowest rank is shown, so that failures stay visible. */
 const rank: Readonly<Record<PodPhase, number>> = {
   failed: 0,
   waiting: 1,
@@ -43,17 +43,17 @@ export interface PodSegment {
   readonly from: number
   readonly to: number
   readonly phase: PodPhase
-  /** Words inside the bar where they fit; empty for a pod that is well. */
+  /** Text to show inside the bar if it fits. Empty for a ready pod. */
   readonly words: string
   readonly label: string
 }
 
 export interface PodLane {
-  /** A StatefulSet's pods come back under the same key. */
+  /** Differs from `key`, because a StatefulSet re-creates its pods under the same key. */
   readonly id: string
   readonly key: string
   readonly name: string
-  /** Without the workload's own name before it. */
+  /** The name without the workload's name as a prefix. */
   readonly shortName: string
   readonly node: string | null
   readonly segments: readonly PodSegment[]
@@ -70,7 +70,7 @@ export interface PodLaneInput {
   readonly endMs: number
 }
 
-/** Those that live first, oldest first; then those that are gone, the last to go first. */
+/** Sorts existing pods first, oldest first. Deleted pods follow, most recently deleted first. */
 export function podsInOrder(pods: readonly WorkloadPod[]): readonly WorkloadPod[] {
   const from = (pod: WorkloadPod) => Date.parse(pod.from)
   const to = (pod: WorkloadPod) => (pod.to === null ? Number.POSITIVE_INFINITY : Date.parse(pod.to))

@@ -3,22 +3,22 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Rollout, WorkloadAnswer } from '@/lib/contract'
 import { isLong, outcomeWords } from '../workloadWords'
 
-/** A rollout's time against that of earlier ones. Pure. */
+/** A bar that compares the duration of a rollout with that of earlier ones. */
 
 export interface RolloutBar {
-  /** Of the bar's whole length, 0 to 1. */
+  /** The filled fraction of the bar, from 0 to 1. */
   readonly share: number
-  /** Where the usual time stands; null where none is known. */
+  /** The position of the usual duration, or null if it is unknown. */
   readonly usual: number | null
-  /** It took longer than the bar can show. */
+  /** True if the rollout took longer than the bar can show. */
   readonly over: boolean
   readonly tone: 'neutral' | 'warn'
 }
 
-/** The usual time stands at two fifths, so that twice as long still fits. */
+/** The usual duration is at 40% of the bar, so that a rollout that takes twice as long still fits. */
 const USUAL_PLACE = 0.4
 
-/** Up to its end, or up to the moment looked at while it runs. */
+/** Returns the duration of a rollout, up to `endMs` if it is still running. */
 export function tookMs(rollout: Pick<Rollout, 'startedAt' | 'endedAt' | 'convergedMs'>, endMs: number): number {
   if (rollout.convergedMs !== null) return rollout.convergedMs
   const end = rollout.endedAt === null ? endMs : Date.parse(rollout.endedAt)
@@ -35,7 +35,7 @@ export function rolloutBar(rollout: Rollout, longestMs: number, endMs: number): 
   return { share: Math.min(1, took / whole), usual: USUAL_PLACE, over: took > whole, tone: slow ? 'warn' : 'neutral' }
 }
 
-/** "15 times the usual 48 s", "as usual": against the rollouts that had converged before it. */
+/** Compares a rollout with those that converged before it, for example "15 times the usual 48 s". */
 export function compareWords({
   ratio,
   usualMs,
@@ -49,7 +49,7 @@ export function compareWords({
   return `as usual, ${usual}`
 }
 
-/** Of all that converged by the end of the range, not only in it; scaling takes another time. */
+/** Covers all rollouts that converged by the end of the range. Scaling is excluded, as its durations differ. */
 export function convergedWords({ count, p50Ms }: WorkloadAnswer['converge']): string {
   if (count === 0 || p50Ms === null) return 'no pod template has converged yet'
   if (count === 1) return `one pod template has converged so far, in ${formatDuration(p50Ms)}`
@@ -61,7 +61,7 @@ export function rolloutTone(rollout: Rollout, endMs: number): StatusTone {
   return isLong(tookMs(rollout, endMs), rollout.usualMs) ? 'warn' : 'progress'
 }
 
-/** "OOMKilled and 3 more"; null when nothing failed on the way. */
+/** Formats "OOMKilled and 3 more", or returns null if nothing failed. */
 export function failureWords({ failures }: Pick<Rollout, 'failures'>): string | null {
   const reasons = [...new Set(failures.map(({ reason }) => reason))]
   const [first] = reasons
@@ -75,13 +75,13 @@ export function failureWords({ failures }: Pick<Rollout, 'failures'>): string | 
 export interface FailureGroup {
   readonly reason: string
   readonly message: string | null
-  /** Each once, in the order of their first failure. */
+  /** The unique objects, in the order of their first failure. */
   readonly objects: readonly string[]
   readonly count: number
   readonly firstAt: string
 }
 
-/** What failed for one reason is told once, with all that it happened to. */
+/** Groups failures by reason and message. */
 export function failureGroups({ failures }: Pick<Rollout, 'failures'>): readonly FailureGroup[] {
   const groups = new Map<string, FailureGroup>()
   for (const { reason, message, object, at } of failures) {

@@ -6,7 +6,7 @@ import type { Rollout, WorkloadAnswer, WorkloadService } from '@/lib/contract'
 import { statusWashes } from '../prepareItemSteps'
 import { outcomeWords } from '../workloadWords'
 
-/** The charts of one workload: desired against actual, washes where it had not converged, and its rollouts as marks. Pure. */
+/** Builds the series, unhealthy bands and rollout marks for the charts of one workload. */
 
 const figures = [
   { id: 'desired', color: 'var(--text)', style: 'dashed' },
@@ -15,13 +15,13 @@ const figures = [
   { id: 'available', color: 'var(--chart-1)', style: 'solid' },
 ] as const
 
-/** The figure that tells most is the solid line, whichever a kind has. */
+/** The last of these counts that a kind reports is the most informative, so it is always the solid line. */
 const actualLook = { color: 'var(--chart-1)', style: 'solid' } as const
 
-/** What the last figure of a Job counts is said by its own word. */
+/** A Job counts completions, so its series have different names. */
 const jobWords: Readonly<Record<string, string>> = { desired: 'to complete', ready: 'ready', available: 'succeeded' }
 
-/** One line a figure that the kind has; the first stands on top. */
+/** Builds one series for each replica count that the kind reports. The first is drawn on top. */
 export function replicaSeries({
   timeline,
   kind,
@@ -71,7 +71,7 @@ export function rolloutMarks(rollouts: readonly Rollout[]): readonly ChartMark[]
   })
 }
 
-/** Its generation when the mark is a rollout's. */
+/** Returns the generation of a rollout mark, or null for other marks. */
 export const generationOf = (mark: Pick<ChartMark, 'id'>): string | null =>
   mark.id.startsWith(ROLLOUT_MARK) ? mark.id.slice(ROLLOUT_MARK.length) : null
 
@@ -97,7 +97,7 @@ export function endpointSeries(service: WorkloadService): readonly ChartSeries[]
   return service.steps.some(({ notReady }) => notReady > 0) ? series : series.slice(0, 1)
 }
 
-/** When a Service had no ready endpoint. */
+/** Returns the intervals in which a Service had no ready endpoint. */
 export function emptyBands(service: WorkloadService, endMs: number): readonly Band[] {
   return service.emptied.map(({ at, until }) => ({
     fromMs: Date.parse(at),

@@ -3,7 +3,7 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { WorkloadAnswer } from '@/lib/contract'
 import { healthForMs, healthTone, reachedWords } from '../workloadWords'
 
-/** The sentence over one workload: what it is, since when, and what it usually is. Pure. */
+/** The headline of one workload: its health, for how long, and its usual time to converge. */
 
 export interface WorkloadVerdict {
   readonly tone: StatusTone
@@ -13,7 +13,7 @@ export interface WorkloadVerdict {
 
 export interface VerdictInput {
   readonly answer: Pick<WorkloadAnswer, 'current' | 'deletedAt'>
-  /** The moment looked at. */
+  /** The time at which the workload is shown. */
   readonly endMs: number
   readonly live: boolean
   readonly nowMs: number
@@ -41,7 +41,7 @@ export function workloadVerdict({ answer, endMs, live, nowMs }: VerdictInput): W
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
   const { healthReason, healthMessage } = current
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
-  // A finding's sentence needs no code in front of it.
+  // A finding's message is self-explanatory, so the reason code is omitted.
   const isFinding = current.insights.some(({ message }) => message === healthMessage)
   const cause = [isBrief && isFinding ? null : healthReason, isBrief ? healthMessage.replace(/\.$/, '') : null]
   const headline = cause.filter((part) => part !== null && part !== current.health).join(', ') || figures
