@@ -57,7 +57,7 @@ it('lists leader changes and configuration edits by default, and no WAL position
   expect(shown.filter(({ key, summary }) => key.endsWith('/status') || summary.includes('xlog'))).toEqual([])
 })
 
-it('tells the switchover from the failover', async () => {
+it('distinguishes the switchover from the failover', async () => {
   const { title, leadership, instances } = await found('orders')
   expect(title).toBe('Patroni')
   expect(leadership.changes).toMatchObject([
@@ -96,7 +96,7 @@ it('compares desired and actual state at the end of the range', async () => {
   expect((await checks('11:49:45')).map(({ actual }) => actual)).toEqual(['alder', 'paused'])
 })
 
-it('finds missing synchronous replicas and lag, and a switchover that is only scheduled explains nothing', async () => {
+it('finds missing synchronous replicas and lag, and ignores a switchover that is not yet due', async () => {
   const member = (role, xlog_location) => ({ conn_url: 'postgres://h/db', state: 'running', role, xlog_location })
   const { scope } = await own(
     eventsOf([
@@ -171,7 +171,7 @@ it('feeds the alert states', async () => {
   expect(value).toBeCloseTo((at('11:50:20') - Date.parse(events.find(({ revision }) => revision === 86).at)) / 1000)
 })
 
-it('takes backfilled times from the history of Patroni, and alerts on nothing that is old', async () => {
+it("takes backfilled times from Patroni's history, and does not alert on old changes", async () => {
   const later = await own(events, { backfilledAtMs: at('15:00:00') })
   const { leadership } = await found('orders', '11:00:00', '15:00:01', later)
   expect(leadership.changes.slice(0, 2)).toMatchObject([
@@ -181,7 +181,7 @@ it('takes backfilled times from the history of Patroni, and alerts on nothing th
   expect(await state('application-leader-changes', '15:00:00', later)).toEqual([])
 })
 
-it('rolls back the configuration and leaves the state of the cluster alone', async () => {
+it('rolls back the configuration but not the cluster state', async () => {
   const { pieces } = await exportKeys(recorded.scope, {
     cluster: 'plain',
     prefix: '/service/orders/',
@@ -197,7 +197,7 @@ it('rolls back the configuration and leaves the state of the cluster alone', asy
   expect(text).toContain('# left out: "/service/orders/history": state that the application maintains')
 })
 
-it('knows that there is no Kubernetes, and still filters by the first path segment', async () => {
+it('reports that there is no Kubernetes data, and still filters by the first path segment', async () => {
   expect((await cluster(recorded.scope, { cluster: 'plain' })).contents).toEqual({
     kubernetes: false,
     applications: true,

@@ -82,7 +82,7 @@ it('ignores update_time of APISIX in summaries, diffs and comparisons', async ()
   expect(items.map(({ significance }) => significance)).toEqual(['none'])
 })
 
-it('treats a leased key as a heartbeat only while nothing but its numbers and times change', async () => {
+it('treats an update of a leased key as a heartbeat only if just its numbers and times change', async () => {
   const worker = (state, seen) => ['/workers/a', { state, seen }, 5]
   const { types } = await record([
     worker('idle', '2026-01-01T00:00:00Z'),

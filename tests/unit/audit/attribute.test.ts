@@ -63,7 +63,7 @@ it.each<[string, Change[], Request[], string[]]>([
     ['none', 'likely mira', 'likely mira'],
   ],
   [
-    'logged responses tell a no-op from the write',
+    'logged responses distinguish a no-op from the write',
     [created, ['update', 80, 'kubectl']],
     [
       ['otto', 'patch', 0, { returns: 40, ...kubectl }],
@@ -108,7 +108,7 @@ it.each<[string, Change[], Request[], string[]]>([
     ['likely mira', 'likely otto'],
   ],
   [
-    'concurrent requests that nothing separates are candidates for both changes',
+    'indistinguishable concurrent requests are candidates for both changes',
     [
       ['create', 30, 'kubectl', 'bun-x7k2p'],
       ['create', 30, 'kubectl', 'pie-q4m9z'],
@@ -146,7 +146,7 @@ it.each<[string, Change[], Request[], string[]]>([
     ],
     ['none', 'oneOf mira otto'],
   ],
-  ['a named creation is proven', [['create', 20, 'mira-cli']], [['mira', 'create', 0]], ['exact mira']],
+  ['a named creation is exact', [['create', 20, 'mira-cli']], [['mira', 'create', 0]], ['exact mira']],
 ])('%s', async (_name, changes, requests, expected) => {
   expect(await authors(changes, requests)).toEqual(expected)
   expect(await authors(changes, requests.toReversed())).toEqual(expected)

@@ -11,7 +11,7 @@ const { signal } = new AbortController()
 const startMs = 1_700_000_000_000
 const users = ['mira', 'otto', 'robot']
 
-/** Three users take turns with one client. Before every fifth write, the previous user sends a no-op. */
+/** Three users write in rotation with the same client. Before every fifth write, the previous user sends a no-op. */
 const writes = Array.from({ length: 30 }, (_, index) => {
   const atMs = startMs + index * 2_000
   const request = (turn: number, atMs: number) =>

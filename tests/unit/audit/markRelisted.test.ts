@@ -9,7 +9,7 @@ it.each([
   ['/registry/pods/shop/a', 21n, 'watch'],
   ['/registry/pods/shop/a', 9n, 'watch'],
   ['/registry/secrets/shop/a', 15n, 'watch'],
-])('with a gap for Pods from revision 10 to 20, %s at %d has the origin %s', (key, revision, origin) => {
+])('given a gap for Pods from revision 10 to 20, marks %s at %d with the origin %s', (key, revision, origin) => {
   const row = { ...change({ revision, key: Buffer.from(key) }), epoch: 1 }
   expect(markRelisted([{ ...gap, keyPrefixes: ['/registry/pods/'] }], row).origin).toBe(origin)
 })

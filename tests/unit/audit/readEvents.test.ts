@@ -31,7 +31,7 @@ function saved(content: string | Buffer): string {
   return file
 }
 
-describe('a saved audit log', () => {
+describe('reading a saved audit log', () => {
   const all = new Map(readAuditRequests().map((request) => [request.id + request.stage, request]))
 
   it.each([
@@ -40,18 +40,18 @@ describe('a saved audit log', () => {
     'azure-event-hub.json',
     'azure-storage-PT1H.json',
     'webhook-truncated.json',
-  ])('of a cloud or a webhook, %s, tells the same as the log itself', async (name) => {
+  ])('finds the same requests in %s as in the original log', async (name) => {
     const { requests } = await read(auditFile(`wrapped/${name}`))
     expect(requests.length).toBeGreaterThanOrEqual(8)
     for (const request of requests) {
       const own = all.get(request.id + request.stage)
-      // The webhook cuts bodies that are large, and with them the version that they hold.
+      // The webhook truncates large bodies, which removes their resource version.
       const claim = name.startsWith('webhook') ? request.claim : own?.claim
       expect({ ...request, claim, name: own?.name }).toEqual({ ...own, claim })
     }
   })
 
-  it('of Google, which has another form, names who did what to which object', async () => {
+  it("finds the user, verb and object in Google's format", async () => {
     const { requests } = await read(auditFile('wrapped/gcp-log-entries.json'))
     expect(requests).toHaveLength(7)
     for (const request of requests) {
@@ -69,8 +69,8 @@ describe('a saved audit log', () => {
   })
 
   it.each<[string, (text: string) => string | Buffer, number, number]>([
-    ['whole', (text) => text, 20, 0],
-    ['with Windows’ line ends', (text) => text.replaceAll('\n', '\r\n'), 20, 0],
+    ['unchanged', (text) => text, 20, 0],
+    ['with Windows line endings', (text) => text.replaceAll('\n', '\r\n'), 20, 0],
     ['gzipped', (text) => gzipSync(text), 20, 0],
     ['as UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le'), 20, 0],
     ['cut at both ends', (text) => text.slice(500, -500), 18, 2],
@@ -105,12 +105,12 @@ describe('a saved audit log', () => {
       0,
     ],
     ['as one list', (text) => `[\n${text.trimEnd().replaceAll('\n', ',\n')}\n]`, 20, 0],
-  ])('is read %s', async (_how, save, requests, leftOut) => {
+  ])('reads a log that is saved %s', async (_how, save, requests, leftOut) => {
     const found = await read(saved(save(`${lines.slice(0, 20).join('\n')}\n`)))
     expect([found.requests.length, found.leftOut]).toEqual([requests, leftOut])
   })
 
-  it('from the AKSAudit table has the same requests as the log', async () => {
+  it('finds the same requests in the AKSAudit table as in the original log', async () => {
     const rows = events(lines.slice(0, 20).join('\n')).map((event) => ({
       AuditId: event.auditID,
       Stage: event.stage,
@@ -129,7 +129,7 @@ describe('a saved audit log', () => {
     expect((await read(saved(JSON.stringify(rows, null, 2)))).requests).toEqual(readAuditRequests().slice(0, 20))
   })
 
-  it('from Google has the full API group, and none of the calls to other services', async () => {
+  it('keeps the full API group of Google entries, and skips calls to other services', async () => {
     const entry = (serviceName: string) => ({
       insertId: serviceName,
       timestamp: '2026-12-17T19:27:14Z',
@@ -143,7 +143,7 @@ describe('a saved audit log', () => {
     expect(requests).toMatchObject([{ verb: 'create', resource: 'clusterrolebindings', name: 'admins' }])
   })
 
-  it('that is one large document arrives in several runs', async () => {
+  it('splits one large document into several batches', async () => {
     const event = JSON.stringify({ auditID: 'a', padding: 'x'.repeat(30) })
     const sizes: number[] = []
     for await (const run of auditRuns(saved(`{"items":[${Array(140_000).fill(event)}]}`), signal))
@@ -152,17 +152,17 @@ describe('a saved audit log', () => {
     expect(Math.max(...sizes)).toBeLessThan(10_000)
   })
 
-  it('that is a truncated document is reported', async () => {
+  it('reports a truncated document', async () => {
     const text = JSON.stringify(events(lines.slice(0, 20).join('\n')), null, 2)
     await expect(read(saved(text.slice(0, -200)))).rejects.toThrow('is cut off after 19 audit events')
   })
 
-  it.each(['', 'no log at all\n', '{"kind":"Pod"}\n'])('is refused when it holds no event: %j', async (text) => {
+  it.each(['', 'no log at all\n', '{"kind":"Pod"}\n'])('rejects a file without events: %j', async (text) => {
     await expect(read(saved(text))).rejects.toThrow('contains no Kubernetes audit events')
   })
 })
 
-describe('what is kept of an event', () => {
+describe('requestOf', () => {
   const canary = 'c4n4ry-s3cr3t'
   const event = {
     auditID: 'chosen by a client',
@@ -178,19 +178,19 @@ describe('what is kept of an event', () => {
     annotations: { 'authorization.k8s.io/reason': 'RBAC: allowed', note: canary },
   }
 
-  it('has no body, no token and nothing of a command but its program', () => {
+  it('drops bodies, tokens and command arguments', () => {
     const request = requestOf(event)
     expect(request).toMatchObject({ user: 'ann', detail: 'mysql', claim: '=42', tookMs: 5, reason: 'RBAC: allowed' })
     expect(JSON.stringify(request)).not.toContain(canary)
   })
 
-  it('is bounded, whatever a client calls itself', () => {
+  it('truncates long fields, and skips RequestReceived and invalid events', () => {
     expect(requestOf({ ...event, userAgent: 'x'.repeat(1_000_000) })?.agent.length).toBeLessThan(600)
     expect(requestOf({ ...event, stage: 'RequestReceived' })).toBeNull()
     expect(requestOf({ ...event, auditID: 7 })).toBeNull()
   })
 
-  it('holds nothing of the recorded bodies', () => {
+  it('keeps nothing from the recorded bodies', () => {
     const text = JSON.stringify(readAuditRequests())
     expect(readFileSync(auditFile('wrapped/azure-event-hub.json'), 'utf8')).toContain('containers')
     expect(text).not.toContain('BEGIN CERTIFICATE')

@@ -6,7 +6,7 @@ import { askedToGo } from '@/lib/kubernetes/describe/phrases'
 import type { AuditRequest } from '@/lib/store'
 import { readAuditRequests, readAuditRevisions, readAuditTruth } from '../../support/recordedAudit'
 
-/** The hardest case for a recorded control plane: no field managers and no values, as if everything were encrypted. */
+/** Tests the hardest case: no field managers and no values, as if everything were encrypted. */
 
 let requests: AuditRequest[]
 let changes: RecordedChange[]
@@ -37,7 +37,7 @@ async function score(recordedAt: (atMs: number) => number) {
   const counts = { exact: 0, likely: 0, oneOf: 0, unknown: 0, wrong: 0 }
   for (const { revision, certainty, candidates } of await attribute(versions, stored, async () => ({}))) {
     const author = authors.get(revision)
-    // An eviction updates the disruption budget through a request of the API server's own, which the truth omits.
+    // For an eviction, the API server updates the disruption budget itself. The ground truth omits that request.
     if (author === undefined || candidates[0]?.request.user === 'system:apiserver') continue
     const isRight = candidates.some(({ request }) => request.user === author.user)
     counts[candidates.length === 0 ? 'unknown' : isRight ? certainty : 'wrong']++

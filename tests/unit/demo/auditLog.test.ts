@@ -10,7 +10,7 @@ import { createDemoWorld } from '../../support/demoWorld'
 import { temporaryFolder } from '../store/recordFixture'
 
 describe('the demo’s audit log', () => {
-  it('names for each write of an object who asked for it, and who only reads', async () => {
+  it('names the user of every object write, and includes read-only requests', async () => {
     const file = path.join(temporaryFolder(), 'audit.log')
     const log = openAuditLog(file, () => demo.world.nowMs())
     const demo = createDemoWorld(20260115, (write, written) => log.add(requestBehind(write, written)))
@@ -42,7 +42,7 @@ describe('the demo’s audit log', () => {
     expect(requests.some(({ code }) => code === 403)).toBe(true)
   })
 
-  it('begins anew before it is long, and keeps the part before', () => {
+  it('rotates at its size limit and keeps the previous file', () => {
     const folder = temporaryFolder()
     const log = openAuditLog(path.join(folder, 'audit.log'), () => 0)
     const by = { user: 'ada', groups: [], agent: 'x'.repeat(1_000_000), from: '192.0.2.17' }

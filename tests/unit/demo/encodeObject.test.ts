@@ -21,7 +21,7 @@ const metadata = {
   ],
 }
 
-describe('an encoded object is decoded to what it was', () => {
+describe('encodeObject', () => {
   it.each([
     ['a map of text', { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'a.yaml': 'x: 1\n', b: '' } }],
     ['bytes', { apiVersion: 'v1', kind: 'Secret', metadata, data: { password: 'ZGVtbw==' }, type: 'Opaque' }],
@@ -44,12 +44,12 @@ describe('an encoded object is decoded to what it was', () => {
         status: { capacity: { cpu: '8', memory: '32768Mi' } },
       },
     ],
-  ])('%s', (_name, object) => {
+  ])('round-trips %s', (_name, object) => {
     const { object: decoded } = decodeObject(encodeObject(object))
     expect(decoded).toMatchObject(JSON.parse(JSON.stringify(object)))
   })
 
-  it('inlined messages and numbers that may be text', () => {
+  it('round-trips inlined messages and int-or-string fields', () => {
     const object = {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -77,7 +77,7 @@ describe('an encoded object is decoded to what it was', () => {
     expect(decoded).toMatchObject(object)
   })
 
-  it('an unknown kind is a mistake of ours', () => {
+  it('throws for an unknown kind', () => {
     expect(() => encodeObject({ apiVersion: 'v1', kind: 'Nothing' })).toThrow('no protobuf message')
   })
 })

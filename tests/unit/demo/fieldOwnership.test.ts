@@ -18,7 +18,7 @@ function owned(object: ConfigMap): ConfigMap {
 const withStatus = (status: unknown): KubeObject => ({ ...configMap({}), ...{ status } })
 
 describe('managedFields', () => {
-  it('a creator owns every field', () => {
+  it('assigns every field to the creator', () => {
     expect(owned(configMap({ a: '1', b: '2' })).metadata.managedFields).toEqual([
       {
         manager: 'argocd-controller',
@@ -31,7 +31,7 @@ describe('managedFields', () => {
     ])
   })
 
-  it('a changed field goes over to who changed it', () => {
+  it('moves a changed field to the manager that changed it', () => {
     const entries = ownFields(
       owned(configMap({ a: '1', b: '2' })),
       configMap({ a: '1', b: '3' }),
@@ -44,18 +44,18 @@ describe('managedFields', () => {
     ])
   })
 
-  it('a removed field belongs to nobody, and a manager without fields is gone', () => {
+  it('drops removed fields, and managers that own no fields', () => {
     const entries = ownFields(owned(configMap({ a: '1' })), configMap({ b: '1' }), { manager: 'kubectl-edit' }, later)
     expect(entries.map(({ manager }) => manager)).toEqual(['kubectl-edit'])
   })
 
-  it('a write that changes nothing moves no time', () => {
+  it('keeps the timestamps if a write changes nothing', () => {
     const before = owned(configMap({ a: '1' }))
     const actor = { manager: 'argocd-controller', operation: 'Apply' as const }
     expect(ownFields(before, configMap({ a: '1' }), actor, later)).toEqual(before.metadata.managedFields)
   })
 
-  it('conditions are owned one by one, and the subresource is named', () => {
+  it('tracks each condition separately, and names the subresource', () => {
     const [entry] = ownFields(
       null,
       withStatus({ conditions: [{ type: 'Ready', status: 'True' }] }),

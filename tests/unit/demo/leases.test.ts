@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { keepLease } from '@/lib/demo/leases'
 import { FakeClock } from '../../support/fakeReaderClock'
 
-it('leases end when their time is over, those of an earlier run too, although no lease of this etcd ever runs out', async () => {
+it('revokes overdue leases, including those of an earlier run, even if etcd never expires them', async () => {
   const clock = new FakeClock()
   const ending = new AbortController()
   const alive = new Set(['earlier'])

@@ -8,7 +8,7 @@ import { createDemoWorld } from '../../support/demoWorld'
 
 const seed = 20260115
 
-/** The opening, then so many minutes in steps of a quarter second. */
+/** Seeds the cluster, and then simulates the given number of minutes in steps of 250 ms. */
 async function live(minutes: number, each: (at: ReturnType<typeof createDemoWorld>) => void = () => {}) {
   const demo = createDemoWorld(seed)
   const director = createDirector(demo.world)
@@ -22,8 +22,8 @@ async function live(minutes: number, each: (at: ReturnType<typeof createDemoWorl
   return { ...demo, opening }
 }
 
-describe(`the demo's story (seed ${seed})`, () => {
-  it('opens with a few hundred revisions and every workload available', async () => {
+describe(`the demo workload (seed ${seed})`, () => {
+  it('starts with a few hundred revisions and every workload available', async () => {
     const { world, opening } = await live(0)
     expect(opening).toBeGreaterThan(300)
     expect(opening).toBeLessThan(2000)
@@ -32,7 +32,7 @@ describe(`the demo's story (seed ${seed})`, () => {
     }
   })
 
-  it('writes values that decode to objects with truthful metadata', async () => {
+  it('writes values that decode to objects with consistent metadata', async () => {
     const { writes } = await live(1)
     const generations = new Map<string, number>()
     for (const { key, value, leaseId } of writes) {
@@ -51,7 +51,7 @@ describe(`the demo's story (seed ${seed})`, () => {
     }
   })
 
-  it('a release replaces every pod and never takes more than its strategy allows', async () => {
+  it('replaces every pod in a release, within the limits of the rollout strategy', async () => {
     const demo = await live(0)
     const { objects } = demo.world
     const deployment = objects.get('Deployment', 'shop', 'checkout')
@@ -75,7 +75,7 @@ describe(`the demo's story (seed ${seed})`, () => {
     expect(podNames().filter((name) => before.includes(name))).toEqual([])
   })
 
-  it('shows failing releases that are taken back, and every kind of change', async () => {
+  it('includes failed releases, rollbacks and every kind of change', async () => {
     const { writes, world } = await live(6)
     const texts = writes.map(({ key, value }) => `${key} ${value?.toString('latin1') ?? ''}`)
     for (const sign of [
@@ -98,22 +98,22 @@ describe(`the demo's story (seed ${seed})`, () => {
     expect(perSecond).toBeLessThan(25)
   })
 
-  it('the same seed tells the same story', async () => {
+  it('produces the same writes for the same seed', async () => {
     const keys = async () => (await live(1)).writes.map(({ key }) => key)
     expect(await keys()).toEqual(await keys())
   })
 })
 
-describe('small rules', () => {
+describe('demo helpers', () => {
   it.each([
     ['registry.example.com/shop/web:2.14.0', 'registry.example.com/shop/web:2.14.1'],
     ['web:1.9-rcl', 'web:1.10'],
     ['postgres:16.4', 'postgres:16.5'],
-  ])('the version after %s is %s', (image, next) => {
+  ])('increments %s to %s', (image, next) => {
     expect(nextVersion(image)).toBe(next)
   })
 
-  it('a condition moves its transition time only with its status', () => {
+  it("changes a condition's transition time only with its status", () => {
     const conditions = [{ type: 'Ready', status: 'True' as const, lastTransitionTime: 't0' }]
     expect(setCondition(conditions, { type: 'Ready', status: 'True', reason: 'Still' }, 't1')).toBe(true)
     expect(conditions[0]?.lastTransitionTime).toBe('t0')

@@ -3,15 +3,15 @@ import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObj
 import { fieldsOf, messageOfKind, resolveType, ruleOf } from '@/lib/kubernetes/decode/tables'
 import { asServed, successors } from '@/lib/kubernetes/restore/asServed'
 
-/** What an apiserver takes: kubectl refuses a document with a field that its version does not have. */
+/** The schema of a field. kubectl rejects a manifest with a field that its API version does not define. */
 
 interface Field {
   readonly shape: 'one' | 'list' | 'map'
-  /** Null where it holds a plain value. */
+  /** Null for a scalar field. */
   readonly message: string | null
 }
 
-/** Written as text or as any JSON, whatever their message says. */
+/** These messages have a custom JSON form, so their fields are not checked. */
 const plain = /\.(Time|MicroTime|Quantity|IntOrString|FieldsV1|RawExtension|JSON|ObjectMeta)$/
 
 function fieldsByName(message: string): Map<string, Field> {
@@ -27,7 +27,7 @@ function fieldsByName(message: string): Map<string, Field> {
   return found
 }
 
-/** An object with every field of its version. */
+/** Builds an object with every field of the message. */
 function full(message: string, within: readonly string[] = []): JsonObject {
   const object: JsonObject = {}
   for (const [name, { shape, message: inner }] of fieldsByName(message)) {
@@ -40,7 +40,7 @@ function full(message: string, within: readonly string[] = []): JsonObject {
 
 function unknownFields(value: unknown, message: string, path = ''): string[] {
   const fields = fieldsByName(message)
-  if (!isJsonObject(value)) return [`${path} is no object`]
+  if (!isJsonObject(value)) return [`${path} is not an object`]
   return Object.entries(value).flatMap(([name, inner]) => {
     const field = fields.get(name)
     const at = `${path}.${name}`
@@ -53,11 +53,11 @@ function unknownFields(value: unknown, message: string, path = ''): string[] {
 }
 
 describe('an object in a version that has a successor', () => {
-  // The tables have these no more, and definitions are tried below: a JSON schema has no end.
+  // These versions are no longer in the tables. Definitions are tested separately because their schema is recursive.
   const untold = ['autoscaling/v2beta2 HorizontalPodAutoscaler', 'batch/v2alpha1 CronJob']
   const told = [...successors.keys()].filter((id) => !untold.includes(id) && !id.endsWith('CustomResourceDefinition'))
 
-  it.each(told)('%s holds only fields that the successor has', (id) => {
+  it.each(told)("converts %s to an object with only the successor's fields", (id) => {
     const [apiVersion = '', kind = ''] = id.split(' ')
     const stored = { apiVersion, kind, ...full(messageOfKind(apiVersion, kind) ?? '') }
     const { apiVersion: version, kind: _, status: __, ...content } = asServed(stored).object
@@ -206,7 +206,7 @@ it.each<[string, string, object, object]>([
       },
     },
   ],
-])('%s %s means what it meant', (apiVersion, kind, stored, today) => {
+])('preserves the meaning of %s %s', (apiVersion, kind, stored, today) => {
   expect(converted(apiVersion, kind, stored).rest).toEqual(today)
 })
 
@@ -240,7 +240,7 @@ it.each<[string, string, object, object | null, RegExp[]]>([
     { webhooks: [{ name: 'a', sideEffects: 'Some' }] },
     [],
   ],
-])('%s %s %j that is %j now is remarked on', (apiVersion, kind, stored, live, expected) => {
+])('adds the expected remarks for %s %s %j with live object %j', (apiVersion, kind, stored, live, expected) => {
   const { remarks } = converted(apiVersion, kind, stored, live)
   expect(remarks).toEqual(expected.map((remark) => expect.stringMatching(remark)))
 })

@@ -34,7 +34,7 @@ it.each([
   expect(describeWrite('rolebindings/shop/a', before, after).summary).toBe(summary)
 })
 
-it('a change in the last digit of a 64-bit integer is a change', () => {
+it('detects a change in the last digit of a 64-bit integer', () => {
   const pager = (room: string) =>
     `{"apiVersion":"bakery.example/v1","kind":"Pager","metadata":{"name":"a"},"spec":{"room":${room}}}`
   expect(
@@ -58,7 +58,7 @@ it.each([
   ['an entry', { a: '1' }, 'eQ==', 'rotator'],
   ['neither', {}, 'eA==', null],
 ])(
-  'of two managers that wrote a Secret in one second, the one that set %s made the change',
+  'attributes a Secret write to the manager that set %s when two wrote in the same second',
   (_, labels, key, manager) => {
     const entry = (manager: string, fieldsV1: object) => ({ manager, time: '2026-01-05T09:00:00Z', fieldsV1 })
     const managedFields = [

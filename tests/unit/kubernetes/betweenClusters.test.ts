@@ -13,14 +13,24 @@ const written = (data: Record<string, string>) =>
   plain(JSON.stringify(data), { object: { kind: 'ConfigMap', data }, isObject: true })
 const madeByOwner = plain('k8s\0 bytes of its own', { isObject: true })
 
-describe('the difference between what two clusters have under one key', () => {
+describe('describeBetween', () => {
   it.each([
-    ['one has it', plain('a'), null, 'only in east'],
-    ['the other has it', null, plain('a'), 'only in west'],
-    ['both have the same', plain('a'), plain('a'), undefined],
-    ['objects that nobody wrote', madeByOwner, plain('other', { isObject: true }), undefined],
-    ['written in one alone', written({ a: '1' }), madeByOwner, 'made by its owner in west, written by people in east'],
-    ['in the other alone', madeByOwner, written({ a: '1' }), 'made by its owner in east, written by people in west'],
+    ['reports a key that is only in the first cluster', plain('a'), null, 'only in east'],
+    ['reports a key that is only in the second cluster', null, plain('a'), 'only in west'],
+    ['ignores equal values', plain('a'), plain('a'), undefined],
+    ['ignores generated objects', madeByOwner, plain('other', { isObject: true }), undefined],
+    [
+      'reports generated in west only',
+      written({ a: '1' }),
+      madeByOwner,
+      'made by its owner in west, written by people in east',
+    ],
+    [
+      'reports generated in east only',
+      madeByOwner,
+      written({ a: '1' }),
+      'made by its owner in east, written by people in west',
+    ],
   ])('%s', (_, before, after, summary) => {
     expect(describeBetween('/registry/configmaps/shop/x', ['east', 'west'], before, after)?.summary).toBe(summary)
   })

@@ -12,15 +12,15 @@ const frees =
   '[{"op":"test","path":"/spec/claimRef/uid","value":"u-9"},{"op":"remove","path":"/spec/claimRef/uid"}]\''
 
 it.each<[string, object, object | null, string[]]>([
-  ['is gone and had a volume', claim({ volumeName: 'disk-1' }), null, [frees]],
-  ['is gone and had none', claim({}), null, []],
+  ['was deleted and had a volume', claim({ volumeName: 'disk-1' }), null, [frees]],
+  ['was deleted and had no volume', claim({}), null, []],
   ['still exists', claim({ volumeName: 'disk-1' }), claim({ volumeName: 'disk-1' }), []],
   [
-    'has a volume whose name a shell would run',
+    'has shell syntax in its volume name',
     claim({ volumeName: 'a; reboot' }),
     null,
     ['its data is on volume a; reboot: if the claim stays Pending, the volume is still Released'],
   ],
-])('a claim that %s says how it gets its data back', (_what, recorded, live, remarks) => {
+])('gives the right volume advice for a claim that %s', (_what, recorded, live, remarks) => {
   expect(restorableObject({ ...recorded }, live && { ...live })?.remarks).toEqual(remarks)
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { nextRunMs } from '@/lib/kubernetes/kinds/cronSchedule'
 
-/** When a schedule is due next, as cron and Kubernetes read it. 2026-11-22 is a Sunday. */
+/** Returns the next run as a short ISO time. In the cases below, 2026-11-22 is a Sunday. */
 
 const next = (schedule: string, after: string, timeZone: string | null = null) => {
   const at = nextRunMs(schedule, timeZone, Date.parse(after))
@@ -23,11 +23,11 @@ it.each<[string, string, string]>([
   ['0 0 * * 7', '2026-11-22T12:00:00Z', '2026-11-29T00:00Z'],
   ['0 0 * * 0', '2026-11-22T12:00:00Z', '2026-11-29T00:00Z'],
   ['0 0 * * Mon-Fri', '2026-11-27T12:00:00Z', '2026-11-30T00:00Z'],
-  // A day of the month and a day of the week are alternatives when both are given.
+  // If both a day of the month and a weekday are given, either one may match.
   ['0 0 25 * mon', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['0 0 25 * mon', '2026-11-23T12:00:00Z', '2026-11-25T00:00Z'],
   ['0 0 25 * *', '2026-11-22T12:00:00Z', '2026-11-25T00:00Z'],
-  // A step restricts: every other day, or a Monday.
+  // A step counts as a restriction, so this matches every other day or any Monday.
   ['0 0 */2 * mon', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['0 0 */2 * mon', '2026-11-23T12:00:00Z', '2026-11-25T00:00Z'],
   ['@hourly', '2026-11-22T12:00:00Z', '2026-11-22T13:00Z'],
@@ -44,7 +44,7 @@ it.each<[string, string, string, string]>([
   ['0 9 * * *', 'Europe/Berlin', '2026-07-22T12:00:00Z', '2026-07-23T07:00Z'],
   ['30 9 * * *', 'Asia/Kolkata', '2026-11-22T12:00:00Z', '2026-11-23T04:00Z'],
   ['0 0 * * *', 'Etc/UTC', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
-  // The clocks go forward over it: that day has none.
+  // Daylight saving time skips 02:30 on that day.
   ['30 2 * * *', 'Europe/Berlin', '2026-03-29T00:00:00Z', '2026-03-30T00:30Z'],
 ])('%s in %s after %s is due at %s', (schedule, timeZone, after, expected) => {
   expect(next(schedule, after, timeZone)).toBe(expected)
@@ -63,8 +63,8 @@ it.each([
   '9-3 * * * *',
   '@sometimes',
   '0 0 31 2 *',
-])('nothing is claimed of the schedule "%s"', (schedule) => expect(next(schedule, '2026-11-22T12:00:00Z')).toBeNull())
+])('returns no next run for the schedule "%s"', (schedule) => expect(next(schedule, '2026-11-22T12:00:00Z')).toBeNull())
 
-it('nothing is claimed of a time zone that does not exist', () => {
+it('returns no next run for an unknown time zone', () => {
   expect(next('0 9 * * *', '2026-11-22T12:00:00Z', 'Mars/Olympus')).toBeNull()
 })

@@ -4,16 +4,16 @@ import { liveKeysAt, readRecordedHistory, readRecordedLists } from '../../suppor
 
 type Item = { metadata: { uid: string; resourceVersion: string; name: string } } & Record<string, unknown>
 
-/** Not from storage of their own: computed by the apiserver, or the same Events in another group's clothes. */
+/** These lists have no storage of their own. The API server computes them or converts them from core Events. */
 const computedPaths = ['/api/v1/componentstatuses', '/apis/events.k8s.io/v1/events']
-/** Stored as apiextensions.k8s.io/v1beta1 JSON, which the apiserver converts; shown as stored. */
+/** Definitions are stored as v1beta1 JSON. The API server converts them, but etcdscope shows them as stored. */
 const convertedPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 
 const events = readRecordedHistory()
 const lists = readRecordedLists()
 const byRevision = new Map(events.map((event) => [String(event.modRevision), event]))
 
-/** What the events.k8s.io API makes of a core Event. */
+/** Converts a core Event as the events.k8s.io API does. */
 function asEventsApi(core: Record<string, unknown>): Record<string, unknown> {
   const { involvedObject, message, source, firstTimestamp, lastTimestamp, count, reportingComponent, ...rest } = core
   const { reportingInstance, apiVersion: _, ...others } = rest
@@ -32,7 +32,7 @@ function asEventsApi(core: Record<string, unknown>): Record<string, unknown> {
   }
 }
 
-/** Drops what both sides may leave out or print as null. */
+/** Drops the fields that either side may omit or print as null. */
 function compact(value: unknown): unknown {
   const object = value as Record<string, unknown>
   return Object.fromEntries(Object.entries(object).filter(([, v]) => v !== null && v !== '' && !isEmptyObject(v)))
@@ -48,10 +48,10 @@ function present(revision: string) {
   return presentValue(event.key, event.value, event.modRevision)
 }
 
-describe('every stored object decodes to the JSON that the apiserver returned for it', () => {
+describe('decoding stored objects', () => {
   const stored = Object.entries(lists).filter(([path]) => !computedPaths.includes(path) && path !== convertedPath)
 
-  it.each(stored)('%s', (_path, list) => {
+  it.each(stored)("matches the API server's JSON for %s", (_path, list) => {
     const kind = list.kind.replace(/List$/, '')
     for (const item of list.items as Item[]) {
       const presented = present(item.metadata.resourceVersion)
@@ -60,7 +60,7 @@ describe('every stored object decodes to the JSON that the apiserver returned fo
     }
   })
 
-  it('counts: 2,951 objects of all kinds, and one CustomResourceDefinition shown as it is stored', () => {
+  it('covers 2,952 objects, and shows a CustomResourceDefinition in its stored version', () => {
     expect(stored.reduce((sum, [, list]) => sum + list.items.length, 0)).toBe(2952)
     const definition = lists[convertedPath]?.items[0] as Item
     expect(present(definition.metadata.resourceVersion).object).toMatchObject({
@@ -70,7 +70,7 @@ describe('every stored object decodes to the JSON that the apiserver returned fo
     })
   })
 
-  it('the Events of events.k8s.io are the same objects under other names', () => {
+  it('matches the events.k8s.io Events after renaming their fields', () => {
     for (const item of (lists['/apis/events.k8s.io/v1/events']?.items ?? []) as Item[]) {
       const core = present(item.metadata.resourceVersion).object as Record<string, unknown>
       expect(compact(asEventsApi(core))).toEqual(compact({ apiVersion: 'events.k8s.io/v1', kind: 'Event', ...item }))
@@ -78,8 +78,8 @@ describe('every stored object decodes to the JSON that the apiserver returned fo
   })
 })
 
-describe('the whole recorded history', () => {
-  it('every put decodes completely', () => {
+describe('the recorded history', () => {
+  it('decodes completely for every put', () => {
     const opaque = events
       .filter((e) => e.op === 'put' && e.key.toString() !== 'compact_rev_key')
       .flatMap((e) => {

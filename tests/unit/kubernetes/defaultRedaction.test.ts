@@ -84,7 +84,7 @@ describe('default rules', () => {
     expect(record('/app/tls', [version('a', 1), version('a', 2)]).summary).toBe('port 1 → 2')
   })
 
-  it('can be turned off one by one', () => {
+  it('can be disabled individually', () => {
     const value = `${pemOf('a').replace(canary, 'A'.repeat(18))} https://u:${canary}@host`
     const kept = stored(record('/app/x', [value], { defaults: { urlPasswords: false } }))
     expect(kept).toMatch(/^\[redacted, .*https:\/\/u:C4nary/s)
@@ -148,7 +148,7 @@ it('a rule for the spec of an Argo CD Application covers the copies in its statu
   expect([hasCanary(kept), kept.match(/kept/g)?.length]).toEqual([false, 3])
 })
 
-describe('probable credentials', () => {
+describe('handling of probable credentials', () => {
   const key = '/registry/deployments/shop/x'
   it.each<[string, Value, Value, string]>([
     [
@@ -172,11 +172,11 @@ describe('probable credentials', () => {
     ],
     ['/app/x', { csrf: { key: 'crumb1' } }, { csrf: { key: 'crumb2' } }, 'csrf.key changed'],
     ['/app/x', { tokens: ['crumb1'] }, { tokens: ['crumb1', 'crumb2'] }, 'tokens[…] changed'],
-  ])('are not quoted: %s, case %#', (at, before, after, summary) => {
+  ])('does not quote them in the summary of %s, case %#', (at, before, after, summary) => {
     expect(record(at, [before, after]).summary).toBe(summary)
   })
 
-  it('are found with a path that redacts them', () => {
+  it('reports a path that redacts each one', () => {
     const references = { envFrom: [{ secretRef: { name: 'db' } }], volumes: [{ secret: { secretName: 'db' } }] }
     const value = bytes(deployment({ env, args: ['--db-password', canary], ...references }))
     const paths = findProbableCredentials(key, value)
@@ -189,7 +189,7 @@ describe('probable credentials', () => {
   })
 })
 
-describe('bytes that cannot be decoded', () => {
+describe('undecoded bytes', () => {
   const field = (number: number, content: Uint8Array | string) =>
     Buffer.concat([Buffer.of(number * 8 + 2, content.length), Buffer.from(content)])
   const unknownKind = (content: string) =>
@@ -204,14 +204,14 @@ describe('bytes that cannot be decoded', () => {
     protobufOf('v1', 'ConfigMap', 'k8s.io.api.core.v1.ConfigMap', { metadata, data: { a: 'b' } }, field(15, content))
   const key = '/registry/things/shop/x'
 
-  it('are a configuration change, named by field number', () => {
+  it('count as a spec change, named by field number', () => {
     expect(record(key, [unknownKind('one'), unknownKind('two')])).toMatchObject({
       significance: 'spec',
       summary: 'undecoded field #2.#6.#3 changed',
     })
   })
 
-  it('never change without significance (seed 34)', () => {
+  it('never change with the significance none (seed 34)', () => {
     const random = seededRandom(34)
     for (let round = 0; round < 60; round++) {
       const content = bytesOf(random, 1 + Math.floor(random() * 12))
@@ -224,7 +224,7 @@ describe('bytes that cannot be decoded', () => {
     }
   })
 
-  it('are redacted whole if a path can lead into them, and only then', () => {
+  it('cause full redaction only if a rule path can lead into them', () => {
     expect(
       record(key, [unknownKind(canary)], { paths: [{ resource: 'things', path: 'spec.tls.key' }] }).value,
     ).toBeNull()
@@ -240,7 +240,7 @@ describe('bytes that cannot be decoded', () => {
       bytes(deployment({ env: [{ name: 'A', value: `http://u:${canary}@h` }] })),
       'redacted field spec.template.spec.containers[0].env[0].value',
     ],
-  ])('an object with %s is commented out in a rollback file', (_name, value, reason) => {
+  ])('comments out an object with %s in a rollback file', (_name, value, reason) => {
     const row = { ...change({ revision: 1n, value: record(key, [value]).value }), epoch: 1 }
     const { text, kind } = restorePart(row, { isThere: true, object: null }, false)
     expect(text).toContain(reason)
@@ -248,7 +248,7 @@ describe('bytes that cannot be decoded', () => {
   })
 })
 
-it('reordering a list of named elements is a change', () => {
+it('reports a reordered list of named elements as a change', () => {
   const described = record('/registry/deployments/shop/x', [deployment({ env }), deployment({ env: env.toReversed() })])
   expect(described).toMatchObject({
     significance: 'spec',
@@ -260,7 +260,7 @@ it.each([
   ['/openshift.io/routes/shop/web', 'route.openshift.io', 'routes', 'shop'],
   ['/openshift.io/oauth/clients/web', 'oauth.openshift.io', 'oauthclients', null],
   ['/openshift.io/useridentities/web', 'user.openshift.io', 'identities', null],
-])('%s is the resource that the audit log names', (key, group, plural, namespace) => {
+])('parses %s to the resource name in the audit log', (key, group, plural, namespace) => {
   expect(parseKey(Buffer.from(key), [])).toEqual({
     resource: recordedResource({ group, plural }),
     group,
@@ -289,6 +289,6 @@ it.each([
   [{ passwords: ['abcdef'], password: 123458 }, ['passwords[*]', 'password']],
   [{ hook: 'https://hooks.slack.com/services/T0/B0/x', run: 'mysql -uroot -pabc' }, ['hook', 'run']],
   [{ token_endpoint: 'https://id.example/token' }, []],
-])('the scan reports the probable credentials in %j', (value, paths) => {
+])('finds the probable credentials in %j', (value, paths) => {
   expect(findProbableCredentials('/app/a', bytes(value))).toEqual(paths)
 })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObject'
 import { asServed } from '@/lib/kubernetes/restore/asServed'
 
-/** Definitions of custom resources as etcd holds them, v1beta1, in the only version that apiservers take. */
+/** Builds a CustomResourceDefinition in v1beta1, the version that etcd stores. */
 
 const definition = (spec: object, more: object = {}) => ({
   apiVersion: 'apiextensions.k8s.io/v1beta1',
@@ -22,7 +22,7 @@ function schemasOf({ spec }: JsonObject): JsonObject[] {
 const keeps = 'x-kubernetes-preserve-unknown-fields'
 const own = ['apiVersion', 'kind', 'metadata']
 
-/** What an apiserver leaves of a custom resource: it drops what the schema neither names nor says to keep. */
+/** Prunes a custom resource as the API server does, dropping fields that the schema does not define or preserve. */
 function pruned(value: unknown, schema: JsonObject | null, isResource = false): unknown {
   const items = isJsonObject(schema?.items) ? schema.items : null
   const isKept = schema?.[keeps] === true
@@ -42,7 +42,7 @@ function pruned(value: unknown, schema: JsonObject | null, isResource = false): 
   )
 }
 
-/** What an apiserver refuses of a schema: the rules for structural ones that concern how it keeps fields. */
+/** Lists the violations of the structural schema rules that concern field preservation. */
 function refusals(schema: JsonObject, at = ''): string[] {
   const isNumberOrText = schema['x-kubernetes-int-or-string'] === true
   const found: string[] = []
@@ -54,7 +54,7 @@ function refusals(schema: JsonObject, at = ''): string[] {
   const properties = Object.entries(isJsonObject(schema.properties) ? schema.properties : {})
   for (const [name, property] of properties) {
     if (at === '' && name === 'metadata' && isJsonObject(property) && keeps in property)
-      found.push('metadata says more')
+      found.push('metadata is extended')
     else if (isJsonObject(property)) found.push(...refusals(property, `${at}.${name}`))
   }
   return [...found, ...inner.flatMap((one) => refusals(one, `${at}[]`))]
@@ -108,11 +108,11 @@ const schema = {
   },
 }
 
-describe('a definition that keeps fields which its schema does not name', () => {
+describe('a definition that preserves unknown fields', () => {
   it.each<[string, object]>([
     ['a schema for all versions', { version: 'v1', validation: { openAPIV3Schema: schema } }],
     [
-      'schemas of each version, and none',
+      'a schema for only one version',
       {
         preserveUnknownFields: true,
         versions: [
@@ -122,8 +122,8 @@ describe('a definition that keeps fields which its schema does not name', () => 
       },
     ],
     ['no schema', { version: 'v1' }],
-    ['an empty one', { version: 'v1', validation: {} }],
-  ])('keeps them all with %s', (_what, spec) => {
+    ['an empty schema', { version: 'v1', validation: {} }],
+  ])('preserves all of them with %s', (_what, spec) => {
     const { object, remarks } = asServed(definition(spec))
     expect(object).not.toHaveProperty('spec.preserveUnknownFields')
     const schemas = schemasOf(object)
@@ -135,7 +135,7 @@ describe('a definition that keeps fields which its schema does not name', () => 
     expect(remarks).toContain(`${keeps} was added to preserve fields that the schema does not define`)
   })
 
-  it('stays as it is where the live one keeps them by itself', () => {
+  it('stays unchanged if the live definition uses preserveUnknownFields', () => {
     const spec = { version: 'v1', validation: { openAPIV3Schema: schema } }
     const { object, remarks } = asServed(definition(spec), definition({ version: 'v1' }))
     expect(object).toHaveProperty('spec.preserveUnknownFields', true)
@@ -145,14 +145,14 @@ describe('a definition that keeps fields which its schema does not name', () => 
     expect(asServed(definition(spec), strict).object).not.toHaveProperty('spec.preserveUnknownFields')
   })
 
-  it('is the same when the apiserver told of it, in v1', () => {
+  it('gets the same conversion if it was recorded as v1', () => {
     const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema } }]
     const stored = { ...definition({ preserveUnknownFields: true, versions }), apiVersion: 'apiextensions.k8s.io/v1' }
     const [kept] = schemasOf(asServed(stored).object)
     expect(pruned(gadget, kept ?? null, true)).toEqual(gadget)
   })
 
-  it('says what the apiserver found in its schema that no new one may have', () => {
+  it('reports the schema violations that a new definition must not have', () => {
     const messageOf = (...violations: string[]) => {
       const message = `[${['spec.preserveUnknownFields: Invalid value: true: must be false', ...violations].join(', ')}]`
       const condition = { type: 'NonStructuralSchema', status: 'True', reason: 'Violations', message }
@@ -167,7 +167,7 @@ describe('a definition that keeps fields which its schema does not name', () => 
   })
 })
 
-it('a definition that keeps no others has its schema, columns and fields to select by in each version', () => {
+it('copies the schema, columns and selectable fields of a pruning definition to each version', () => {
   const [columns, selectableFields] = [
     [{ name: 'Size', JSONPath: '.spec.size', type: 'integer' }],
     [{ jsonPath: '.spec.port' }],

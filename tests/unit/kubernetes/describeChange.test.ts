@@ -13,7 +13,7 @@ type Given = {
   unknown?: boolean
 }
 
-/** `before` absent: created; `after` absent: deleted; `unknown`: there was a version before, but not in the record. */
+/** Omit `before` for a create and `after` for a delete. `unknown` means that the previous version was not recorded. */
 function describeChange({ key, before = null, after = null, leaseId = 0n, wasLeased = false, unknown = false }: Given) {
   const bytes = (value: string | Json | null) =>
     value === null ? null : Buffer.from(typeof value === 'string' ? value : JSON.stringify(value))
@@ -89,7 +89,7 @@ describe('updates of Kubernetes objects', () => {
       'replicas 3 → 5',
     ],
     [
-      'image before the rest',
+      'the image before other fields',
       deployment,
       object('Deployment', { spec: { paused: false, ...pod([container('w:1')]).spec } }),
       object('Deployment', { spec: { paused: true, ...pod([container('w:2')]).spec } }),
@@ -147,7 +147,7 @@ describe('updates of Kubernetes objects', () => {
       'key a added',
     ],
     [
-      'a setting gone',
+      'a removed setting',
       configMap,
       object('ConfigMap', { data: { a: '1', b: '2' } }),
       object('ConfigMap', { data: { a: '1' } }),
@@ -203,7 +203,7 @@ describe('updates of Kubernetes objects', () => {
       'annotation note a → b',
     ],
     [
-      'the number of its rollout, which its controller notes on a Deployment',
+      'the revision annotation of a Deployment',
       deployment,
       object('Deployment', {}, { annotations: { 'deployment.kubernetes.io/revision': '1' } }),
       object(
@@ -234,7 +234,7 @@ describe('updates of Kubernetes objects', () => {
       'stored as a.b/v1, was a.b/v1alpha1',
     ],
     [
-      'a deletion asked for',
+      'a deletion request',
       deployment,
       object('Deployment'),
       object('Deployment', {}, { deletionTimestamp: '2026-01-01T00:00:00Z' }),
@@ -306,7 +306,7 @@ describe('updates of Kubernetes objects', () => {
       'renewed by a',
     ],
     [
-      'a lease that moves',
+      'a lease with a new holder',
       '/registry/leases/ns/l',
       object('Lease', { spec: { holderIdentity: 'a' } }),
       object('Lease', { spec: { holderIdentity: 'b' } }),
@@ -314,7 +314,7 @@ describe('updates of Kubernetes objects', () => {
       'holder a → b',
     ],
     [
-      'a lease that is given up',
+      'a released lease',
       '/registry/leases/ns/l',
       object('Lease', { spec: { holderIdentity: 'a' } }),
       object('Lease', { spec: { holderIdentity: '' } }),
@@ -322,7 +322,7 @@ describe('updates of Kubernetes objects', () => {
       'holder a → nobody',
     ],
     [
-      'a lease that is taken after that',
+      'the acquisition of a released lease',
       '/registry/leases/ns/l',
       object('Lease', { spec: { holderIdentity: '' } }),
       object('Lease', { spec: { holderIdentity: 'b' } }),
@@ -330,7 +330,7 @@ describe('updates of Kubernetes objects', () => {
       'holder nobody → b',
     ],
     [
-      'endpoints that a person writes',
+      'manually edited endpoints',
       '/registry/services/endpoints/ns/e',
       object('Endpoints', { subsets: [] }),
       object('Endpoints', { subsets: [{ addresses: [] }] }, byHand),
@@ -353,17 +353,17 @@ describe('updates of Kubernetes objects', () => {
       'heartbeat',
       'subsets[0] added',
     ],
-  ])('%s', (_name, key, before, after, significance, summary) => {
+  ])('summarises %s', (_name, key, before, after, significance, summary) => {
     expect(describeChange({ key, before, after })).toMatchObject({ op: 'update', significance, summary })
   })
 
-  it('identical bytes are none', () => {
+  it('classifies identical bytes as none', () => {
     const same = object('ConfigMap', { data: { a: '1' } })
     expect(describeChange({ key: configMap, before: same, after: same })).toMatchObject({ significance: 'none' })
   })
 })
 
-describe('beginnings and ends', () => {
+describe('creates and deletes', () => {
   it.each<[string, Given, string, string]>([
     [
       'a Deployment',
@@ -378,7 +378,7 @@ describe('beginnings and ends', () => {
       'created, keys a, b',
     ],
     ['a pod of a controller', { key: podKey, after: object('Pod', {}, owned) }, 'status', 'created, owner web-5d4'],
-    ['a pod by hand', { key: podKey, after: object('Pod') }, 'spec', 'created'],
+    ['a bare pod', { key: podKey, after: object('Pod') }, 'spec', 'created'],
     [
       'an event',
       {
@@ -409,12 +409,12 @@ describe('beginnings and ends', () => {
       'encrypted value created, 22 B',
     ],
     [
-      'an update without its past',
+      'an update with an unknown previous version',
       { key: configMap, after: object('ConfigMap'), unknown: true },
       'spec',
       'changed; the version before is not known',
     ],
-  ])('%s', (_name, given, significance, summary) => {
+  ])('summarises %s', (_name, given, significance, summary) => {
     expect(describeChange(given)).toMatchObject({ significance, summary })
   })
 })
@@ -434,13 +434,13 @@ describe('endpoints', () => {
     ['curl', by('curl'), 'spec'],
     ['the control plane', by('kube-controller-manager', keptBy('endpointslice-controller.k8s.io')), 'heartbeat'],
     ['the control plane of K3s', by('k3s', keptBy('endpointslice-controller.k8s.io')), 'heartbeat'],
-    ['a controller with a name of its own', by('lighthouse', keptBy('lighthouse.acme.example')), 'heartbeat'],
+    ['a third-party controller', by('lighthouse', keptBy('lighthouse.acme.example')), 'heartbeat'],
     [
       'an election',
       by('provisioner', { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } }),
       'heartbeat',
     ],
-  ])('of %s', (_writer, metadata, significance) => {
+  ])('classifies a write by %s', (_writer, metadata, significance) => {
     const [before, after] = [slice([], metadata), slice([{ addresses: ['10.0.0.1'] }], metadata)]
     const lives = [{ after }, { before, after }, { before }, { after, unknown: true }]
     const found = lives.map((life) => describeChange({ key, ...life }).significance)
@@ -451,18 +451,18 @@ describe('endpoints', () => {
 describe('plain keys', () => {
   const key = '/app/checkout/settings'
   it.each<[string, Given, string, string]>([
-    ['created', { key, after: 'hello' }, 'spec', 'created, 5 B'],
-    ['deleted', { key, before: 'hello' }, 'spec', 'deleted'],
+    ['a create', { key, after: 'hello' }, 'spec', 'created, 5 B'],
+    ['a delete', { key, before: 'hello' }, 'spec', 'deleted'],
     ['short text', { key, before: 'on', after: 'off' }, 'spec', 'on → off'],
     ['long text', { key, before: 'a'.repeat(100), after: 'b'.repeat(2048) }, 'spec', '100 B → 2.0 KiB'],
-    ['same size', { key, before: 'a'.repeat(100), after: 'b'.repeat(100) }, 'spec', 'changed, 100 B'],
+    ['text of equal size', { key, before: 'a'.repeat(100), after: 'b'.repeat(100) }, 'spec', 'changed, 100 B'],
     [
       'JSON',
       { key, before: '{"a":{"b":1},"c":[1]}', after: '{"a":{"b":2},"c":[1,3]}' },
       'spec',
       'a.b 1 → 2, c[1] unset → 3',
     ],
-    ['JSON laid out anew', { key, before: '{"a":1}', after: '{"a": 1}' }, 'spec', 'laid out differently, same JSON'],
+    ['reformatted JSON', { key, before: '{"a":1}', after: '{"a": 1}' }, 'spec', 'laid out differently, same JSON'],
     [
       'a credential in JSON',
       { key, before: '{"password":"a"}', after: '{"password":"b"}' },
@@ -470,12 +470,12 @@ describe('plain keys', () => {
       'password changed',
     ],
     ['a credential by its key', { key: '/app/db/password', before: 'a', after: 'b' }, 'spec', 'changed, 1 B'],
-    ['the same', { key, before: 'a', after: 'a' }, 'none', 'rewritten without a change'],
-    ['whose lease has ended', { key, before: 'a', wasLeased: true }, 'metadata', 'deleted'],
-    ['on a lease', { key, before: 'a', after: 'b', leaseId: 5n }, 'metadata', 'a → b'],
+    ['an equal value', { key, before: 'a', after: 'a' }, 'none', 'rewritten without a change'],
+    ['an expired lease', { key, before: 'a', wasLeased: true }, 'metadata', 'deleted'],
+    ['a leased key', { key, before: 'a', after: 'b', leaseId: 5n }, 'metadata', 'a → b'],
     ['a counter on a lease', { key, before: '1', after: '2', leaseId: 5n }, 'heartbeat', '1 → 2'],
-    ['unknown before', { key, after: 'abc', unknown: true }, 'spec', 'changed, 3 B; the value before is not known'],
-  ])('%s', (_name, given, significance, summary) => {
+    ['no previous value', { key, after: 'abc', unknown: true }, 'spec', 'changed, 3 B; the value before is not known'],
+  ])('summarises %s', (_name, given, significance, summary) => {
     expect(describeChange(given)).toMatchObject({
       resource: given.key.startsWith('/app') ? '/app' : null,
       significance,
@@ -483,12 +483,12 @@ describe('plain keys', () => {
     })
   })
 
-  it('an empty value is a value', () => {
+  it('stores an empty value', () => {
     expect(describeChange({ key, after: '' })).toMatchObject({ op: 'create', value: Buffer.alloc(0) })
   })
 })
 
-describe('who wrote it', () => {
+describe('the writer and the write time', () => {
   const [early, late] = ['2026-01-01T00:00:00Z', '2026-01-01T00:01:00Z']
   const data = { 'f:data': { 'f:a': {} } }
   const status = { 'f:status': { 'f:phase': {} } }
@@ -509,20 +509,20 @@ describe('who wrote it', () => {
       'kubectl',
     ],
     [
-      'the same second: who owns what changed',
+      'field ownership, for writes in the same second',
       version('1', [entry('helm', late, data), entry('kcm', late, status, 'status')]),
       version('1', [entry('helm', late, data), entry('kcm', late, status, 'status')], 'B'),
       'kcm',
     ],
     [
-      'nobody who only lost a field',
+      'no entry, if a manager only lost a field',
       version('1', [entry('helm', late, data)]),
       object('ConfigMap', { status: { phase: 'A' } }, { managedFields: [entry('helm', late, {})] }),
       null,
     ],
-    ['no managedFields', version('1', []), version('2', []), null],
-    ['merged entries name nobody', version('1', []), version('2', [entry('ancient-changes', late, data)]), null],
-  ])('%s', (_name, before, after, manager) => {
+    ['no entry, without managedFields', version('1', []), version('2', []), null],
+    ['no entry, if all are merged', version('1', []), version('2', [entry('ancient-changes', late, data)]), null],
+  ])('finds the manager from %s', (_name, before, after, manager) => {
     expect(describeChange({ key: configMap, before, after }).manager).toBe(manager)
   })
 
@@ -534,30 +534,30 @@ describe('who wrote it', () => {
   const maintenance = (startTime: string) => ({ ...created({ status: { startTime } }), apiVersion: 'acme.example/v1' })
 
   it.each<[string, Json | null, Json | string, { at: string; stamped: boolean } | null]>([
-    ['a creation is stamped', null, created({ status: { startTime: late } }), { at: early, stamped: true }],
-    ['an update too', managed(early), managed(late), { at: late, stamped: true }],
-    ['also behind a stamp that was ahead', managed(late), managed(soon), { at: soon, stamped: true }],
+    ['a create is stamped', null, created({ status: { startTime: late } }), { at: early, stamped: true }],
+    ['an update is stamped', managed(early), managed(late), { at: late, stamped: true }],
+    ['an earlier new stamp still counts', managed(late), managed(soon), { at: soon, stamped: true }],
     [
-      'a deletion was asked for the grace period before its time',
+      'a deletion is dated one grace period before its timestamp',
       created(),
       created({}, deleting),
       { at: '2026-01-01T00:00:10Z', stamped: true },
     ],
     [
-      'without a new stamp the times tell that a built-in kind is known to take from a clock',
+      'without a new stamp, the known time fields of a built-in kind count',
       created({ status: { startTime: early, nextTime: early } }),
       created({ status: { startTime: soon, nextTime: late } }),
       { at: soon, stamped: false },
     ],
-    ['what a custom resource calls a start may be a plan', maintenance(early), maintenance(late), null],
+    ['the startTime of a custom resource is ignored', maintenance(early), maintenance(late), null],
     [
-      'nothing new tells nothing',
+      'unchanged times are ignored',
       created({ status: { startTime: late } }),
       created({ status: { startTime: late } }),
       null,
     ],
-    ['a plain value tells nothing', null, 'x', null],
-  ])('when it was written: %s', (_name, before, after, expected) => {
+    ['a plain value has no time', null, 'x', null],
+  ])('infers the write time: %s', (_name, before, after, expected) => {
     const { written } = describeChange({ key: podKey, before, after })
     expect(written).toEqual(expected === null ? null : { ms: Date.parse(expected.at), stamped: expected.stamped })
   })

@@ -2,7 +2,7 @@ import { createCipheriv, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 
-/** As Kubernetes' own transformers write them (apiserver/pkg/storage/value/encrypt). */
+/** These mirror the transformers in Kubernetes (apiserver/pkg/storage/value/encrypt). */
 const writers = {
   identity: (content: Buffer) => content,
   aescbc: (content: Buffer, key: string) => {
@@ -16,10 +16,10 @@ const writers = {
     const data = Buffer.concat([cipher.update(content), cipher.final()])
     return Buffer.concat([Buffer.from(`k8s:enc:aesgcm:v1:${key}:`), nonce, data, cipher.getAuthTag()])
   },
-  /** A nonce of 24 bytes and a tag of 16 around the content. */
+  /** Adds a 24-byte nonce and a 16-byte tag. */
   secretbox: (content: Buffer, key: string) =>
     Buffer.concat([Buffer.from(`k8s:enc:secretbox:v1:${key}:`), randomBytes(24 + 16 + content.length)]),
-  /** The id of the plug-in's key stands in the value. */
+  /** The value contains the ID of the plugin's key. */
   kms: (content: Buffer, key: string) => {
     const field = (tag: number, bytes: Buffer) => Buffer.concat([Buffer.from([tag, ...varint(bytes.length)]), bytes])
     const data = randomBytes(32 + 12 + content.length + 16)
@@ -56,8 +56,8 @@ const ways = providers.flatMap((from) => providers.map((to) => [from, to] as con
 describe.each([
   ['configmaps', 'ConfigMap'],
   ['secrets', 'Secret'],
-])('%s written again under another key', (resource, kind) => {
-  it.each(ways)('from %s to %s are not changed', (from, to) => {
+])('re-encryption of %s', (resource, kind) => {
+  it.each(ways)('is not a content change from %s to %s', (from, to) => {
     const content = object(kind, 'YWJj')
     const { significance, summary } = write(resource, writers[from](content, 'k1'), writers[to](content, 'k2'))
     if (from === 'identity' && to === 'identity') return expect(significance).toBe('none')
@@ -69,18 +69,18 @@ describe.each([
     expect(summary).toContain(isKnown ? 'content of the same length' : 'its content cannot be compared')
   })
 
-  it('and with other content are changed', () => {
+  it('is a spec change if the content differs', () => {
     const [short, long] = [object(kind, 'YWJj'), object(kind, 'YWJj'.repeat(20))]
     expect(write(resource, writers.aescbc(short, 'k1'), writers.aescbc(long, 'k2'))).toMatchObject({
       significance: 'spec',
       summary: 'content changed, and encrypted at rest by aescbc with key k2',
     })
-    // Under the same key the apiserver writes only what is new.
+    // With an unchanged key, the API server writes only when the content changes.
     expect(write(resource, writers.aesgcm(short, 'k1'), writers.aesgcm(short, 'k1')).significance).toBe('spec')
   })
 })
 
-it('never holds more of a Secret than how it was encrypted', () => {
+it('stores only the encryption details of an encrypted Secret', () => {
   const written = write('secrets', object('Secret', 'YWJj'), writers.aescbc(object('Secret', 'YWJj'), 'k1'))
   expect(written.value).toBeNull()
   expect(
@@ -90,7 +90,7 @@ it('never holds more of a Secret than how it was encrypted', () => {
   ).toBe('aescbc\0k1')
 })
 
-it('takes what only looks encrypted as it is', () => {
+it('does not throw on a malformed encryption header', () => {
   for (const text of ['k8s:enc:', 'k8s:enc:kms:v2:p:\x0a\xff\xff\xff\xff\xff', 'k8s:enc:aescbc:v1:\x01:x']) {
     expect(() => write('configmaps', Buffer.from(text, 'latin1'), Buffer.from(`${text}x`, 'latin1'))).not.toThrow()
   }

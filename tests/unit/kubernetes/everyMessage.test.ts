@@ -6,8 +6,8 @@ import descriptors from '@/lib/kubernetes/decode/tables/descriptors.json'
 import { seededRandom } from '../../support/seededRandom'
 
 /**
- * The recording holds some fifty kinds; here protobufjs, an encoder of other hands, writes every kind of the tables
- * with every field set, and all of it must come back.
+ * The recording has only about fifty kinds. These tests encode every kind in the tables with every field set, using
+ * protobufjs as an independent encoder, and check that all of it is decoded.
  */
 const root = protobuf.Root.fromJSON(descriptors as protobuf.INamespace)
 root.resolveAll()
@@ -24,7 +24,7 @@ const wellKnownText = new Map<string, unknown>([
   ['Duration', { duration: 90_000_000_000 }],
 ])
 
-/** `within`: the types around this one; a type is not nested in itself, or a JSON schema would never end. */
+/** `within` lists the enclosing types. A type is not nested in itself, because a JSON schema would recurse forever. */
 function sample(type: protobuf.Type, random: () => number, within: readonly string[]): Record<string, unknown> {
   const known = wellKnownText.get(type.name)
   if (known !== undefined) return known as Record<string, unknown>
@@ -75,7 +75,7 @@ function envelope(apiVersion: string, kind: string, raw: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from('k8s\0'), unknown.encode({ typeMeta: { apiVersion, kind }, raw }).finish()])
 }
 
-/** Leaves that are told apart by their text, wherever the JSON has them. */
+/** Collects all string leaves of a value. */
 function leaves(value: unknown, into: string[] = []): string[] {
   if (Array.isArray(value)) for (const element of value) leaves(element, into)
   else if (Buffer.isBuffer(value)) return into
@@ -85,14 +85,14 @@ function leaves(value: unknown, into: string[] = []): string[] {
   return into
 }
 
-describe(`every kind of the tables with every field set (seed ${seed})`, () => {
+describe(`decoding every kind with every field set (seed ${seed})`, () => {
   const all = kinds().filter(([family]) => family !== 'meta' && family !== 'testapigroup')
 
-  it('there are kinds to test', () => {
+  it('covers more than 150 kinds', () => {
     expect(all.length).toBeGreaterThan(150)
   })
 
-  it.each(all)('%s/%s %s', (family, version, kind) => {
+  it.each(all)('decodes %s/%s %s', (family, version, kind) => {
     const apiVersion = `${groups[family] ?? `${family}/`}${version}`
     const message = messageOfKind(apiVersion, kind)
     expect(message).toBeDefined()
@@ -104,25 +104,25 @@ describe(`every kind of the tables with every field set (seed ${seed})`, () => {
     expect(decoded.undecoded).toBe('')
     expect(decoded.object).toMatchObject({ apiVersion, kind, metadata: { annotations: {}, generation: -(2 ** 40) } })
     const shown = new Set(leaves(decoded.object))
-    // `selfLink` and `resourceVersion` are in the message too; nothing that was written may be missing.
+    // Every generated string must appear in the result, including `selfLink` and `resourceVersion`.
     const missing = leaves(written).filter((text) => text.startsWith('s') && text.endsWith('é') && !shown.has(text))
-    // A JSON schema shows one of its two forms, so the other's texts are rightly absent.
+    // A JSON schema shows only one of its two forms, so the other form's strings are absent.
     if (kind !== 'CustomResourceDefinition') expect(missing).toEqual([])
   })
 })
 
-describe('what the tables do not know', () => {
+describe('decoding unusual input', () => {
   const configMap = root.lookupType('k8s.io.api.core.v1.ConfigMap')
   const raw = configMap.encode(configMap.fromObject({ metadata: { name: 'a' }, data: { x: '1' } })).finish()
 
-  it('an unknown field is shown by its number', () => {
+  it('shows an unknown field by its number', () => {
     const newer = Buffer.concat([raw, Buffer.from([0xfa, 0x07, 2, 0x41, 0x42])])
     expect(decodeObject(envelope('v1', 'ConfigMap', newer))).toMatchObject({
       object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { x: '1' }, '#127': 'AB' },
     })
   })
 
-  it('an unknown kind still shows who it is', () => {
+  it('shows the metadata of an unknown kind', () => {
     expect(decodeObject(envelope('brandnew.k8s.io/v9', 'Thing', raw))).toMatchObject({
       object: {
         apiVersion: 'brandnew.k8s.io/v9',
@@ -133,7 +133,7 @@ describe('what the tables do not know', () => {
     })
   })
 
-  it('a map entry named __proto__ is an entry like any other', () => {
+  it('treats a map entry named __proto__ as an ordinary entry', () => {
     const hostile = Buffer.from([0x12, 14, 0x0a, 9, ...Buffer.from('__proto__'), 0x12, 1, 0x78])
     const { object } = decodeObject(envelope('v1', 'ConfigMap', hostile))
     expect(JSON.stringify(object?.data)).toBe('{"__proto__":"x"}')
@@ -143,7 +143,7 @@ describe('what the tables do not know', () => {
     ['2^53 and more as bigint', '9223372036854775807', 9_223_372_036_854_775_807n],
     ['safe numbers as numbers', '9007199254740991', 9_007_199_254_740_991],
     ['negative numbers', '-1', -1],
-  ])('int64: %s', (_name, generation, shown) => {
+  ])('decodes int64: %s', (_name, generation, shown) => {
     const bytes = configMap.encode(configMap.fromObject({ metadata: { generation } })).finish()
     expect(decodeObject(envelope('v1', 'ConfigMap', bytes)).object?.metadata).toMatchObject({ generation: shown })
   })

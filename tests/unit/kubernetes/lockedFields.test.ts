@@ -14,7 +14,7 @@ it.each<[string, object, object, RegExp | null]>([
   ['ConfigMap', { data: { a: '1' } }, { data: { a: '2' } }, null],
   ['Pod', { spec: { containers: [{ image: 'a' }] } }, { spec: { containers: [{ image: 'b' }] } }, null],
   ['Deployment', { spec: { replicas: 1 } }, { spec: { replicas: 2 } }, null],
-])('a %s of %j that is %j now', (kind, recorded, live, remark) => {
+])('checks the immutable fields of a %s recorded as %j and now %j', (kind, recorded, live, remark) => {
   const said = lockedRemark({ kind, ...recorded }, { kind, ...live })
   if (remark === null) expect(said).toBeNull()
   else expect(said).toMatch(remark)

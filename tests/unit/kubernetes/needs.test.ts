@@ -49,6 +49,6 @@ it.each<[string, object, readonly string[]]>([
   ['ServiceAccount', { imagePullSecrets: [{ name: 'pull' }], secrets: [{ name: 'token' }] }, ['secrets/pull']],
   ['Ingress', { spec: { tls: [{ secretName: 'certificate' }] } }, ['secrets/certificate']],
   ['ConfigMap', { data: { secretName: 'text' } }, []],
-])('a %s cannot run without what it names', (kind, object, needs) => {
+])('lists the objects that a %s requires', (kind, object, needs) => {
   expect([...needsOf({ kind, ...object })].sort()).toEqual(needs)
 })

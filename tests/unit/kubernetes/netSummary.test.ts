@@ -27,7 +27,7 @@ const secret = { key: '/registry/secrets/shop/db', resource: 'secrets', name: 'd
 const lease = { key: '/registry/leases/a/b', resource: 'leases', name: 'b' }
 const key = { key: 'app/mode', resource: null, name: null }
 
-describe('the net difference between two values in one line', () => {
+describe('describeDifference', () => {
   it.each([
     ['a field', web, deployment(1), deployment(4), 'replicas 1 → 4', 'spec'],
     ['only status', web, deployment(1), deployment(1, {}, { readyReplicas: 1 }), 'readyReplicas unset → 1', 'status'],
@@ -49,7 +49,7 @@ describe('the net difference between two values in one line', () => {
       'spec',
     ],
     ['a new object', web, absent, deployment(2), 'created, 2 replicas', 'spec'],
-    ['an object that is gone', web, deployment(2), absent, 'deleted', 'spec'],
+    ['a deleted object', web, deployment(2), absent, 'deleted', 'spec'],
     ['a Secret with other content', secret, redacted('a', '1'), redacted('b', '2'), 'Secret content changed', 'spec'],
     [
       'a Secret with other labels',
@@ -68,11 +68,11 @@ describe('the net difference between two values in one line', () => {
       'spec',
     ],
     ['a new Secret', secret, absent, redacted('a', '1'), 'Secret created', 'spec'],
-    ['a Secret that is gone', secret, redacted('a', '1'), absent, 'Secret deleted', 'spec'],
+    ['a deleted Secret', secret, redacted('a', '1'), absent, 'Secret deleted', 'spec'],
     ['a plain text', key, plain('on'), plain('off'), 'on → off', 'spec'],
-    ['noise by nature', lease, plain('1'), plain('2'), '1 → 2', 'heartbeat'],
+    ['a heartbeat resource', lease, plain('1'), plain('2'), '1 → 2', 'heartbeat'],
     ['bytes', key, plain('\u0000\u0001'), plain('\u0000\u0002\u0003'), '2 B → 3 B', 'spec'],
-  ] as const)('%s', (_what, place, before, after, summary, significance) => {
+  ] as const)('summarises %s', (_what, place, before, after, summary, significance) => {
     const found = describeDifference(builtInProfiles, { ...place, leaseId: 0n }, before, after)
     expect(found.significance).toBe(significance)
     expect(found.summary).toContain(summary)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { readRecordedHistory } from '../../support/recordedHistory'
 
-/** Who writes to etcd past the apiserver is told from who writes through it, and nobody else is accused. */
+/** Direct writes to etcd must be detected, and writes through the API server must never be flagged. */
 
 type Json = Record<string, unknown>
 const written = '2026-11-22T10:00:00Z'
@@ -39,7 +39,7 @@ const [one, two] = [{ spec: { replicas: 1 } }, { spec: { replicas: 2 } }]
 const [old, now] = [{ data: { a: '1' } }, { data: { a: '2' } }]
 const later = writtenMs + 3_600_000
 
-describe('a write outside the apiserver', () => {
+describe('detection of writes outside the API server', () => {
   it.each<[string, string, Json, Json, number | null, Json]>([
     ['a spec without a new generation', 'Deployment', one, two, null, { generation: 4 }],
     ['data, long after the newest manager', 'ConfigMap', old, now, later, {}],
@@ -51,13 +51,13 @@ describe('a write outside the apiserver', () => {
       later,
       {},
     ],
-  ])('is told by %s', (_, kind, before, after, observedMs, metadata) => {
+  ])('flags %s', (_, kind, before, after, observedMs, metadata) => {
     expect(summaryOf(kind, before, after, observedMs, metadata)).toMatch(outside)
   })
 
   it.each<[string, string, Json, Json, number | null, Json]>([
     [
-      'a generation that moved',
+      'an incremented generation',
       'Deployment',
       { ...one, metadata: { generation: 4 } },
       { ...two, metadata: { generation: 5 } },
@@ -67,7 +67,7 @@ describe('a write outside the apiserver', () => {
     ['a default that was filled in', 'Deployment', { spec: {} }, one, null, { generation: 4 }],
     ['a second write within the second', 'ConfigMap', old, now, writtenMs + 900, {}],
     ['a back-filled write, whose time is not known', 'ConfigMap', old, now, null, {}],
-    ['an object that nobody manages', 'ConfigMap', old, now, later, { managedFields: [] }],
+    ['an object without managedFields', 'ConfigMap', old, now, later, { managedFields: [] }],
     [
       'another object of the same name',
       'Deployment',
@@ -78,14 +78,14 @@ describe('a write outside the apiserver', () => {
     ],
     ['the binding of a Pod', 'Pod', { spec: {} }, { spec: { nodeName: 'n1' } }, later, { generation: 1 }],
     [
-      'a deletion that was asked for',
+      'a deletion request',
       'ConfigMap',
       old,
       { ...old, metadata: { deletionTimestamp: '2026-11-22T11:00:00Z' } },
       later,
       {},
     ],
-  ])('is not %s', (_, kind, before, after, observedMs, metadata) => {
+  ])('does not flag %s', (_, kind, before, after, observedMs, metadata) => {
     expect(summaryOf(kind, before, after, observedMs, metadata)).not.toMatch(outside)
   })
 
@@ -115,21 +115,21 @@ describe('a write outside the apiserver', () => {
       {},
     ],
     [
-      'a quantity in other words',
+      'a quantity in another notation',
       'Deployment',
       { spec: { template: { spec: container('128974848') } } },
       { spec: { template: { spec: container('123Mi') } } },
       { generation: 4 },
     ],
     [
-      'a moved storage version',
+      'a storage version migration',
       'HorizontalPodAutoscaler',
       { apiVersion: 'autoscaling/v1', spec: { targetCPUUtilizationPercentage: 80 } },
       { apiVersion: 'autoscaling/v2', spec: { metrics: [{ type: 'Resource' }], targetCPUUtilizationPercentage: 90 } },
       { generation: 4 },
     ],
     ['a default of a newer version, in a Pod', 'Pod', { spec: {} }, { spec: { hostUsers: true } }, {}],
-    ['nothing written as an empty list', 'Deployment', { spec: { tolerations: [] } }, { spec: {} }, { generation: 4 }],
+    ['an empty list that is omitted', 'Deployment', { spec: { tolerations: [] } }, { spec: {} }, { generation: 4 }],
     [
       'the label that each namespace has since 1.21',
       'Namespace',
@@ -137,11 +137,11 @@ describe('a write outside the apiserver', () => {
       { metadata: { labels: { 'kubernetes.io/metadata.name': 'x' } } },
       {},
     ],
-  ])('is not %s', (_, kind, before, after, metadata) => {
+  ])('does not flag %s', (_, kind, before, after, metadata) => {
     expect(summaryOf(kind, before, after, later, metadata)).not.toMatch(outside)
   })
 
-  it('is not the second write of a second by an apiserver whose clock is ten minutes behind', () => {
+  it("does not flag a second write within a second when the API server's clock is ten minutes behind", () => {
     const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32) })
     const value = (mode: string) =>
       Buffer.from(
@@ -168,7 +168,7 @@ describe('a write outside the apiserver', () => {
     expect(write('d', 'c', writtenMs + 700_000)).toMatch(outside)
   })
 
-  it('says what proves it', () => {
+  it('includes the evidence in the summary', () => {
     expect(summaryOf('Deployment', one, two, null, { generation: 4 })).toBe(
       'written outside the apiserver: replicas 1 → 2 (its generation stayed 4)',
     )
@@ -177,7 +177,7 @@ describe('a write outside the apiserver', () => {
     )
   })
 
-  it('is none of the 12,000 of a real apiserver', () => {
+  it('flags none of the 12,000 recorded writes of a real API server', () => {
     const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32) })
     const previous = new Map<string, { value: Uint8Array | null; fingerprint: Uint8Array | null }>()
     const accused: string[] = []

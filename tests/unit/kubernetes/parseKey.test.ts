@@ -4,7 +4,7 @@ import { readRecordedHistory } from '../../support/recordedHistory'
 
 const bytes = (text: string) => Buffer.from(text)
 
-describe('keys of a Kubernetes layout', () => {
+describe('parseKey', () => {
   it.each([
     ['/registry/deployments/shop/web', 'deployments', 'apps', 'shop', 'web'],
     ['/registry/pods/shop/web-1', 'pods', '', 'shop', 'web-1'],
@@ -37,7 +37,7 @@ describe('keys of a Kubernetes layout', () => {
     ['/registry/brandnewthings/x', 'brandnewthings', '', null, 'x'],
     ['/kubernetes.io/pods/shop/web-1', 'pods', '', 'shop', 'web-1'],
     ['/other/pods/shop/web-1', 'pods', '', 'shop', 'web-1'],
-  ])('%s', (key, resource, group, namespace, name) => {
+  ])('parses %s', (key, resource, group, namespace, name) => {
     expect(parseKey(bytes(key), ['/other/'])).toEqual({ resource, group, namespace, name })
   })
 
@@ -52,21 +52,21 @@ describe('keys of a Kubernetes layout', () => {
     ['/registry/a/b/c/d'],
     ['/app/config'],
     [''],
-  ])('%s is none', (key) => {
+  ])('returns null for %s', (key) => {
     expect(parseKey(bytes(key), [])).toBeNull()
   })
 
-  it('bytes that are not text are none', () => {
+  it('returns null for a binary key', () => {
     expect(parseKey(Buffer.concat([bytes('/registry/pods/a/'), Buffer.from([0xff, 0])]), [])).toBeNull()
   })
 
-  it('every key of the recording has its resource, namespace and name', () => {
+  it('parses every key of the recording', () => {
     const without = readRecordedHistory().filter((event) => parseKey(event.key, ['/registry']) === null)
     expect([...new Set(without.map((event) => event.key.toString()))]).toEqual([])
   })
 })
 
-describe('keys of Secrets', () => {
+describe('isSecretKey', () => {
   it.each([
     ['/registry/secrets/shop/db', true],
     ['/kubernetes.io/secrets/shop/db', true],
@@ -78,23 +78,23 @@ describe('keys of Secrets', () => {
     ['/registry/secretstores/shop/db', false],
     ['/registry/configmaps/secrets/db', false],
     ['/unknown/secrets/shop/db', false],
-  ])('%s: %s', (key, secret) => {
+  ])('classifies %s as %s', (key, secret) => {
     expect(isSecretKey(bytes(key), ['/tenant-7', 'tenant-8/'])).toBe(secret)
   })
 
-  it('a secret key with bytes that are no text still is one', () => {
+  it('recognises a Secret key that contains binary bytes', () => {
     expect(isSecretKey(Buffer.concat([bytes('/registry/secrets/a/'), Buffer.from([0xff])]), [])).toBe(true)
   })
 })
 
-describe('plain keys are counted under their first path segment', () => {
+describe('plainResource', () => {
   it.each([
     ['/app/config/a', '/app'],
     ['app/config', 'app'],
     ['/app', null],
     ['user-1', null],
     [`/${'x'.repeat(200)}/a`, null],
-  ])('%s', (key, label) => {
+  ])('labels %s by its first path segment, if it has a usable one', (key, label) => {
     expect(plainResource(bytes(key))).toBe(label)
   })
 })

@@ -4,8 +4,8 @@ import { configUsesOf } from '@/lib/kubernetes/kinds/podConfig'
 const at = '2026-11-22T10:00:00Z'
 const running = (name: string) => ({ name, state: { running: { startedAt: at } } })
 
-describe('what the containers of a Pod read', () => {
-  it('every way of reading is found, each once', () => {
+describe('configUsesOf', () => {
+  it('finds each use of a ConfigMap or Secret once', () => {
     const pod = {
       spec: {
         imagePullSecrets: [{ name: 'regcred' }],
@@ -51,7 +51,7 @@ describe('what the containers of a Pod read', () => {
     ])
   })
 
-  it('only the entries that are named count, also as files', () => {
+  it('lists only the referenced entries, including those mounted as files', () => {
     const conf = {
       name: 'conf',
       items: [
@@ -91,12 +91,12 @@ describe('what the containers of a Pod read', () => {
     ['waits', { state: { waiting: { reason: 'CrashLoopBackOff' } } }],
     ['has ended', { state: { terminated: { startedAt: at } } }],
     ['has no status yet', {}],
-  ])('a container that %s reads nothing', (_, status) => {
+  ])('ignores a container that %s', (_, status) => {
     const spec = { containers: [{ name: 'web', envFrom: [{ configMapRef: { name: 'a' } }] }] }
     expect(configUsesOf({ spec, status: { containerStatuses: [{ name: 'web', ...status }] } })).toEqual([])
   })
 
-  it('nonsense in the place of a Pod is nothing', () => {
+  it('returns nothing for a malformed Pod', () => {
     expect(configUsesOf({ spec: 'text', status: [1] })).toEqual([])
     expect(configUsesOf({ spec: { containers: [null, 3, { name: 'x' }] }, status: { containerStatuses: {} } })).toEqual(
       [],

@@ -2,8 +2,6 @@ import { expect, it } from 'vitest'
 import { conditionsOf } from '@/lib/kubernetes/kinds/fields'
 import { podStateOf } from '@/lib/kubernetes/kinds/podState'
 
-/** What a Pod is doing, in a word, and what is wrong with it. */
-
 const created = '2026-11-22T12:00:00Z'
 const createdMs = Date.parse(created)
 const made = (status: object, metadata: object = {}) => ({
@@ -28,9 +26,9 @@ const waitsFor = (reason: string, more: object = {}) =>
   made({ phase: 'Pending', containerStatuses: [container({ waiting: { reason } }, more)] })
 
 it.each<[string, object, string, string | null, string | null]>([
-  ['just created', made({ phase: 'Pending' }), 'pending', null, 'PodsNotReady'],
+  ['it is new', made({ phase: 'Pending' }), 'pending', null, 'PodsNotReady'],
   [
-    'no node found',
+    'it is unschedulable',
     made({
       phase: 'Pending',
       conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: '0/3 nodes' }],
@@ -39,9 +37,9 @@ it.each<[string, object, string, string | null, string | null]>([
     'Unschedulable',
     'PodsUnschedulable',
   ],
-  ['its containers are made', waitsFor('ContainerCreating'), 'pending', 'ContainerCreating', 'PodsNotReady'],
+  ['its containers are starting', waitsFor('ContainerCreating'), 'pending', 'ContainerCreating', 'PodsNotReady'],
   ['its image cannot be pulled', waitsFor('ImagePullBackOff'), 'waiting', 'ImagePullBackOff', 'PodsImage'],
-  ['its image has no name', waitsFor('InvalidImageName'), 'waiting', 'InvalidImageName', 'PodsImage'],
+  ['its image name is invalid', waitsFor('InvalidImageName'), 'waiting', 'InvalidImageName', 'PodsImage'],
   [
     'its configuration is missing',
     waitsFor('CreateContainerConfigError'),
@@ -76,7 +74,7 @@ it.each<[string, object, string, string | null, string | null]>([
     'PodsNotReady',
   ],
   [
-    'a container has ended well',
+    'a container has exited successfully',
     made({
       phase: 'Running',
       conditions: [unready],
@@ -109,15 +107,15 @@ it.each<[string, object, string, string | null, string | null]>([
     'PodsFailed',
   ],
   [
-    'it is being deleted, whatever else',
+    'it is being deleted, regardless of its phase',
     made({ phase: 'Failed' }, { deletionTimestamp: created }),
     'terminating',
     null,
     null,
   ],
-  ['its node is silent', made({ phase: 'Unknown', reason: 'NodeLost' }), 'unknown', 'NodeLost', null],
-  ['it says nothing', made({}), 'unknown', null, null],
-])('%s', (_, pod, phase, reason, problem) => {
+  ['its node is lost', made({ phase: 'Unknown', reason: 'NodeLost' }), 'unknown', 'NodeLost', null],
+  ['it has no status', made({}), 'unknown', null, null],
+])('derives the state of a Pod when %s', (_, pod, phase, reason, problem) => {
   const state = podStateOf({ ...pod }, conditionsOf({ ...pod }) ?? [])
   expect([state.phase, state.reason, state.problem?.kind ?? null]).toEqual([phase, reason, problem])
 })
@@ -128,18 +126,18 @@ it.each<[string, object, number | null]>([
     made({ phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] }),
     createdMs + 15_000,
   ],
-  ['a Pod that does not start: 5 min after it', waitsFor('ContainerCreating'), createdMs + 300_000],
+  ['a Pod that does not start: 5 min after its creation', waitsFor('ContainerCreating'), createdMs + 300_000],
   [
-    'a Pod that is not ready: a minute after it was',
+    'a Pod that is not ready: a minute after it became unready',
     made({ phase: 'Running', conditions: [unready] }),
     Date.parse('2026-11-22T12:11:00Z'),
   ],
-  ['a Pod that crashes: at once', waitsFor('CrashLoopBackOff'), null],
-])('is a problem from its time on: %s', (_, pod, fromMs) => {
+  ['a Pod that crashes: immediately', waitsFor('CrashLoopBackOff'), null],
+])('sets the time from which the problem counts for %s', (_, pod, fromMs) => {
   expect(podStateOf({ ...pod }, conditionsOf({ ...pod }) ?? []).problem?.fromMs).toBe(fromMs)
 })
 
-it('says how it crashed, and counts the restarts of all containers', () => {
+it('reports the crash details and the total restarts of all containers', () => {
   const crashed = { lastState: { terminated: { reason: 'OOMKilled', exitCode: 137 } }, restartCount: 4 }
   const pod = made({
     phase: 'Running',

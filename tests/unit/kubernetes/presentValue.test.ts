@@ -7,12 +7,12 @@ import { readRecordedHistory } from '../../support/recordedHistory'
 const key = Buffer.from('/app/x')
 const present = (value: Buffer | string) => presentValue(key, Buffer.from(value), 7n)
 
-describe('a value is recognised by its own bytes', () => {
+describe('presentValue', () => {
   it.each<[string, Buffer | string, string, RegExp | null]>([
     ['text', 'hello\nworld\t1\r\n', 'text', null],
-    ['nothing', '', 'text', null],
+    ['an empty value', '', 'text', null],
     ['text in UTF-8', 'größer 🚀', 'text', null],
-    ['a number, which is a text', '42', 'text', null],
+    ['a number as text', '42', 'text', null],
     ['a JSON object', '{"a": 1}', 'json', null],
     ['a JSON list', ' [1, 2]\n', 'json', null],
     ['almost JSON', '{"a": 1', 'text', null],
@@ -23,9 +23,9 @@ describe('a value is recognised by its own bytes', () => {
     ['encrypted, aescbc', 'k8s:enc:aescbc:v1:key1:\0\x01', 'encrypted', /aescbc\) with key key1/],
     ['encrypted, secretbox', 'k8s:enc:secretbox:v1:k-2:xx', 'encrypted', /secretbox\) with key k-2/],
     ['encrypted, kms', 'k8s:enc:kms:v2:vault:\0', 'encrypted', /kms v2 vault\)\.$/],
-    ['encrypted, unheard of', 'k8s:enc:!', 'encrypted', /^Encrypted at rest by the apiserver\.$/],
+    ['encrypted, unknown', 'k8s:enc:!', 'encrypted', /^Encrypted at rest by the apiserver\.$/],
     ['broken protobuf', Buffer.from('k8s\0\xff\xff\xff', 'latin1'), 'binary', /cannot be decoded/],
-  ])('%s', (_name, value, encoding, note) => {
+  ])('recognises %s', (_name, value, encoding, note) => {
     const presented = present(value)
     expect(presented.encoding).toBe(encoding)
     if (note === null) expect(presented.note).toBeNull()
@@ -33,8 +33,8 @@ describe('a value is recognised by its own bytes', () => {
   })
 })
 
-describe('printing', () => {
-  it("Kubernetes' order of fields, the revision as resourceVersion, text that YAML could misread quoted", () => {
+describe('printValue', () => {
+  it('orders fields as Kubernetes does, adds resourceVersion and quotes ambiguous YAML strings', () => {
     const stored = {
       status: { ok: true },
       spec: { on: 'on', n: '1', when: '12:30', text: 'a\nb\n' },
@@ -52,7 +52,7 @@ describe('printing', () => {
     })
   })
 
-  it('every recorded object reads back from its YAML as it was', () => {
+  it('prints YAML that parses back to each recorded object', () => {
     const newest = new Map(
       readRecordedHistory().flatMap((e) => (e.op === 'put' ? [[e.key.toString().split('/')[2], e]] : [])),
     )
@@ -63,19 +63,19 @@ describe('printing', () => {
     }
   })
 
-  it('JSON is laid out without touching its numbers, keys or order', () => {
+  it('formats JSON without changing its numbers, keys or order', () => {
     expect(printValue(present('{"b":12345678901234567890,"a":[],"a":{"c":"{,}\\"["} ,"d":[1,2.50]}'))).toEqual({
       language: 'json',
       text: '{\n  "b": 12345678901234567890,\n  "a": [],\n  "a": {\n    "c": "{,}\\"["\n  },\n  "d": [\n    1,\n    2.50\n  ]\n}\n',
     })
   })
 
-  it('a large JSON text is laid out too', () => {
+  it('formats a large JSON document', () => {
     const large = JSON.stringify({ blob: 'x'.repeat(1_500_000), list: Array.from({ length: 20_000 }, (_, i) => i) })
     expect(JSON.parse(printValue(present(large)).text)).toEqual(JSON.parse(large))
   })
 
-  it('bytes are a hex dump, at most 64 KiB of them', () => {
+  it('prints binary data as a hex dump of at most 64 KiB', () => {
     expect(printValue(present(Buffer.from('\0\x01ABCDEFGHIJKLMNOP')))).toEqual({
       language: 'hex',
       text: '00000000: 0001 4142 4344 4546 4748 494a 4b4c 4d4e  ..ABCDEFGHIJKLMN\n00000010: 4f50                                     OP\n',
@@ -84,7 +84,7 @@ describe('printing', () => {
   })
 })
 
-describe("durations read as Go's", () => {
+describe('goDuration', () => {
   it.each([
     [0n, '0s'],
     [999n, '999ns'],
@@ -94,7 +94,7 @@ describe("durations read as Go's", () => {
     [90_000_000_000n, '1m30s'],
     [3_600_000_000_000n, '1h0m0s'],
     [-61_000_000_000n, '-1m1s'],
-  ])('%s', (nanoseconds, text) => {
+  ])('formats %s nanoseconds as Go does', (nanoseconds, text) => {
     expect(goDuration(nanoseconds)).toBe(text)
   })
 })

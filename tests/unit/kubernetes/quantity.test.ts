@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { billionthsOf, isSameQuantity } from '@/lib/kubernetes/describe/quantity'
 
-describe('a quantity', () => {
+describe('quantity parsing', () => {
   it.each([
     ['128974848', '123Mi'],
     ['0.5', '500m'],
@@ -12,14 +12,14 @@ describe('a quantity', () => {
     [2, '2'],
     ['-1', '-1000m'],
     ['.5', '0.5'],
-  ])('%s is %s', (one, other) => {
+  ])('treats %s and %s as equal', (one, other) => {
     expect(billionthsOf(one)).not.toBeNull()
     expect(billionthsOf(one)).toBe(billionthsOf(other))
   })
-  it.each(['', '.', 'Mi', '1mi', '1 Gi', 'one', '1e999', null, {}])('%j is none', (value) => {
+  it.each(['', '.', 'Mi', '1mi', '1 Gi', 'one', '1e999', null, {}])('rejects %j', (value) => {
     expect(billionthsOf(value)).toBeNull()
   })
-  it('is one only where Kubernetes keeps quantities', () => {
+  it('compares amounts only in quantity fields', () => {
     expect(isSameQuantity(['spec', 'resources', 'limits', 'cpu'], '1', '1000m')).toBe(true)
     expect(isSameQuantity(['data', 'version'], '1', '1.0')).toBe(false)
     expect(isSameQuantity(['spec', 'resources', 'limits', 'cpu'], '1', '2')).toBe(false)

@@ -42,7 +42,7 @@ function secret(labels: Record<string, string>, data: Record<string, string>): s
   })
 }
 
-/** Everything that could leave: strings at any depth, bytes in every rendering. */
+/** Renders all of a description, with its bytes in several encodings, so that tests can search it for leaks. */
 function everything(described: Described): string {
   const bytes = [described.value, described.fingerprint].map((b) =>
     b === null ? '' : ['latin1', 'utf8', 'hex', 'base64'].map((form) => Buffer.from(b).toString(form as 'hex')).join(),
@@ -50,7 +50,7 @@ function everything(described: Described): string {
   return inspect(described, { depth: null, maxArrayLength: null }) + bytes.join()
 }
 
-describe('values of Secrets never leave the describer', () => {
+describe('redaction of Secrets', () => {
   it.each([
     ['/registry/secrets/shop/db', secret({}, { password: base64 })],
     ['/tenant/secrets/shop/db', secret({}, { password: base64 })],
@@ -59,7 +59,7 @@ describe('values of Secrets never leave the describer', () => {
     ['/registry/secrets/shop/db', Buffer.concat([Buffer.from([0, 255]), Buffer.from(canary)])],
     ['/registry/secrets/shop/db\n', canary],
     ['/unknown-prefix/secrets/shop/db', secret({}, { password: base64 })],
-  ])('%s', (key, value) => {
+  ])('removes the value under %s', (key, value) => {
     const described = put(key, value)
     expect(described).toMatchObject({ value: null, op: 'create', significance: 'spec' })
     expect(described.fingerprint?.length).toBeGreaterThanOrEqual(16)
@@ -69,7 +69,7 @@ describe('values of Secrets never leave the describer', () => {
     expect(described.summary).toMatch(/^value redacted, \d.* B, created$/)
   })
 
-  it('no entry of any recorded Secret shows in its description', () => {
+  it('leaks no entry of any recorded Secret', () => {
     const describer = createDescriber({ prefixes: [], fingerprintKey })
     let entries = 0
     for (const { op, key, value, version } of readRecordedHistory()) {
@@ -86,7 +86,7 @@ describe('values of Secrets never leave the describer', () => {
         }),
       )
       const data = (decodeObject(value).object?.data ?? {}) as Record<string, string>
-      // Shorter ones (a user called like the shop) occur in names too.
+      // Short values, such as a user named after the shop, also occur in object names.
       for (const text of Object.values(data).filter((t) => t.length >= 16)) {
         entries++
         expect(shown).not.toContain(text)
@@ -96,7 +96,7 @@ describe('values of Secrets never leave the describer', () => {
     expect(entries).toBeGreaterThan(30)
   })
 
-  it('a deleted Secret leaves nothing', () => {
+  it('leaks nothing of a deleted Secret', () => {
     const described = createDescriber({ prefixes: [], fingerprintKey }).describe({
       op: 'delete',
       key: Buffer.from('/registry/secrets/shop/db'),
@@ -111,7 +111,7 @@ describe('values of Secrets never leave the describer', () => {
   })
 })
 
-describe('fingerprints', () => {
+describe('fingerprint comparison', () => {
   const key = '/registry/secrets/shop/db'
   const first = put(key, secret({}, { password: base64 }))
 
@@ -120,7 +120,7 @@ describe('fingerprints', () => {
     ['another label', secret({ tier: 'a' }, { password: base64 }), 'metadata', 'same content, only labels'],
     ['another entry', secret({}, { password: base64, more: 'eA==' }), 'spec', 'Secret entry more added'],
     ['another value', secret({}, { password: 'eA==' }), 'spec', 'Secret entry password replaced'],
-  ])('%s', (_name, value, significance, words) => {
+  ])('classifies a write with %s', (_name, value, significance, words) => {
     expect(put(key, value, first)).toMatchObject({
       op: 'update',
       significance,
@@ -128,7 +128,7 @@ describe('fingerprints', () => {
     })
   })
 
-  it('equal content has an equal first half wherever it is, and another key another fingerprint', () => {
+  it('gives equal content the same first half in any Secret, unless the fingerprint key differs', () => {
     const half = (d: Described) =>
       Buffer.from(d.fingerprint ?? [])
         .toString('hex')
@@ -139,7 +139,7 @@ describe('fingerprints', () => {
   })
 })
 
-describe('entries of a Secret', () => {
+describe('the fingerprint of Secret entries', () => {
   const key = '/registry/secrets/shop/db'
   const entriesOf = (d: Described) => readFingerprint(d.fingerprint ?? new Uint8Array()).entries
   const hex = (d: Described, name: string) =>
@@ -147,14 +147,14 @@ describe('entries of a Secret', () => {
   const encoded = (text: string) => Buffer.from(text).toString('base64')
   const first = put(key, secret({}, { user: encoded('shop'), password: base64, empty: '' }))
 
-  it('are kept by name with their length', () => {
+  it('keeps the name and length of each entry', () => {
     expect(entriesOf(first)).toMatchObject([
       { name: 'empty', valueBytes: 0 },
       { name: 'password', valueBytes: canary.length },
       { name: 'user', valueBytes: 4 },
     ])
   })
-  it('with equal values have equal fingerprints, in whichever Secret and form they stand', () => {
+  it('is equal for equal values in any Secret, in data or stringData', () => {
     const other = put('/registry/secrets/shop/copy', secret({}, { pass: base64, user: encoded('shop2') }))
     expect(hex(other, 'pass')).toBe(hex(first, 'password'))
     expect(hex(other, 'user')).not.toBe(hex(first, 'user'))
@@ -171,17 +171,17 @@ describe('entries of a Secret', () => {
       { 'tls.crt': 'eA==', user: encoded('x'), empty: '' },
       'Secret entry tls.crt added, entry user replaced, entry password removed',
     ],
-  ])('that differ are named: %j', (data, summary) => {
+  ])('names the entries that differ in %j', (data, summary) => {
     const described = put(key, secret({}, data), first)
     expect(described).toMatchObject({ summary, significance: 'spec' })
     expect(everything(described)).not.toContain(base64)
   })
-  it('says that its deletion was asked for', () => {
+  it('reports a deletion request', () => {
     const made = JSON.parse(secret({}, { user: encoded('shop') }))
     const metadata = { ...made.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' }
     expect(put(key, JSON.stringify({ ...made, metadata }), first).summary).toMatch(/, deletion requested$/)
   })
-  it('are compared with none when the record before holds the fingerprint of the whole only', () => {
+  it('is not compared if the previous version has only an overall fingerprint', () => {
     const old = { ...first, fingerprint: first.fingerprint?.subarray(0, 16) ?? null }
     const same = secret({}, { user: encoded('shop'), password: base64, empty: '' })
     expect(put(key, same, old)).toMatchObject({ significance: 'none' })
@@ -190,15 +190,15 @@ describe('entries of a Secret', () => {
   })
   it.each<[string, Record<string, string | number>]>([
     ['too many', Object.fromEntries(Array.from({ length: 257 }, (_, i) => [`k${i}`, 'eA==']))],
-    ['too long in all', Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`${i}`.padEnd(200, 'k'), 'eA==']))],
-    ['not named as entries are', { [`${canary} x`]: 'eA==' }],
-    ['no texts', { a: 1 }],
-  ])('that are %s are left out', (_why, data) => {
+    ['too large in total', Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`${i}`.padEnd(200, 'k'), 'eA==']))],
+    ['invalidly named', { [`${canary} x`]: 'eA==' }],
+    ['not strings', { a: 1 }],
+  ])('omits entries that are %s', (_why, data) => {
     const described = put(key, JSON.stringify({ kind: 'Secret', apiVersion: 'v1', metadata: {}, data }))
     expect(entriesOf(described)).toBeNull()
     expect(everything(described)).not.toContain(canary)
   })
-  it('read back whole or not at all, whatever the bytes', () => {
+  it('reads only complete entries from truncated or random bytes', () => {
     const stored = first.fingerprint ?? new Uint8Array()
     const written = entriesOf(first)
     for (let length = 0; length <= stored.length; length++) {
@@ -212,7 +212,7 @@ describe('entries of a Secret', () => {
   })
 })
 
-describe('what the settings redact', () => {
+describe('configured redaction of entire values', () => {
   const redact = rulesOf({
     keyPrefixes: ['/app/tokens/'],
     resources: ['tokens.example.io'],
@@ -243,7 +243,7 @@ describe('what the settings redact', () => {
       object('ConfigMap', { data: { url: `postgres://u:${canary}@db/x` } }),
     ],
     ['a Helm release in a ConfigMap', '/registry/configmaps/shop/sh.helm.release.v1.web.v3', canary],
-  ])('%s leaves nothing of its value', (_, key, value) => {
+  ])('removes the value of %s', (_, key, value) => {
     const first = write(key, value)
     expect(first.value).toBeNull()
     expect(first.fingerprint?.length).toBeGreaterThanOrEqual(16)
@@ -255,7 +255,7 @@ describe('what the settings redact', () => {
     expect(everything(changed)).not.toContain(canary)
   })
 
-  it('the name of the resource and the key stay, so that the change is still found', () => {
+  it('keeps the resource and name, so that the change can still be found', () => {
     expect(write('/app/tokens/a', canary)).toMatchObject({ resource: '/app', name: null })
     expect(write('/registry/example.io/tokens/shop/x', '{}')).toMatchObject({
       resource: 'tokens.example.io',
@@ -264,20 +264,20 @@ describe('what the settings redact', () => {
     })
   })
 
-  it('new labels alone are not new content', () => {
+  it('classifies a label change as metadata', () => {
     const first = write(configMap, object('ConfigMap', { data: { password: canary } }))
     const relabelled = write(configMap, object('ConfigMap', { data: { password: canary } }, { a: 'b' }), first)
     expect(relabelled.significance).toBe('metadata')
   })
 
-  it('anything else is stored as it is', () => {
+  it('stores other values unchanged', () => {
     expect(write('/app/token', canary).value?.toString()).toBe(canary)
     expect(write(configMap, object('ConfigMap', { data: { mode: 'fast' } })).value).not.toBeNull()
     expect(put(configMap, object('ConfigMap', { data: { password: canary } })).value).not.toBeNull()
   })
 })
 
-describe('parts of values that the settings redact by path', () => {
+describe('configured redaction by path', () => {
   const paths = [
     { resource: 'databases.db.acme.example', path: 'spec.users[*].password' },
     { resource: 'configmaps', path: "$.data['db.url']" },
@@ -309,7 +309,7 @@ describe('parts of values that the settings redact by path', () => {
   })
   const stored = (described: Described) => JSON.parse(Buffer.from(described.value ?? []).toString())
 
-  it('are lengths and fingerprints in what is stored, in the applied copy too, and the rest stays', () => {
+  it('replaces matching parts with placeholders, including the last-applied copy, and keeps the rest', () => {
     const described = write(database, object(canary))
     expect(everything(described)).not.toContain(canary)
     const { spec } = stored(described)
@@ -320,7 +320,7 @@ describe('parts of values that the settings redact by path', () => {
     expect(described.fingerprint).not.toBeNull()
   })
 
-  it('show as equal when they are, and as changed when they are', () => {
+  it('shows whether a redacted part changed', () => {
     const first = write(database, object(canary))
     const resized = write(database, object(canary, 2), first)
     expect(resized.summary).toContain('size')
@@ -332,7 +332,7 @@ describe('parts of values that the settings redact by path', () => {
     expect(write(database, object(canary), first).significance).toBe('none')
   })
 
-  it('may be objects, numbers or lists', () => {
+  it('redacts objects, numbers and lists', () => {
     for (const part of [{ deep: canary }, [canary], 4711_0815]) {
       const described = write(database, object(part))
       expect(everything(described)).not.toContain(canary)
@@ -340,7 +340,7 @@ describe('parts of values that the settings redact by path', () => {
     }
   })
 
-  it('are found in protobuf as well', () => {
+  it('redacts parts of protobuf values', () => {
     const history = readRecordedHistory()
     const key = '/registry/configmaps/'
     const event = history.find((e) => Buffer.from(e.key).toString().startsWith(key) && e.value.length > 0)
@@ -361,7 +361,7 @@ describe('parts of values that the settings redact by path', () => {
     expect(stored(described)).toMatchObject({ metadata: { name: described.name } })
   })
 
-  it('are found in plain JSON under a prefix', () => {
+  it('redacts parts of plain JSON under a prefix', () => {
     const described = write('/app/one', { login: canary, mode: 'fast' })
     expect(everything(described)).not.toContain(canary)
     expect(stored(described).mode).toBe('fast')
@@ -371,20 +371,20 @@ describe('parts of values that the settings redact by path', () => {
     ['text', '/app/one', `login: ${canary}`],
     ['broken JSON', '/app/one', `{"login": "${canary}"`],
     ['CBOR', database, Buffer.concat([Buffer.from([0xd9, 0xd9, 0xf7, 0x61]), Buffer.from(canary)])],
-  ])('take the whole value where it cannot be read: %s', (_, key, value) => {
+  ])('redacts the entire value if it cannot be parsed: %s', (_, key, value) => {
     const described = write(key, value)
     expect(described.value).toBeNull()
     expect(everything(described)).not.toContain(canary)
   })
 
-  it('leave a value without them exactly as it is', () => {
+  it('leaves a value without matching parts unchanged', () => {
     const value = JSON.stringify({ ...object(null), spec: { size: 3 }, metadata: { name: 'x' } })
     const described = write(database, value)
     expect(described.value).toEqual(Buffer.from(value))
     expect(described.fingerprint).toBeNull()
   })
 
-  it('a deleted key is still told as its kind', () => {
+  it('keeps the resource of a deleted key', () => {
     const first = write(database, object(canary))
     const deleted = describer.describe({
       op: 'delete',

@@ -32,7 +32,7 @@ function put(redact: Redact, key: string, value: unknown, previous: unknown = nu
   })
 }
 
-/** What is stored as a person would read it. */
+/** Renders the stored description with its value as text. */
 const kept = (described: Described) =>
   inspect({ ...described, value: Buffer.from(described.value ?? []).toString() }, { depth: null })
 
@@ -45,7 +45,7 @@ const object = (kind: string, apiVersion: string, part: object) => ({
 const token = object('Token', 'example.io/v1', { spec: { value: canary } })
 const tokenKey = '/registry/example.io/tokens/default/t1'
 
-describe('a resource is redacted however it is typed', () => {
+describe('a resource rule', () => {
   it.each([
     'Token',
     'tokens',
@@ -62,7 +62,7 @@ describe('a resource is redacted however it is typed', () => {
     ' "tokens" ',
     '*.example.io',
     '*',
-  ])('%s', (typed) => {
+  ])('matches when written as %s', (typed) => {
     for (const key of [tokenKey, '/another-prefix/example.io/tokens/default/t1']) {
       if (key !== tokenKey && typed.startsWith('/registry')) continue
       const described = put({ resources: [typed] }, key, token)
@@ -77,20 +77,23 @@ describe('a resource is redacted however it is typed', () => {
     ['Ingress', 'ingresses'],
     ['Redis', 'redis'],
     ['Person', 'people'],
-  ])('the kind %s is known from the first object on, whatever its plural is', (kind, plural) => {
+  ])('matches the kind %s regardless of its plural', (kind, plural) => {
     const value = object(kind, 'example.io/v1', { spec: canary })
     expect(put({ resources: [kind] }, `/registry/example.io/${plural}/x`, value).value).toBeNull()
     expect(put({ resources: [`${kind}.example.io`] }, `/registry/example.io/${plural}/x`, value).value).toBeNull()
   })
 
-  it.each(['cm', 'ConfigMap', 'configmaps', 'v1/configmaps'])('a built-in kind: %s', (typed) => {
+  it.each(['cm', 'ConfigMap', 'configmaps', 'v1/configmaps'])('matches a built-in kind written as %s', (typed) => {
     const value = object('ConfigMap', 'v1', { data: { a: canary } })
     expect(put({ resources: [typed] }, '/registry/configmaps/shop/x', value).value).toBeNull()
   })
 
-  it.each(['tokens.other.io', 'tokenreviews', 'configmaps', 'other.io/v1/Token'])('%s is another', (typed) => {
-    expect(put({ resources: [typed] }, tokenKey, token).value).not.toBeNull()
-  })
+  it.each(['tokens.other.io', 'tokenreviews', 'configmaps', 'other.io/v1/Token'])(
+    'does not match a Token when written as %s',
+    (typed) => {
+      expect(put({ resources: [typed] }, tokenKey, token).value).not.toBeNull()
+    },
+  )
 })
 
 it.each([
@@ -102,14 +105,14 @@ it.each([
   ['databases.b.io', ['databases.b.io']],
   ['/app', ['/app']],
   ['no such thing', ['no such thing']],
-])('as a filter %s means %j', (typed, resources) => {
+])('resolves the filter %s to %j', (typed, resources) => {
   const known = ['/app', 'databases.a.io', 'databases.b.io', 'deployments', 'pods']
   expect(resourcesTyped(typed, known)).toEqual(resources)
 })
 
-describe('a prefix covers keys with and without a slash before them, and those below the prefix of Kubernetes', () => {
+describe('a key prefix rule', () => {
   it.each(['/app/tokens/', 'app/tokens/', '/app/tokens/*', 'app/tokens/**', "'/app/tokens/'", '/app/tokens'])(
-    '%s',
+    'matches with or without a leading slash or Kubernetes prefix when written as %s',
     (typed) => {
       for (const key of ['/app/tokens/x', 'app/tokens/x', '/registry/app/tokens/x']) {
         expect(put({ keyPrefixes: [typed] }, key, canary).value).toBeNull()
@@ -125,7 +128,7 @@ const database = (spec: object, annotations = {}) => ({
 })
 const databaseKey = '/registry/db.acme.example/databases/default/main'
 
-describe('a part is redacted however its path is typed', () => {
+describe('a path rule', () => {
   const spec = { size: 'small', password: canary, users: [{ name: 'app', password: canary }] }
   it.each([
     [['{.spec.password}', '/spec/users/*/password']],
@@ -134,7 +137,7 @@ describe('a part is redacted however its path is typed', () => {
     [['.spec.Password', 'spec.users.password']],
     [['/spec/password', 'spec.users[0].password']],
     [['spec.*.password', 'spec.password']],
-  ])('%j', (paths) => {
+  ])('matches when written as %j', (paths) => {
     const redact = { paths: paths.map((path) => ({ resource: 'Database', path })) }
     const described = put(redact, databaseKey, database(spec))
     expect(kept(described)).not.toContain(canary)
@@ -148,14 +151,14 @@ describe('a part is redacted however its path is typed', () => {
     ['a leading dot', 'data..dockerconfigjson'.replace('..', '.\\.'), { '.dockerconfigjson': canary }],
     ['a field of YAML in a file', 'data.app.yaml.db.password', { 'app.yaml': `db:\n  password: ${canary}\n` }],
     ['a field of JSON in any file', 'data.*.password', { 'app.json': `{"password":"${canary}"}` }],
-  ])('%s is no way around it', (_, path, data) => {
+  ])('matches despite %s', (_, path, data) => {
     const value = object('ConfigMap', 'v1', { data: { ...data, mode: 'fast' } })
     const described = put({ paths: [{ resource: 'cm', path }] }, '/registry/configmaps/shop/x', value)
     expect(kept(described)).not.toContain(canary)
     expect(kept(described)).toContain('"mode":"fast"')
   })
 
-  it('copies in annotations are searched, and redacted where nobody can look into them', () => {
+  it('redacts copies in annotations, and entire annotations that cannot be parsed', () => {
     const copies = {
       'kapp.k14s.io/original': JSON.stringify({ spec: { password: canary } }),
       'objectset.rio.cattle.io/applied': `H4sI${canary}`,
@@ -167,7 +170,7 @@ describe('a part is redacted however its path is typed', () => {
     expect(kept(described)).toContain('"note":"kept"')
   })
 
-  it('the version before, stored before the rule was written, is not quoted in the summary', () => {
+  it('does not quote a previous version that was stored before the rule existed', () => {
     const redact = { paths: [{ resource: 'databases', path: 'spec.login' }] }
     const change = [database({ login: `${canary}2`, size: 2 }), database({ login: canary, size: 1 })] as const
     expect(put(undefined, databaseKey, ...change).summary).toContain(canary)
@@ -177,7 +180,7 @@ describe('a part is redacted however its path is typed', () => {
   })
 })
 
-describe('Secrets inside other values are redacted without any rule', () => {
+describe('detection of embedded Secrets', () => {
   const secret = { kind: 'Secret', apiVersion: 'v1', metadata: { name: 'x' }, data: { p: canary } }
   const yaml = `apiVersion: v1\nkind: Secret\nmetadata:\n  name: x\nstringData:\n  p: ${canary}\n`
   it.each([
@@ -187,7 +190,7 @@ describe('Secrets inside other values are redacted without any rule', () => {
     ['long data before the kind', '/b/x', { data: { a: 'a'.repeat(999), p: canary }, kind: 'Secret', metadata: {} }],
     ['YAML', '/backup/x.yaml', yaml],
     [
-      'a manifest that a controller hands on',
+      'a manifest that a controller distributes',
       '/registry/work.open-cluster-management.io/manifestworks/edge/x',
       object('ManifestWork', 'work.open-cluster-management.io/v1', { spec: { workload: { manifests: [secret] } } }),
     ],
@@ -197,19 +200,19 @@ describe('Secrets inside other values are redacted without any rule', () => {
       '/registry/example.io/bundles/x',
       { ...object('Bundle', 'example.io/v1', {}), metadata: { annotations: { copy: JSON.stringify(secret) } } },
     ],
-  ])('%s', (_, key, value) => {
+  ])('redacts %s without any rule', (_, key, value) => {
     const described = put(undefined, key, value)
     expect(described.value).toBeNull()
     expect(kept(described)).not.toContain(canary)
   })
 
-  it('a reference to a Secret is none', () => {
+  it('ignores a reference to a Secret', () => {
     const spec = { secretRef: { kind: 'Secret', name: 'x' }, data: { mode: 'fast' } }
     expect(put(undefined, tokenKey, object('Token', 'example.io/v1', { spec })).value).not.toBeNull()
     expect(put(undefined, '/notes', 'The kind: Secret is redacted.').value).not.toBeNull()
   })
 
-  it('of a whole recorded cluster nothing else is taken for one', () => {
+  it('has no false positives in the recorded cluster', () => {
     const holding = readRecordedHistory().filter(
       ({ key, value }) => !key.includes('/secrets/') && holdsSecret(value, objectTypeOf(value)),
     )

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
 
 /**
- * kstatus, cell by cell: each rule with the object just short of it and just past it. The reasons are those of
+ * Tests each kstatus rule on both sides of its boundary. The reasons come from
  * https://github.com/kubernetes-sigs/cli-utils/tree/master/pkg/kstatus.
  */
 
@@ -21,21 +21,20 @@ const said = (parts: Record<string, unknown>) => {
   const { status, reason } = statusOf(parts, nowMs)
   return reason === null ? status : `${status} ${reason}`
 }
-/** What is said of the object → the object. */
 type Rows = readonly (readonly [what: string, expected: string, object: Record<string, unknown>])[]
 
-describe('rules for all kinds come first, in their order', () => {
+describe('the generic rules', () => {
   const any = (parts: Parts) => object('example.org/v1', 'Thing', parts)
   const rows: Rows = [
     [
-      'a deletion timestamp is Terminating, whatever else holds',
+      'a deletion timestamp takes precedence',
       'Terminating',
       any({
         metadata: { deletionTimestamp: secondsAgo(5), generation: 2 },
         status: { observedGeneration: 1, conditions: [condition('Stalled', 'True')] },
       }),
     ],
-    ['an empty deletion timestamp is none', 'Current', any({ metadata: { deletionTimestamp: '' } })],
+    ['an empty deletion timestamp is ignored', 'Current', any({ metadata: { deletionTimestamp: '' } })],
     [
       'generation ahead of observedGeneration',
       'InProgress LatestGenerationNotObserved',
@@ -50,12 +49,12 @@ describe('rules for all kinds come first, in their order', () => {
     ['no generation', 'Current', any({ status: { observedGeneration: 2 } })],
     ['no observedGeneration', 'Current', any({ metadata: { generation: 2 }, status: {} })],
     [
-      'a generation that is no integer counts as absent',
+      'a fractional generation counts as absent',
       'Current',
       any({ metadata: { generation: 2.5 }, status: { observedGeneration: 1 } }),
     ],
     [
-      'an observedGeneration of text counts as absent',
+      'a string observedGeneration counts as absent',
       'Current',
       any({ metadata: { generation: 2 }, status: { observedGeneration: '1' } }),
     ],
@@ -91,7 +90,7 @@ describe('rules for all kinds come first, in their order', () => {
       any({ status: { conditions: [condition('Stalled', 'True', 'B'), condition('Reconciling', 'True', 'A')] } }),
     ],
     [
-      'they come before the rule of a kind',
+      'standard conditions precede the rule of a kind',
       'Failed B',
       object('v1', 'ConfigMap', { status: { conditions: [condition('Stalled', 'True', 'B')] } }),
     ],
@@ -108,15 +107,15 @@ describe('kinds without a rule, custom resources included', () => {
     ['Ready=True', 'Current', any([condition('Ready', 'True')])],
     ['Ready=False', 'InProgress Waiting', any([condition('Ready', 'False', 'Waiting')])],
     ['Ready=Unknown', 'InProgress Lost', any([condition('Ready', 'Unknown', 'Lost')])],
-    ['Ready of another word is passed over', 'Current', any([condition('Ready', 'Maybe', 'Lost')])],
-    ['other conditions say nothing', 'Current', any([condition('Healthy', 'False', 'Sick')])],
+    ['an invalid Ready status is ignored', 'Current', any([condition('Ready', 'Maybe', 'Lost')])],
+    ['other conditions are ignored', 'Current', any([condition('Healthy', 'False', 'Sick')])],
     [
       'a Node that is not ready',
       'InProgress KubeletNotReady',
       object('v1', 'Node', { status: { conditions: [condition('Ready', 'False', 'KubeletNotReady')] } }),
     ],
     [
-      'a kind of another group has not the rule of its namesake',
+      'a built-in kind name in another group gets no built-in rule',
       'Current',
       object('example.org/v1', 'Deployment', { spec: { replicas: 3 } }),
     ],
@@ -134,7 +133,7 @@ describe('Deployment', () => {
   ) => object('apps/v1', 'Deployment', { spec, status: { ...whole, ...status, conditions } })
   const one = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 }
   const rows: Rows = [
-    ['all as wanted', 'Current', made({})],
+    ['fully available', 'Current', made({})],
     [
       'the old group has the same rule',
       'InProgress LessReplicas',
@@ -146,7 +145,7 @@ describe('Deployment', () => {
       made({}, { replicas: 3 }, [condition('Progressing', 'False', 'ProgressDeadlineExceeded'), ...good]),
     ],
     [
-      'the reason elsewhere than at Progressing means nothing',
+      'the deadline reason is ignored on other conditions',
       'Current',
       made({}, undefined, [...good, condition('Other', 'False', 'ProgressDeadlineExceeded')]),
     ],
@@ -174,17 +173,17 @@ describe('Deployment', () => {
       ]),
     ],
     [
-      'without a deadline Progressing is not asked for',
+      'Progressing is not required without a deadline',
       'Current',
       made({}, { replicas: 3 }, [condition('Available', 'True')]),
     ],
     [
-      'the greatest deadline is none',
+      'the maximum int32 means no deadline',
       'Current',
       made({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_647 }, [condition('Available', 'True')]),
     ],
     [
-      'the one below it is one',
+      'the maximum int32 minus one is a deadline',
       'InProgress ReplicaSetNotAvailable',
       made({}, { replicas: 3, progressDeadlineSeconds: 2_147_483_646 }, [condition('Available', 'True')]),
     ],
@@ -201,15 +200,11 @@ describe('Deployment', () => {
       'InProgress DeploymentNotAvailable',
       made({}, undefined, [condition('Progressing', 'True', 'NewReplicaSetAvailable')]),
     ],
-    ['one replica is wanted when none is said', 'Current', made(one, { progressDeadlineSeconds: 600 })],
-    [
-      'one replica is wanted when the number has a fraction',
-      'Current',
-      made(one, { replicas: 64.02, progressDeadlineSeconds: 600 }),
-    ],
+    ['replicas default to one', 'Current', made(one, { progressDeadlineSeconds: 600 })],
+    ['fractional replicas default to one', 'Current', made(one, { replicas: 64.02, progressDeadlineSeconds: 600 })],
     ['a status number with a fraction counts as zero', 'InProgress LessReplicas', made({ replicas: 3.5 })],
     [
-      'zero replicas are as wanted',
+      'scaled to zero',
       'Current',
       made(
         { replicas: 0, updatedReplicas: 0, readyReplicas: 0, availableReplicas: 0 },
@@ -235,7 +230,7 @@ describe('StatefulSet', () => {
     updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: value } },
   })
   const rows: Rows = [
-    ['all as wanted', 'Current', made({})],
+    ['fully available', 'Current', made({})],
     [
       'OnDelete is Current whatever the numbers',
       'Current',
@@ -249,23 +244,23 @@ describe('StatefulSet', () => {
     ['a partition still to be updated', 'InProgress PartitionRollout', made({ updatedReplicas: 0 }, partition(2))],
     ['a partition just reached', 'Current', made({ updatedReplicas: 1, currentRevision: 'r0' }, partition(2))],
     [
-      'a partition above the replicas asks for nothing',
+      'a partition above the replica count needs no updates',
       'Current',
       made({ updatedReplicas: 0, currentReplicas: 0, currentRevision: 'r0' }, partition(4)),
     ],
-    ['a partition of zero asks for all', 'InProgress PartitionRollout', made({ updatedReplicas: 2 }, partition(0))],
-    ['a partition of minus one is none', 'InProgress RevisionMismatch', made({ currentRevision: 'r0' }, partition(-1))],
+    ['partition zero needs all updates', 'InProgress PartitionRollout', made({ updatedReplicas: 2 }, partition(0))],
+    ['partition -1 is ignored', 'InProgress RevisionMismatch', made({ currentRevision: 'r0' }, partition(-1))],
     [
-      'a partition with a fraction is none',
+      'a fractional partition is ignored',
       'InProgress RevisionMismatch',
       made({ currentRevision: 'r0' }, partition(1.5)),
     ],
     ['fewer of the current revision', 'InProgress LessCurrent', made({ currentReplicas: 2 })],
     ['two revisions', 'InProgress RevisionMismatch', made({ updateRevision: 'r2' })],
-    ['no revisions are equal ones', 'Current', made({ currentRevision: undefined, updateRevision: undefined })],
+    ['absent revisions are equal', 'Current', made({ currentRevision: undefined, updateRevision: undefined })],
     ['current before revisions', 'InProgress LessCurrent', made({ currentReplicas: 2, updateRevision: 'r2' })],
     [
-      'one replica is wanted when none is said',
+      'replicas default to one',
       'Current',
       made({ ...whole, replicas: 1, readyReplicas: 1, currentReplicas: 1 }, { replicas: undefined }),
     ],
@@ -285,7 +280,7 @@ describe('DaemonSet', () => {
   const made = (status: object, metadata: object = { generation: 4 }) =>
     object('apps/v1', 'DaemonSet', { metadata, status: { ...whole, ...status } })
   const rows: Rows = [
-    ['all as wanted', 'Current', made({})],
+    ['fully available', 'Current', made({})],
     ['no generation', 'InProgress NoGeneration', made({}, {})],
     ['no observedGeneration', 'InProgress NoObservedGeneration', made({ observedGeneration: undefined })],
     ['no desired number', 'InProgress NoDesiredNumber', made({ desiredNumberScheduled: undefined })],
@@ -322,7 +317,7 @@ describe('ReplicaSet', () => {
   const made = (status: object, spec: object = { replicas: 2 }) =>
     object('apps/v1', 'ReplicaSet', { spec, status: { ...whole, ...status } })
   const rows: Rows = [
-    ['all as wanted', 'Current', made({})],
+    ['fully available', 'Current', made({})],
     [
       'ReplicaFailure comes before every number',
       'InProgress ReplicaFailure',
@@ -337,7 +332,7 @@ describe('ReplicaSet', () => {
     ['available before ready', 'InProgress LessAvailable', made({ availableReplicas: 1, readyReplicas: 1 })],
     ['ready before extra', 'InProgress LessReady', made({ readyReplicas: 1, replicas: 3 })],
     [
-      'one replica is wanted when none is said',
+      'replicas default to one',
       'Current',
       made({ replicas: 1, fullyLabeledReplicas: 1, availableReplicas: 1, readyReplicas: 1 }, {}),
     ],
@@ -409,12 +404,12 @@ describe('Job', () => {
       'Failed JobFailed',
       made({ conditions: [condition('Failed', 'True'), condition('Complete', 'True')] }),
     ],
-    ['Complete=False says nothing', 'InProgress JobNotStarted', made({ conditions: [condition('Complete', 'False')] })],
+    ['Complete=False is ignored', 'InProgress JobNotStarted', made({ conditions: [condition('Complete', 'False')] })],
     ['suspended on purpose', 'Current', made({ conditions: [condition('Suspended', 'True')] }, { suspend: true })],
     ['suspended against its spec', 'InProgress JobNotStarted', made({ conditions: [condition('Suspended', 'True')] })],
     ['not started', 'InProgress JobNotStarted', made({})],
-    ['an empty start time is none', 'InProgress JobNotStarted', made({ startTime: '' })],
-    ['running is as it should be', 'Current', made({ ...started, active: 1 })],
+    ['an empty start time', 'InProgress JobNotStarted', made({ startTime: '' })],
+    ['running', 'Current', made({ ...started, active: 1 })],
   ]
   it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
 })
@@ -439,14 +434,14 @@ describe('the other kinds', () => {
       'Current',
       definition(condition('NamesAccepted', 'True'), condition('Established', 'True')),
     ],
-    ['its names are refused', 'Failed Conflict', definition(condition('NamesAccepted', 'False', 'Conflict'))],
+    ['its names are rejected', 'Failed Conflict', definition(condition('NamesAccepted', 'False', 'Conflict'))],
     [
       'it is being installed',
       'InProgress Installing',
       definition(condition('NamesAccepted', 'True'), condition('Established', 'False', 'Installing')),
     ],
     ['it cannot be installed', 'Failed Broken', definition(condition('Established', 'False', 'Broken'))],
-    ['it says nothing yet', 'InProgress Installing', definition()],
+    ['it has no conditions yet', 'InProgress Installing', definition()],
     ['a ConfigMap', 'Current', object('v1', 'ConfigMap', notReady)],
     ['a Secret', 'Current', object('v1', 'Secret', notReady)],
     ['a CronJob', 'Current', object('batch/v1', 'CronJob', notReady)],
@@ -465,20 +460,20 @@ describe('the other kinds', () => {
   it.each(rows)('%s: %s', (_, expected, given) => expect(said(given)).toBe(expected))
 })
 
-describe('what cannot be an object is Unknown with a reason, never an exception', () => {
+describe('a malformed object', () => {
   const rows: readonly [string, Record<string, unknown>][] = [
     ['metadata of text', { kind: 'Pod', apiVersion: 'v1', metadata: 'no' }],
     ['metadata of null', { kind: 'Pod', apiVersion: 'v1', metadata: null }],
     ['a deletion timestamp that is a number', object('v1', 'Pod', { metadata: { deletionTimestamp: 5 } })],
     ['a status of text', object('apps/v1', 'Deployment', { status: 'fine' })],
-    ['conditions that are no list', object('apps/v1', 'Deployment', { status: { conditions: {} } })],
+    ['conditions that are not a list', object('apps/v1', 'Deployment', { status: { conditions: {} } })],
     ['a condition of null', object('apps/v1', 'Deployment', { status: { conditions: [null] } })],
     [
       'a condition with a number as its status',
       object('v1', 'Thing', { status: { conditions: [{ type: 'Ready', status: 1 }] } }),
     ],
   ]
-  it.each(rows)('%s', (_, given) => {
+  it.each(rows)('is Unknown with a reason for %s', (_, given) => {
     const { status, reason, message } = statusOf(given, nowMs)
     expect([status, reason]).toEqual(['Unknown', 'Unreadable'])
     expect(message).toMatch(/^The object cannot be evaluated: /)
@@ -487,7 +482,7 @@ describe('what cannot be an object is Unknown with a reason, never an exception'
   it.each<[string, Record<string, unknown>]>([
     ['negative replicas', object('apps/v1', 'Deployment', { spec: { replicas: -3 }, status: {} })],
     [
-      'replicas beyond every integer',
+      'replicas outside the integer range',
       object('apps/v1', 'Deployment', { spec: { replicas: 1e300 }, status: { replicas: 1e300 } }),
     ],
     [
@@ -501,7 +496,7 @@ describe('what cannot be an object is Unknown with a reason, never an exception'
       'containers of null',
       object('v1', 'Pod', { status: { phase: 'Running', containerStatuses: [null, 7, { state: [] }] } }),
     ],
-  ])('%s gives a status', (_, given) => {
+  ])('gets a status despite %s', (_, given) => {
     expect(['Current', 'InProgress', 'Failed', 'Unknown']).toContain(statusOf(given, nowMs).status)
   })
 })

@@ -14,7 +14,7 @@ it.each([
   ['db.acme.example', 'databases', '/registry/db.acme.example/databases/'],
   ['gateway.networking.k8s.io', 'gateways', '/registry/gateway.networking.k8s.io/gateways/'],
   ['networking.k8s.io', 'newer', '/registry/newer/'],
-])('%s/%s is kept under %s', (group, plural, expected) => {
+])('maps %s/%s to %s', (group, plural, expected) => {
   expect(storagePrefix('/registry', { group, plural })).toBe(expected)
   expect(storagePrefix('/registry/', { group, plural })).toBe(expected)
 })

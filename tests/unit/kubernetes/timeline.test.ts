@@ -3,7 +3,7 @@ import { createDescriber } from '@/lib/applications'
 import type { Described } from '@/lib/kubernetes'
 import { readRecordedHistory, readRecordedTimeline } from '../../support/recordedHistory'
 
-/** The recorded driver says what it did and as whom: the description of the same revision must say so too. */
+/** The recording's driver logged each action and its manager. The description of that revision must agree. */
 
 const events = readRecordedHistory()
 const described = new Map<string, Described>()
@@ -31,22 +31,22 @@ const done = readRecordedTimeline().flatMap((entry) => {
   return change === undefined ? [] : [{ entry, change }]
 })
 
-describe('against the timeline of the recording', () => {
-  it('the manager is named for at least 97 % of all writes, and a wrong one only where two writes raced', () => {
+describe('descriptions of the recorded history', () => {
+  it('name the manager for at least 97% of writes, and a wrong one only where two writes raced', () => {
     const writes = done.filter(
       ({ entry, change }) => change.op === 'update' && !['delete', 'evict'].includes(entry.action),
     )
     const right = writes.filter(({ entry, change }) => change.manager === entry.fieldManager)
     const wrong = writes.filter(({ entry, change }) => change.manager !== null && change.manager !== entry.fieldManager)
     console.log(
-      `manager: ${right.length} of ${writes.length} right, ${wrong.length} wrong, the others not told by managedFields`,
+      `manager: ${right.length} of ${writes.length} right, ${wrong.length} wrong, the rest not identified by managedFields`,
     )
     expect(right.length / writes.length).toBeGreaterThanOrEqual(0.97)
     // 8966: helm's patch of a PodDisruptionBudget is listed with the revision of the status write that followed it.
     expect(wrong.map(({ entry }) => entry.resourceVersionAfter)).toEqual(['8966'])
   })
 
-  it('the creator is named', () => {
+  it('name the creator', () => {
     const wrong = done.filter(
       ({ entry, change }) => change.op === 'create' && change.manager !== null && change.manager !== entry.fieldManager,
     )
@@ -55,7 +55,7 @@ describe('against the timeline of the recording', () => {
     ).toEqual([])
   })
 
-  it('every scale shows in the summary as replicas before and after', () => {
+  it('show the old and new replica counts of every scale operation', () => {
     const scales = done.filter(({ entry }) => entry.action === 'scale')
     expect(scales.length).toBeGreaterThan(20)
     for (const { change } of scales) {
@@ -66,7 +66,7 @@ describe('against the timeline of the recording', () => {
     }
   })
 
-  it('every new image shows in the summary', () => {
+  it('show every new image', () => {
     const images = done.filter(({ entry }) => entry.action === 'set image')
     expect(images.length).toBeGreaterThan(0)
     for (const { change } of images) {
@@ -74,7 +74,7 @@ describe('against the timeline of the recording', () => {
     }
   })
 
-  it('edits of configuration are never hidden as status or noise', () => {
+  it('never classify a configuration edit as status or heartbeat', () => {
     const hidden = done.filter(
       ({ entry, change }) =>
         ['ConfigMap', 'Secret', 'Deployment', 'StatefulSet', 'DaemonSet', 'Service', 'Ingress'].includes(entry.kind) &&
@@ -83,19 +83,19 @@ describe('against the timeline of the recording', () => {
     expect(hidden.map(({ entry }) => entry)).toEqual([])
   })
 
-  it('what controllers do is no configuration: at most one change in ten of the history is spec', () => {
+  it('classify fewer than one in ten changes as spec', () => {
     const spec = [...described.values()].filter((change) => change.significance === 'spec')
     expect(spec.length / described.size).toBeLessThan(0.1)
   })
 
-  it('every summary is one line of at most 300 characters', () => {
+  it('have one-line summaries of at most 300 characters', () => {
     const bad = [...described.values()].filter(
       ({ summary }) => summary === null || summary.length > 300 || /[\r\n]/.test(summary),
     )
     expect(bad).toEqual([])
   })
 
-  it('the time inside an object is never after the time of the next change that the driver made', () => {
+  it("never infer a write time after the driver's next change", () => {
     let bound = Number.POSITIVE_INFINITY
     const entries = done.map(({ entry }) => [Number(entry.resourceVersionAfter), Date.parse(entry.t)] as const)
     const late: string[] = []

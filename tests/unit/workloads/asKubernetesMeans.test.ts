@@ -8,7 +8,7 @@ import type { ChangeInput } from '@/lib/store'
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
 import { change, deployment, isoOf, type Made, pod, replicaSet, running, timeOf } from './madeObjects'
 
-/** What Kubernetes does on purpose is no trouble, and the reason is the deepest that an object tells. */
+/** Intended Kubernetes behaviour must not be reported as a problem, and real problems must show their root cause. */
 
 let record: WorkloadRecord | null = null
 afterEach(async () => {
@@ -32,7 +32,7 @@ async function insightsOf(changes: readonly ChangeInput[], name = 'web', role: '
   return { row, insights: insightsAt(row?.step.insights ?? [], timeOf(last)).map(({ kind, detail }) => [kind, detail]) }
 }
 
-/** Message and insights of the first workload on the list. */
+/** Returns the message and insights of the first listed workload. */
 async function saidAt(revision: number, changes: readonly ChangeInput[]) {
   await insightsOf(changes)
   if (record === null) throw new Error('nothing is recorded')
@@ -42,7 +42,7 @@ async function saidAt(revision: number, changes: readonly ChangeInput[]) {
 }
 
 describe('a workload', () => {
-  it('whose pods a webhook refuses says so', async () => {
+  it('reports that a webhook rejects its pods', async () => {
     const refused = deployment('web', { generation: 1, replicas: 0, ready: 0 })
     const message = 'Internal error occurred: failed calling webhook "validate.acme.example"'
     const status = refused.status as { conditions: object[] }
@@ -52,7 +52,7 @@ describe('a workload', () => {
     expect(insights).toEqual([['PodsRefused', message]])
   })
 
-  describe('that has no condition for it', () => {
+  describe('a workload without a ReplicaFailure condition', () => {
     const refusal = 'create Pod db-0 in StatefulSet db failed error: admission webhook "policy.example" denied it'
     const quiet = made('StatefulSet', 'db', { apiVersion: 'apps/v1', spec: { replicas: 3 }, status: {} })
     const event = (revision: number, reason: string, about = 'StatefulSet', message = refusal) =>
@@ -70,24 +70,24 @@ describe('a workload', () => {
 
     it.each<[string, ChangeInput[], unknown[]]>([
       [
-        'says why the newest try failed',
+        'reports why the latest attempt failed',
         [event(3, 'FailedCreate')],
         [refusal, `Its pods cannot be created: ${refusal}`],
       ],
       [
-        'says nothing of a try that was followed by a better one',
+        'ignores a failure that was followed by a success',
         [event(3, 'FailedCreate'), event(4, 'SuccessfulCreate')],
         counted,
       ],
-      ['says nothing of another object with its name', [event(3, 'FailedCreate', 'Service')], counted],
-      ['says nothing of long ago', [event(3, 'FailedCreate'), event(3_700, 'Pulled')], counted],
+      ['ignores another kind with the same name', [event(3, 'FailedCreate', 'Service')], counted],
+      ['ignores old failures', [event(3, 'FailedCreate'), event(3_700, 'Pulled')], counted],
     ])('%s', async (_what, events, expected) => {
       const last = Number(events.at(-1)?.revision)
       expect(await saidAt(last, [created(1, 'statefulsets', quiet), ...events])).toEqual(expected)
     })
   })
 
-  it('whose pods wait at a scheduling gate names the gate', async () => {
+  it('names the scheduling gate that its pods wait for', async () => {
     const gated = pod('web-1-a', 'web-1', {
       phase: 'Pending',
       conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }],
@@ -102,7 +102,7 @@ describe('a workload', () => {
     expect(insights).toEqual([['PodsGated', 'kueue.x-k8s.io/admission']])
   })
 
-  it('is not troubled by a mistyped image of a container for debugging', async () => {
+  it('ignores a mistyped image in an ephemeral debug container', async () => {
     const debugged = pod('web-1-a', 'web-1', {
       ...running(true, 1),
       ephemeralContainerStatuses: [
@@ -120,7 +120,7 @@ describe('a workload', () => {
   it.each([
     [true, []],
     [false, [['PodsFailed', 'Error, exit code 1']]],
-  ])('that is a Job which has completed: %s', async (isDone, expected) => {
+  ])('reports failed pods only until its Job completes (completed: %s)', async (isDone, expected) => {
     const conditions = isDone ? [{ type: 'Complete', status: 'True', lastTransitionTime: isoOf(3) }] : []
     const job = made('Job', 'import', { spec: {}, status: { startTime: isoOf(1), conditions } })
     const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'import', uid: 'uid-import', controller: true }
@@ -135,7 +135,7 @@ describe('a workload', () => {
     expect(insights).toEqual(expected)
   })
 
-  it('is a static Pod of a node too', async () => {
+  it('includes a static Pod that a node owns', async () => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'cp-1', uid: 'uid-cp-1', controller: true }
     const etcd = made('Pod', 'etcd-cp-1', { spec: {}, status: running(true, 1) }, { ownerReferences: [owner] })
     const node = made('Node', 'cp-1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } })
@@ -145,7 +145,7 @@ describe('a workload', () => {
 })
 
 describe('a CronJob', () => {
-  /** `0,15,30,45` of each hour, which is due at 900 s after the start. */
+  /** Runs every 15 minutes, so the first run is due 900 s after the start. */
   const cronJob = (spec: object, status: object, editedAt = 0) =>
     made(
       'CronJob',
@@ -170,9 +170,9 @@ describe('a CronJob', () => {
   const late = (second: number) => [...calm, `A run is late: it should have started by ${isoOf(second)}`]
 
   it.each<[string, number, (readonly [number, Made])[], unknown[]]>([
-    ['whose run did not begin', 970, [[1, cronJob({}, ranAt(0))]], late(960)],
+    ['is late if its run did not start', 970, [[1, cronJob({}, ranAt(0))]], late(960)],
     [
-      'whose run was left out, as the one before took too long',
+      'is not late if a long previous run caused a skip',
       1_100,
       [
         [1, cronJob(held, ranAt(0, { active: [{ name: 'report-1' }] }))],
@@ -181,13 +181,13 @@ describe('a CronJob', () => {
       calm,
     ],
     [
-      'whose next run did not begin either',
+      'is late if the run after a skip did not start',
       1_870,
       [[1, cronJob(held, ranAt(0, { lastSuccessfulTime: isoOf(1_000) }))]],
       late(1_860),
     ],
     [
-      'that was suspended when a run was due',
+      'is not late if it was suspended when the run was due',
       1_100,
       [
         [1, cronJob({ suspend: true, startingDeadlineSeconds: 60 }, ranAt(0))],
@@ -195,16 +195,16 @@ describe('a CronJob', () => {
       ],
       calm,
     ],
-    ['that is free again begins what it missed', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], calm],
-    ['that should have', 1_070, [[1, cronJob({}, ranAt(0), 1_000)]], late(1_060)],
+    ['is not late just after it is unblocked', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], calm],
+    ['is late a minute after it is unblocked', 1_070, [[1, cronJob({}, ranAt(0), 1_000)]], late(1_060)],
     [
-      'whose time zone nobody knows',
+      'reports an unknown time zone',
       10,
       [[1, cronJob({ timeZone: 'Europe/Belin' }, {})]],
       Array(2).fill('The time zone Europe/Belin is not known: no run begins'),
     ],
     [
-      'whose time zone is that of a controller manager elsewhere',
+      'reports that the controller manager is not in UTC',
       90_000,
       [[1, cronJob({ schedule: '0 3 * * *', timeZone: undefined }, ranAt(3_600))]],
       ['The schedule 0 3 * * * is read in the time zone of the controller manager, which no object tells'],
@@ -214,7 +214,7 @@ describe('a CronJob', () => {
   })
 })
 
-it('a Service with two address families counts each pod once', async () => {
+it('counts each pod of a dual-stack Service once', async () => {
   const service = made('Service', 'web', { spec: { selector: { app: 'web' } } })
   const slice = (addressType: string) =>
     made(
@@ -235,7 +235,7 @@ it('a Service with two address families counts each pod once', async () => {
   expect(row?.step.ready).toBe(3)
 })
 
-it('a Service whose ports differ between pods counts each pod once', async () => {
+it("counts each pod once if a Service's ports differ between pods", async () => {
   const target = (name: string, ready: boolean) => ({
     addresses: [`10.0.0.${name}`],
     conditions: { ready },
@@ -270,7 +270,7 @@ describe('a Service without a ready endpoint', () => {
     created(4, 'services', service(web)),
   ]
 
-  it('is none where the record may not see endpoints', async () => {
+  it('is not reported if EndpointSlices are not recorded', async () => {
     const { insights } = await insightsOf(before)
     expect(insights).toEqual([])
     expect((await servicesOfWeb(4)).services).toMatchObject([{ name: 'web', steps: [], emptied: [] }])
@@ -279,7 +279,7 @@ describe('a Service without a ready endpoint', () => {
   it.each([
     [0, []],
     [2, [['EndpointsEmpty', 'web']]],
-  ])('is no trouble of a workload that wants %i pods', async (replicas, expected) => {
+  ])('is reported only if the workload wants pods (%i replicas)', async (replicas, expected) => {
     const changes = [
       created(1, 'deployments', deployment('web', { generation: 1, replicas, ready: 0 })),
       created(2, 'services', service(web)),
@@ -291,16 +291,16 @@ describe('a Service without a ready endpoint', () => {
   it.each([
     ['its selector was edited', change(6, 'services', service({ app: 'wbe' }), 'web', { summary: 'selector' })],
     [
-      'the workload was scaled to nothing',
+      'the workload was scaled to zero',
       change(6, 'deployments', deployment('web', { generation: 2, replicas: 0, ready: 0 }), 'web', {
         summary: 'replicas 1 → 0',
       }),
     ],
     [
-      'its last Pod went',
+      'its last Pod became unready',
       change(6, 'pods', pod('web-1-a', 'web-1', running(false, 6)), 'web-1-a', { summary: 'not ready' }),
     ],
-  ])('names the change that took the last one: %s', async (_why, cause) => {
+  ])('names the change that removed the last endpoint: %s', async (_why, cause) => {
     const changes = [...before, created(5, 'endpointslices', slice(ready)), cause]
     await insightsOf([...changes, change(7, 'endpointslices', slice(), 'web-x')])
     const [found] = (await servicesOfWeb(7)).services
@@ -315,7 +315,7 @@ describe('a Service without a ready endpoint', () => {
   }
 })
 
-describe('a deletion that hangs', () => {
+describe('a stuck deletion', () => {
   const going = (name: string, endsAt: number, finalizers: string[] = []) => {
     const object = pod(name, 'web-1', running(true, 3))
     const times = { deletionTimestamp: isoOf(endsAt), deletionGracePeriodSeconds: 30 }
@@ -330,7 +330,7 @@ describe('a deletion that hangs', () => {
     return (await deletions(scope, { cluster: 'prod' } as never)).items
   }
 
-  it('is one of a pod past its grace period, whoever owns it', async () => {
+  it('is reported for a pod past its grace period, regardless of its owner', async () => {
     const names = ['web-1-lost', 'web-1-held', 'web-1-slow', 'web-1-gone']
     await insightsOf([
       created(1, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 1 })),
@@ -354,7 +354,7 @@ describe('a deletion that hangs', () => {
   })
 })
 
-it('an annotation of a Deployment is no rollout, though it counts a generation', async () => {
+it("does not start a rollout when an annotation increments a Deployment's generation", async () => {
   const annotated = deployment('web', { generation: 2, replicas: 1, ready: 1 })
   const { row } = await insightsOf([
     created(1, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 1 })),

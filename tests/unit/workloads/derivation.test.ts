@@ -11,7 +11,7 @@ import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
 import { change, deployment, type Made, node, pod, replicaSet, running, timeOf, waiting } from './madeObjects'
 
-/** What is derived of histories that tests make up. */
+/** Tests the derivation on synthetic histories. */
 
 let record: WorkloadRecord | null = null
 afterEach(async () => {
@@ -42,13 +42,13 @@ async function insightsOfWorkload(of: WorkloadRecord, revision: number, atMs = t
 const webSet = replicaSet('web-1', 'web')
 const up = deployment('web', { generation: 1, replicas: 2, ready: 2 })
 
-describe('series', () => {
+describe('derived steps', () => {
   interface Live {
     made: Made
     revision: number
   }
 
-  it('equal a plain model, whatever was written in which order', async () => {
+  it('match a reference model for random writes', async () => {
     const random = seededRandom(77)
     const pick = (n: number) => Math.floor(random() * n)
     const names = ['a', 'b', 'c', 'd']
@@ -117,7 +117,7 @@ describe('series', () => {
       )
       expect(told).toEqual(model.get(name))
       expect(stored.length).toBeGreaterThan(100)
-      // Since when: back over steps of the same status.
+      // `sinceMs` is the time of the first step in a run of steps with the same status.
       for (const [at, step] of stored.entries()) {
         let first = at
         while (first > 0 && stored[first - 1]?.status === step.status) first--
@@ -126,7 +126,7 @@ describe('series', () => {
     }
   })
 
-  it('of all objects of one transaction are one step each', async () => {
+  it('include one step for each object of a transaction', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', deployment('web', { generation: 2, observed: 1, replicas: 3, ready: 2 }), 'web'),
@@ -141,8 +141,8 @@ describe('series', () => {
   })
 })
 
-describe('a gap of the record', () => {
-  it('breaks every series: nothing is said within it, and behind it everything begins anew', async () => {
+describe('a gap in the history', () => {
+  it('marks every workload as unrecorded, and restarts its series afterwards', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', deployment('gone', { generation: 1, replicas: 1, ready: 1 }), 'gone', { op: 'create' }),
@@ -185,7 +185,7 @@ describe('a gap of the record', () => {
     expect(await tracked(of, 21, 'gone')).toBeUndefined()
 
     const rollouts = await of.reader.rollouts(cluster, 1, [web?.keyId ?? -1], 100n)
-    // That it converged is known; how long it took is not.
+    // The rollout is known to have converged, but its duration is unknown.
     expect(
       rollouts.map(({ outcome, endedRevision, convergedMs }) => [outcome, Number(endedRevision ?? 0), convergedMs]),
     ).toEqual([
@@ -195,7 +195,7 @@ describe('a gap of the record', () => {
     ])
   })
 
-  it('before the record begins leaves the templates known: going back to one is a rollback', async () => {
+  it('keeps the initial templates if it precedes the history, so a return to one is a rollback', async () => {
     record = await openWorkloadRecord()
     const { writer, cluster, ownership } = record
     await writer.appendResync({
@@ -232,7 +232,7 @@ describe('a gap of the record', () => {
   })
 })
 
-describe('a gap of some resources', () => {
+describe('a partial gap', () => {
   const declare = ({ writer, cluster, ownership }: WorkloadRecord, keyPrefixes: string[], from: number, to: number) =>
     writer.finishResync(cluster, 1, ownership, {
       through: BigInt(to),
@@ -272,7 +272,7 @@ describe('a gap of some resources', () => {
     }
   }
 
-  it('is none of the others', async () => {
+  it('does not affect other resources', async () => {
     expect(await rolledOutOver('/registry/acme.example/widgets/')).toEqual({
       web: [
         [1, 'Current'],
@@ -289,7 +289,7 @@ describe('a gap of some resources', () => {
     })
   })
 
-  it('breaks the series of theirs', async () => {
+  it('interrupts the series of its resources', async () => {
     expect(await rolledOutOver('/registry/deployments/')).toEqual({
       web: [
         [1, 'Current'],
@@ -303,7 +303,7 @@ describe('a gap of some resources', () => {
     })
   })
 
-  it('takes back what was said of them: nobody knows whether it still holds', async () => {
+  it('suspends the insights about its resources', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
@@ -317,8 +317,8 @@ describe('a gap of some resources', () => {
   })
 })
 
-describe('what retention removed before it was read', () => {
-  it('is like a gap: a derivation that begins anew begins at the horizon', async () => {
+describe('history that was pruned before derivation', () => {
+  it('counts as a gap, so derivation starts at the retention horizon', async () => {
     record = await openWorkloadRecord()
     await record.append([
       change(1, 'deployments', up, 'web', { op: 'create' }),
@@ -345,7 +345,7 @@ describe('rollouts', () => {
 
   it.each<[string, Made[], [string, string, number | null][]]>([
     [
-      'a scale that converges',
+      'converge after scaling',
       [done(1), version(2, { replicas: 3 }), done(2, { replicas: 3, ready: 3 })],
       [
         ['create', 'converged', 0],
@@ -353,12 +353,12 @@ describe('rollouts', () => {
       ],
     ],
     [
-      'a pause is none',
+      'do not start on a pause',
       [done(1), version(2, { paused: true }), done(2, { paused: true })],
       [['create', 'converged', 0]],
     ],
     [
-      'a pause ends none',
+      'do not end on a pause',
       [done(1), version(2, { image: 'b' }), version(3, { image: 'b', paused: true }), done(3, { image: 'b' })],
       [
         ['create', 'converged', 0],
@@ -366,7 +366,7 @@ describe('rollouts', () => {
       ],
     ],
     [
-      'template and replicas together are a template',
+      'have the cause template if the replicas change too',
       [done(1), version(2, { image: 'b', replicas: 5 })],
       [
         ['create', 'converged', 0],
@@ -374,7 +374,7 @@ describe('rollouts', () => {
       ],
     ],
     [
-      'a third template supersedes',
+      'are superseded by another template',
       [done(1), version(2, { image: 'b' }), version(3, { image: 'c' })],
       [
         ['create', 'converged', 0],
@@ -383,7 +383,7 @@ describe('rollouts', () => {
       ],
     ],
     [
-      'going back rolls back',
+      'are rolled back by an earlier template',
       [done(1), version(2, { image: 'b' }), version(3)],
       [
         ['create', 'converged', 0],
@@ -392,14 +392,14 @@ describe('rollouts', () => {
       ],
     ],
     [
-      'the deadline fails it, and what comes later does not mend it',
+      'fail at the deadline, even if the workload recovers later',
       [done(1), version(2, { image: 'b' }), done(2, { image: 'b', deadline: true }), done(2, { image: 'b' })],
       [
         ['create', 'converged', 0],
         ['template', 'failed', null],
       ],
     ],
-    ['a write of status alone is none', [done(1), done(1, { ready: 1 }), done(1)], [['create', 'converged', 0]]],
+    ['do not start on a status write', [done(1), done(1, { ready: 1 }), done(1)], [['create', 'converged', 0]]],
   ])('%s', async (_, versions, expected) => {
     const of = await derived(
       versions.map((made, at) => change(at + 1, 'deployments', made, 'web', at === 0 ? { op: 'create' } : {})),
@@ -409,7 +409,7 @@ describe('rollouts', () => {
     expect(rows.map(({ cause, outcome, convergedMs }) => [cause, outcome, convergedMs])).toEqual(expected)
   })
 
-  it('take as long as new Pods usually do: scaling and pauses tell nothing of that', async () => {
+  it('exclude scaling from the usual convergence time', async () => {
     const at = (revision: number, made: Made) =>
       change(revision, 'deployments', made, 'web', revision === 1 ? { op: 'create' } : {})
     const of = await derived([
@@ -433,7 +433,7 @@ describe('rollouts', () => {
     ])
   })
 
-  it('a deletion ends it', async () => {
+  it('end when the workload is deleted', async () => {
     const of = await derived([
       change(1, 'deployments', done(1), 'web', { op: 'create' }),
       change(2, 'deployments', version(2, { image: 'b' }), 'web'),
@@ -449,7 +449,7 @@ describe('rollouts', () => {
     expect(rows.at(-1)).toMatchObject({ outcome: 'deleted', endedRevision: 3n })
   })
 
-  it('counts the Pods that it replaced, not those that it made', async () => {
+  it('count only the deleted Pods that existed at their start', async () => {
     const of = await derived([
       change(1, 'deployments', done(1), 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
@@ -473,7 +473,7 @@ describe('insights', () => {
     change(3, 'replicasets', webSet, 'web-1', { op: 'create' }),
   ]
 
-  it('name why Pods fail, at the workload that they work for, until they no longer do', async () => {
+  it('report failing Pods on their workload until the Pods recover', async () => {
     const of = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', waiting('ErrImagePull')), 'web-1-x', { op: 'create' }),
@@ -493,11 +493,11 @@ describe('insights', () => {
     expect(await insightsOfWorkload(of, 8)).toEqual([])
   })
 
-  it('that time alone brings hold from their time on, not before, and need no change of the workload', async () => {
+  it('appear when a time limit passes, without any change of the workload', async () => {
     const of = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(false, 4)), 'web-1-x', { op: 'create' }),
-      // Something else, long after.
+      // A much later change of an unrelated object advances the time.
       change(100, 'deployments', deployment('api', { generation: 1, replicas: 1, ready: 1 }), 'api', { op: 'create' }),
     ])
     expect(await insightsOfWorkload(of, 4)).toEqual([])
@@ -506,7 +506,7 @@ describe('insights', () => {
     expect(await insightsOfWorkload(of, 100)).toEqual([['PodsNotReady', 1, 'NotReady, not ready: app']])
   })
 
-  it('are not written for what came right in time', async () => {
+  it('are not written for a Pod that becomes ready in time', async () => {
     const of = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(false, 4)), 'web-1-x', { op: 'create' }),
@@ -516,7 +516,7 @@ describe('insights', () => {
     for (const second of [4, 64, 150, 200]) expect(await insightsOfWorkload(of, 200, timeOf(second))).toEqual([])
   })
 
-  it('a node that is lost stands for the Pods on it, and only for those', async () => {
+  it('report a lost node only for the Pods on it', async () => {
     const of = await derived([
       ...base,
       change(4, 'pods', pod('web-1-x', 'web-1', running(true, 4)), 'web-1-x', { op: 'create' }),
@@ -528,7 +528,7 @@ describe('insights', () => {
     expect(await insightsOfWorkload(of, 7)).toEqual([])
   })
 
-  it('a workload that leaves Current again and again flaps, for half an hour after the third time', async () => {
+  it('report flapping after the third departure from Current, until the window passes', async () => {
     const turns = Array.from({ length: 6 }, (_, at) =>
       change(
         10 + at,
@@ -550,7 +550,7 @@ describe('ownership', () => {
       .map(({ kind, name }) => `${kind} ${name}`)
       .sort()
 
-  it('a Pod is listed while no workload owns it, and its lane moves with its owner', async () => {
+  it('lists a Pod only while no workload owns it, and records each ownership interval', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
@@ -573,7 +573,7 @@ describe('ownership', () => {
     ])
   })
 
-  it('a Pod outlives its ReplicaSet and still belongs to it', async () => {
+  it('keeps a Pod linked to its deleted ReplicaSet', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'replicasets', webSet, 'web-1', { op: 'create' }),
@@ -588,7 +588,7 @@ describe('ownership', () => {
     expect([set?.toRevision, life?.toRevision]).toEqual([4n, 5n])
   })
 
-  it('owners that own each other in a circle hold nothing up', async () => {
+  it('tolerates a cycle of owner references', async () => {
     const circle = (name: string, owner: string): Made => ({
       ...replicaSet(name, owner),
       metadata: {
@@ -610,7 +610,7 @@ describe('ownership', () => {
   })
 })
 
-describe('objects that are not as they should be', () => {
+describe('derivation of malformed objects', () => {
   const odd: [string, unknown][] = [
     ['a status without a spec', { status: { replicas: 2, readyReplicas: 2 } }],
     ['a spec of text', { spec: 'three' }],
@@ -631,13 +631,13 @@ describe('objects that are not as they should be', () => {
       },
     ],
     ['conditions of text', { spec: { replicas: 1 }, status: { conditions: 'all good' } }],
-    ['owners that are no list', { metadata: { name: 'web', ownerReferences: 'me' } }],
+    ['owners that are not a list', { metadata: { name: 'web', ownerReferences: 'me' } }],
     [
       'labels that are a list',
       { metadata: { name: 'web', labels: ['a'] }, spec: { template: { metadata: { labels: [1] } } } },
     ],
   ]
-  it.each(odd)('a Deployment with %s is told with a status, and the next version is told again', async (_, parts) => {
+  it.each(odd)('gives a status to a Deployment with %s, and recovers on the next version', async (_, parts) => {
     const made = {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -662,7 +662,7 @@ describe('objects that are not as they should be', () => {
     ['a claim', 'persistentvolumeclaims', { status: { phase: {} } }],
     ['a Node', 'nodes', { status: { conditions: [{ type: 'Ready' }] } }],
     ['a custom resource', 'databases.db.acme.example', { spec: { replicas: 'many' }, status: { conditions: [7] } }],
-  ])('%s of nonsense holds up nothing', async (_, resource, parts) => {
+  ])('continues after %s with invalid fields', async (_, resource, parts) => {
     const made = { apiVersion: 'v1', kind: 'Odd', metadata: { name: 'odd', uid: 'u' }, ...(parts as object) } as Made
     const of = await derived([
       change(1, resource, made, 'odd', { op: 'create', significance: 'spec' }),
@@ -673,7 +673,7 @@ describe('objects that are not as they should be', () => {
     expect(await of.reader.derivedThrough(of.cluster, 1)).toBe(3n)
   })
 
-  it('a version that cannot be read is Unknown with the reason, and keeps the figures before it', async () => {
+  it('marks an unreadable version as Unknown, and keeps the previous counts', async () => {
     const of = await derived([
       change(1, 'deployments', up, 'web', { op: 'create' }),
       change(2, 'deployments', up, 'web', { value: Buffer.from([0x6b, 0x38, 0x73, 0x00, 0xff, 0xff]) }),

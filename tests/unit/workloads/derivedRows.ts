@@ -1,6 +1,6 @@
 import { openTables } from '../../support/recordTables'
 
-/** Everything that was derived, as rows of text: two derivations are equal when these are. */
+/** Returns all derived rows as text, so that two derivations can be compared. */
 export function derivedRows(databaseUrl: string): string[] {
   const db = openTables(databaseUrl)
   try {
@@ -19,7 +19,7 @@ export function derivedRows(databaseUrl: string): string[] {
   }
 }
 
-/** Ids of labels follow the order in which words were met; the words do not. */
+/** Replaces label IDs with their text, because the IDs depend on insertion order. */
 function named(row: Record<string, unknown>, labels: ReadonlyMap<number, string>): Record<string, unknown> {
   const entries = Object.entries(row).map(([name, value]) =>
     /^(kind|group|reason|health_reason|node)_id$/.test(name) && typeof value === 'number'

@@ -204,13 +204,13 @@ describe('the health of one object', () => {
     expect(factsOf(resourceOf(made), made, 0, null)?.health).toMatchObject({ health, reason })
   })
 
-  it('is not assessed for a resource that only holds configuration', () => {
+  it('is not assessed for a resource that contains only configuration', () => {
     const monitor = object('monitoring.coreos.com/v1', 'ServiceMonitor', { spec: {} })
     expect(factsOf(resourceOf(monitor), monitor, 0, null)).toBeNull()
   })
 })
 
-it('lists broken operator resources with their own reasons, and they alert', async () => {
+it('lists broken operator resources with their own reasons, and alerts on them', async () => {
   const { items } = JSON.parse(readFileSync('tests/fixtures/operator-health.json', 'utf8'))
   const { list, alerting } = await recorded(
     items.map((item, at) => put(at + 1, { ...item, metadata: { ...item.metadata, uid: `u${at}` } })),
@@ -231,7 +231,7 @@ it('lists broken operator resources with their own reasons, and they alert', asy
   expect((await alerting()).filter(({ value }) => value > 900)).toHaveLength(7)
 })
 
-it('does not call an OnDelete rollout converged while old Pods run', async () => {
+it('does not report an OnDelete rollout as converged while old Pods run', async () => {
   const set = (generation: number, updatedReplicas: number) =>
     object(
       'apps/v1',
@@ -293,7 +293,7 @@ describe('a change of the health rules', () => {
     expect(await alerting()).toHaveLength(1)
   })
 
-  it('includes an upgrade from a version without health', async () => {
+  it('is assumed after an upgrade from a version without health', async () => {
     const { list, derive, databaseUrl } = await recorded(purple)
     const tables = openTables(databaseUrl)
     onTestFinished(tables.close)
@@ -317,7 +317,7 @@ describe('the cause of a problem', () => {
     put(4, { ...onNode, spec: { nodeName: 'n1' } }, status),
   ]
 
-  it('is the change just before it, and not a later one', async () => {
+  it('is the change just before the problem, and not a later one', async () => {
     const { detail } = await recorded([
       ...start,
       put(2_000, web(2, 0), { manager: 'helm' }),
@@ -376,18 +376,15 @@ it('finds Events in another cluster only if their UID matches', async () => {
 it.each([
   [{}, 1],
   [{ 'helm.sh/hook': 'pre-upgrade' }, 0],
-])(
-  'an object with the annotations %j that is created and deleted in turn gives %i conflicts',
-  async (annotations, count) => {
-    const made = object('v1', 'ConfigMap', {}, { annotations })
-    const { scope } = await recorded(
-      Array.from({ length: 12 }, (_, at) =>
-        at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, made, { op: 'create' }),
-      ),
-    )
-    expect((await fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
-  },
-)
+])('given the annotations %j, counts repeated creates and deletes as %i conflicts', async (annotations, count) => {
+  const made = object('v1', 'ConfigMap', {}, { annotations })
+  const { scope } = await recorded(
+    Array.from({ length: 12 }, (_, at) =>
+      at % 2 ? change(at + 1, 'configmaps', null, 'x') : put(at + 1, made, { op: 'create' }),
+    ),
+  )
+  expect((await fights(scope, { cluster: 'prod', from: '-1h', to: 'now' })).items).toHaveLength(count)
+})
 
 describe('GitOps', () => {
   const commit = 'a1b2c3d4'.repeat(5)
@@ -468,11 +465,11 @@ describe('GitOps', () => {
   it.each([
     { labels: { 'kustomize.toolkit.fluxcd.io/name': 'x' }, ownerReferences: [{ controller: true }] },
     { annotations: { 'argocd.argoproj.io/tracking-id': 'x:example.com/Widget:shop/parent' } },
-  ])('ignores marks that an operator has copied: %j', async (metadata) => {
+  ])('ignores GitOps labels and annotations that an operator copied: %j', async (metadata) => {
     expect((await at(await recorded([put(1, menu(1, metadata), { manager: 'operator' })]), 1)).source).toBeNull()
   })
 
-  it("does not take Helm's instance label for Argo CD", async () => {
+  it("does not mistake Helm's instance label for Argo CD", async () => {
     const record = await recorded([
       put(1, menu(1, { labels: { 'app.kubernetes.io/instance': 'x' } }), { manager: 'helm' }),
     ])

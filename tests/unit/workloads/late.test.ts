@@ -7,11 +7,11 @@ import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
 
-/** Rows and gaps that come below what is derived already leave what would have been derived in their order. */
+/** Changes and gaps that arrive behind the derivation cursor must produce the same rows as if they arrived in order. */
 
 const end = 4_500n
 
-/** Ids of keys follow the order in which they were met, and insights name objects in that order: the same for all here. */
+/** Registers all keys first, so that their IDs, which order the objects in insights, are equal in both databases. */
 async function openNumbered(changes: readonly ChangeInput[]): Promise<WorkloadRecord> {
   const record = await openWorkloadRecord()
   const first = [...new Map(changes.map((one) => [Buffer.from(one.key).toString(), one])).values()]
@@ -27,12 +27,12 @@ const gapOf = (from: bigint, to: bigint, changes: readonly ChangeInput[]): GapIn
   fromRevision: from,
   toRevision: to,
   reason: 'dropped before it was read',
-  // When the state behind it was read.
+  // The time at which the state after the gap was read.
   atMs: changes.findLast(({ revision }) => revision <= to)?.atMs ?? 0,
 })
 
 it.each(byRun([12], [1, 12, 14]))(
-  'streams that fall behind and come back in any order, a gap, and one of some resources (seed %i)',
+  'derives the same rows when streams arrive late in any order, with a full and a partial gap (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
     const pick = (below: number) => Math.floor(random() * below)
@@ -42,7 +42,7 @@ it.each(byRun([12], [1, 12, 14]))(
     const { writer, cluster, ownership } = late
     const from = BigInt(1_000 + pick(1_500))
     const gap = gapOf(from, from + BigInt(pick(60)), changes)
-    // Before it, across its start, across its end or behind it.
+    // The partial gap can be before the full gap, overlap either end of it, or be after it.
     const partlyFrom = from + BigInt(pick(300) - 150)
     const partly = {
       ...gapOf(partlyFrom, partlyFrom + BigInt(pick(150)), changes),

@@ -1,6 +1,6 @@
 import type { ChangeInput } from '@/lib/store'
 
-/** Objects as JSON under Kubernetes' keys, one version a revision, a second apart. */
+/** Builders for Kubernetes objects and their changes. Consecutive revisions are one second apart. */
 
 export const startMs = Date.parse('2026-01-01T00:00:00Z')
 export const timeOf = (revision: number) => startMs + revision * 1000

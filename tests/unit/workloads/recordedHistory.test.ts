@@ -11,8 +11,7 @@ import { readRecordedTimeline } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 
 /**
- * The recorded cluster told by its record alone: what the driver did (timeline.json) is found with its start, its end
- * and what became of it, and a plain model over each object's versions says the same.
+ * Checks the state derived from the recorded cluster against the driver's log (timeline.json) and a reference model.
  */
 
 let record: WorkloadRecord
@@ -57,7 +56,7 @@ describe('rollouts', () => {
     end: bigint | null
   }
 
-  /** Version after version: a change of generation begins, the first of Current, Failed, the next, deletion ends. */
+  /** A spec change starts a rollout. It ends on Current, Failed, the next rollout or deletion. */
   function plainRollouts(key: string): Plain[] {
     const found: Plain[] = []
     let generation: unknown = null
@@ -76,7 +75,7 @@ describe('rollouts', () => {
         continue
       }
       const now = (object.metadata as { generation?: number }).generation
-      // An annotation or a pause counts a generation too, and changes no Pod.
+      // An annotation or a pause also increments the generation, but changes no Pod.
       const { template, replicas } = object.spec as { template?: unknown; replicas?: unknown }
       const spec = JSON.stringify([template, replicas])
       if (generation === null || (now !== generation && spec !== wanted)) {
@@ -98,7 +97,7 @@ describe('rollouts', () => {
     return found
   }
 
-  it('of every workload equal a plain model over its versions', async () => {
+  it('match a reference model for every workload', async () => {
     const tracked = await Promise.all(
       [4_000n, 9_400n, 12_001n].map((at) => record.reader.trackedAt(record.cluster, 1, at, 'workload')),
     )
@@ -110,7 +109,7 @@ describe('rollouts', () => {
       const plain = plainRollouts(Buffer.from(key).toString())
       const told = stored.map(({ fromRevision, outcome, endedRevision }) => ({
         from: fromRevision,
-        // The model knows no templates: going back to an earlier one is being superseded.
+        // The model does not track templates, so it reports a rollback as superseded.
         outcome: outcome === 'rolled-back' ? 'superseded' : outcome,
         end: endedRevision,
       }))
@@ -120,7 +119,7 @@ describe('rollouts', () => {
     expect(compared).toBeGreaterThan(70)
   })
 
-  it('each scale, new image, restart and undo of the driver begins one, with its cause, and a pause none', async () => {
+  it('start with the right cause for each scale, new image, restart and undo, but not for a pause', async () => {
     const causes: Readonly<Record<string, string | undefined>> = {
       scale: 'scale',
       'set image': 'template',
@@ -140,7 +139,7 @@ describe('rollouts', () => {
     }
   })
 
-  it('the image that does not exist failed at its deadline, and the undo converged', async () => {
+  it('fail at the deadline for a missing image, and converge after the undo', async () => {
     const { rollouts } = await detailOf('Deployment', 'shop-prod', 'api')
     const broken = rollouts.find(({ fromRevision }) => fromRevision === '2443')
     expect(broken).toMatchObject({
@@ -160,7 +159,7 @@ describe('rollouts', () => {
     expect(undo?.ratio).toBeCloseTo((undo?.convergedMs ?? 0) / (undo?.usualMs ?? 1), 6)
   })
 
-  it('the release that crashed was rolled back before its deadline, and its Pods were replaced', async () => {
+  it('show a crashing release as rolled back, with its replaced Pods', async () => {
     const { rollouts } = await detailOf('Deployment', 'shop-prod', 'api')
     const [back, crashing] = ['9690', '8936'].map((from) => rollouts.find((one) => one.fromRevision === from))
     expect(crashing).toMatchObject({ outcome: 'rolled-back', manager: 'helm', endedRevision: '9690' })
@@ -169,7 +168,7 @@ describe('rollouts', () => {
     expect(back).toMatchObject({ outcome: 'converged', cause: 'rollback', manager: 'helm' })
   })
 
-  it('a quota that refuses Pods is a failure on the way', async () => {
+  it('list a quota rejection as a failure', async () => {
     const { rollouts } = await detailOf('Deployment', 'shop-staging', 'worker')
     const refused = rollouts.find(({ fromRevision }) => fromRevision === '10410')
     expect(refused?.cause).toBe('scale')
@@ -180,7 +179,7 @@ describe('rollouts', () => {
 describe('the node that failed', () => {
   const node = 'ip-10-20-2-21.eu-west-1.compute.internal'
 
-  it('is not ready from when the node controller said so until the kubelet was back', async () => {
+  it("is not ready from the node controller's report until the kubelet returns", async () => {
     const lanes = await record.reader.statusSteps(record.cluster, 1, 'node', { from: 0n, to: 12_001n })
     const steps = lanes.find(({ name }) => name === node)?.steps ?? []
     const away = steps
@@ -192,7 +191,7 @@ describe('the node that failed', () => {
     ])
   })
 
-  it('shows at every workload that ran on it while it was away, and nowhere after', async () => {
+  it('appears as an insight on its workloads only during the outage', async () => {
     const during = await listAt({ at: '2026-11-22T11:57:00Z', insight: 'true' })
     const hit = during.items.filter(({ insights }) => insights.some(({ kind }) => kind === 'NodeNotReady'))
     expect(hit.length).toBeGreaterThan(2)
@@ -204,8 +203,8 @@ describe('the node that failed', () => {
   })
 })
 
-describe('the list at a moment', () => {
-  it('says of each workload what kstatus says of its version then', async () => {
+describe('the workload list at a point in time', () => {
+  it("has the kstatus result of each workload's version at that time", async () => {
     for (const at of ['800', '2600', '5800', '9400', '12001']) {
       const { items, counts } = await listAt({ at, limit: '1000' })
       expect(counts.total).toBe(items.length)
@@ -219,7 +218,7 @@ describe('the list at a moment', () => {
     }
   })
 
-  it('lists what the contract names: no Pod, Job or ReplicaSet that a workload owns', async () => {
+  it('omits Pods, Jobs and ReplicaSets that a workload owns', async () => {
     const { items } = await listAt({ at: '12001', limit: '1000' })
     expect(items.filter(({ kind, owner }) => ['Pod', 'Job', 'ReplicaSet'].includes(kind) && owner !== null)).toEqual([])
     expect(new Set(items.map(({ kind }) => kind))).toEqual(
@@ -227,7 +226,7 @@ describe('the list at a moment', () => {
     )
   })
 
-  it('puts first what needs somebody, and pages through everything once', async () => {
+  it('sorts unhealthy workloads first, and pages through each workload once', async () => {
     const whole = await listAt({ at: '12001', limit: '1000' })
     const bad = whole.items.findIndex(({ health }) => health === 'Healthy')
     expect(whole.items.slice(bad).every(({ health }) => health === 'Healthy')).toBe(true)
@@ -259,13 +258,13 @@ describe('the list at a moment', () => {
     expect(items.length).toBeGreaterThan(0)
   })
 
-  it('refuses a status that does not exist, naming the parameter', async () => {
+  it('rejects an unknown status and names the parameter', async () => {
     await expect(listAt({ status: 'Happy' })).rejects.toMatchObject({ code: 'BAD_REQUEST', subject: 'status' })
   })
 })
 
-describe('one workload', () => {
-  it('has as its steps what each of its versions says, and nothing between', async () => {
+describe('the details of a workload', () => {
+  it('have a step for each version that changes its state', async () => {
     const { timeline, key } = await detailOf('Deployment', 'shop-prod', 'web')
     const versions = changes.filter((change) => Buffer.from(change.key).toString() === key && change.value !== null)
     const plain: object[] = []
@@ -295,7 +294,7 @@ describe('one workload', () => {
     expect(timeline).toMatchObject(plain)
   })
 
-  it('keeps the lanes of Pods that are long gone, each with its ReplicaSet, its node and its phases', async () => {
+  it('include deleted Pods with their ReplicaSet, node and phases', async () => {
     const { pods, podsTotal, ownership } = await detailOf('Deployment', 'shop-prod', 'web')
     const made = new Set(
       changes.flatMap(({ key, op }) => {
@@ -316,7 +315,7 @@ describe('one workload', () => {
     }
   })
 
-  it('tells its autoscaler, its Service, its configuration and the events about it', async () => {
+  it('include its autoscaler, Service, configuration and events', async () => {
     const api = await detailOf('Deployment', 'shop-prod', 'api')
     expect(api.autoscaler).toMatchObject({ name: 'api', min: 3, max: 20, blind: true })
     expect(api.services.map(({ name }) => name)).toEqual(['api'])
@@ -340,7 +339,7 @@ describe('one workload', () => {
     expect(database.ownership[0]).toMatchObject({ relation: 'owner', kind: 'Database', name: 'orders' })
   })
 
-  it('that is deleted is still told, with when it was', async () => {
+  it('remain available after its deletion, with the deletion time', async () => {
     const canary = await detailOf('Deployment', 'shop-prod', 'web-canary')
     expect(canary.current).toBeNull()
     expect(canary.deletedAt).toMatch(/^2026-11-22T12:01:3/)
@@ -348,11 +347,11 @@ describe('one workload', () => {
     expect(canary.rollouts.length).toBeGreaterThan(1)
   })
 
-  it('that never was is not found', async () => {
+  it('are not found for an unknown workload', async () => {
     await expect(detailOf('Deployment', 'shop-prod', 'nothing')).rejects.toMatchObject({ code: 'NOT_FOUND' })
   })
 
-  it('says which change took the last ready endpoint away', async () => {
+  it('name the change that removed the last ready endpoint', async () => {
     const grafana = await detailOf('Deployment', 'monitoring', 'grafana')
     const emptied = grafana.services.flatMap((service) => service.emptied)
     expect(emptied.length).toBeGreaterThan(0)
@@ -364,7 +363,7 @@ describe('one workload', () => {
 })
 
 describe('the summary', () => {
-  it('counts at every point what the list counts then', async () => {
+  it('matches the counts of the list at every point in time', async () => {
     const input = { cluster: 'prod', ...endpoints.workloadSummary.query.parse({ from: '2026-11-22T11:50:00Z' }) }
     const { cluster, groups } = endpoints.workloadSummary.answer.parse(await workloadSummary(scope(), input))
     for (const at of [2_600, 5_800, 9_400, 11_000]) {
@@ -376,7 +375,7 @@ describe('the summary', () => {
       expect(groups.reduce((sum, group) => sum + heightOf(group.notCurrent), 0)).toBe(counts.total - counts.Current)
     }
     expect(cluster.outcomes['rolled-back']).toBe(1)
-    // Scaling has an outcome, and takes another time than replacing Pods.
+    // Scaling counts as an outcome, but is excluded from the convergence times.
     const measured = groups.reduce((sum, { converge }) => sum + converge.count, 0)
     expect([cluster.converge.count, cluster.outcomes.converged]).toEqual([measured, 68])
     expect(measured).toBe(40)

@@ -6,9 +6,7 @@ import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
 import { derivedRows } from './derivedRows'
 
-/** However often the derivation is stopped, or its writes fail, the rows are those of one that never was. */
-
-it('a derivation that is stopped and that fails at random places leaves the same rows', async () => {
+it('derives the same rows despite random restarts and failed writes', async () => {
   const changes = recordedChanges()
   const [whole, broken] = [await openWorkloadRecord(), await openWorkloadRecord()]
   try {
@@ -18,7 +16,7 @@ it('a derivation that is stopped and that fails at random places leaves the same
     const random = seededRandom(20_261_005)
     let starts = 0
     let failures = 0
-    // Stored in pieces too, so that a derivation also ends where the record ended at that time.
+    // Append in batches, so that the derivation also stops at the current end of the history.
     for (let at = 0; at < changes.length; ) {
       let end = Math.min(changes.length, at + 1 + Math.floor(random() * 4_000))
       while (end < changes.length && changes[end]?.revision === changes[end - 1]?.revision) end++
