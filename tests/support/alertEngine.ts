@@ -8,12 +8,12 @@ import { type AlertStepRow, openAlertStore, openReader } from '../../lib/store'
 import { testClusterName } from './collectorHarness'
 import { until } from './until'
 
-/** The alert engine over a collector's record, as the product composes it, in this process. */
+/** An in-process alert engine on a collector's database, composed as in the product. */
 export interface RunningAlerts {
   readonly log: readonly string[]
-  /** Every step so far, oldest first. */
+  /** Returns all alert transitions so far, oldest first. */
   steps(): Promise<AlertStepRow[]>
-  /** Waits for a step of this rule that was decided at or after that moment. */
+  /** Waits for a transition of the rule at or after `fromMs`. */
   step(
     rule: string,
     kind: AlertStepRow['kind'],
@@ -64,7 +64,7 @@ export async function startAlerts(
   }
 }
 
-/** A rule of a test: what its state gives above zero fires at once, unless it says otherwise. */
+/** Creates a rule that by default fires immediately for any value above zero. */
 export function testRule(name: string, given: Record<string, unknown>): AlertRuleInput {
   return alertRuleInput.parse({
     name,

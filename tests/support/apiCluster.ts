@@ -1,6 +1,6 @@
 import { ApiserverModel } from './apiserverModel'
 
-/** A small cluster with what every cluster has: namespaces, one of them with the cluster's own number. */
+/** The UID of the `kube-system` namespace, which identifies the cluster. */
 export const clusterUid = '0aa4cb1e-5d1c-4a77-8000-000000000000'
 
 export const paths = {

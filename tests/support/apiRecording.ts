@@ -14,7 +14,7 @@ import { type ClusterRef, openReader, openWriter, type RecordReader, type Record
 import { clusterSettings, testClusterName } from './collectorHarness'
 import { until } from './until'
 
-/** The recording of one apiserver into a store of its own, as the collector composes it. */
+/** Records one API server into a temporary store, composed as in the collector. */
 export interface ApiRecording {
   readonly folder: string
   readonly databaseUrl: string
@@ -30,7 +30,7 @@ export interface ApiRecording {
   dispose(): Promise<void>
 }
 
-/** Short, so that tests need not wait; the order of things is the same. */
+/** Shorter timeouts that keep tests fast without changing the order of events. */
 export const quickLimits: ApiLimits = {
   ...apiLimits,
   pageObjects: 40,
@@ -54,7 +54,7 @@ export async function kubeconfigFor(
     ...(url.startsWith('http:') ? { 'insecure-skip-tls-verify': true } : {}),
     ...parts.cluster,
   }
-  // JSON is YAML.
+  // JSON is valid YAML.
   const content = {
     apiVersion: 'v1',
     kind: 'Config',
@@ -127,7 +127,7 @@ export async function createApiRecording(
     },
     async recorded(revision) {
       await until(
-        `revision ${revision} in the record (${log.slice(-3).join('; ')})`,
+        `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
         async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? -1n) >= revision,
         20_000,
       )

@@ -4,21 +4,21 @@ import type { AddressInfo } from 'node:net'
 import { type ApiserverModel, bookmarkOf, expiredLine, lineOf, type ServedKind } from './apiserverModel'
 
 /**
- * A small apiserver over a model: discovery, paged lists at a revision, watches with bookmarks. Tests break it in the
- * ways that real ones and their networks break.
+ * A fake API server that serves a model through discovery, paged lists and watches with bookmarks. Tests use it to
+ * inject the faults of real servers and networks.
  */
 
 interface OpenWatch {
   readonly kind: ServedKind
   readonly response: ServerResponse
-  /** Everything up to here was written. */
+  /** The revision up to which events have been sent. */
   sent: bigint
   stalled: boolean
 }
 
 export interface Refusal {
   readonly status: number
-  /** How many more requests meet it. */
+  /** The number of further requests that receive this error. */
   times: number
   readonly headers?: Readonly<Record<string, string>>
   readonly match?: (request: { path: string; watch: boolean }) => boolean
@@ -27,22 +27,22 @@ export interface Refusal {
 export interface FakeApiserver {
   readonly url: string
   readonly model: ApiserverModel
-  /** What is told: the model may know more. Moving it writes to the open watches. */
+  /** Makes the model's changes up to `revision` visible, and sends them to the open watches. */
   tellThrough(revision: bigint): void
   told(): bigint
   bookmark(): void
-  /** Writes half of the next line of each open watch of the path, then cuts its connection. */
+  /** Sends half of the next event on each open watch of the path, and then drops its connection. */
   cutInLine(path: string): void
-  /** Cuts every connection. */
+  /** Drops every connection. */
   cut(): void
-  /** Ends each watch as the apiserver does after its time. */
+  /** Ends each watch normally, as the API server does at its timeout. */
   endWatches(): void
-  /** Watches from below are refused: by status 410, or by an error inside the stream. */
+  /** Rejects watches that start below the revision, with HTTP 410 or with an error event in the stream. */
   forget(below: bigint, how: 'status' | 'event'): void
-  /** While true, watches of the path are silent. */
+  /** Pauses or resumes the delivery of events on the watches of the path. */
   stall(path: string, on: boolean): void
   refuse(refusal: Refusal): void
-  /** Only this token is let in; null lets everybody in. */
+  /** Accepts only this token. Null disables authentication. */
   expectToken(token: string | null): void
   readonly openWatches: readonly string[]
   readonly requests: readonly string[]
@@ -53,7 +53,7 @@ export interface FakeApiserver {
 export interface FakeApiserverOptions {
   readonly tls?: ServerOptions
   readonly token?: string
-  /** What is told at the start; the model's head when it is not given. */
+  /** The revision that is visible at the start. It defaults to the model's head. */
   readonly through?: bigint
 }
 
@@ -204,13 +204,13 @@ function status(response: ServerResponse, code: number, headers: Readonly<Record
   response.end(JSON.stringify({ kind: 'Status', apiVersion: 'v1', status: 'Failure', code }))
 }
 
-/** `/apis/apps/v1/deployments` to `apps/v1`. */
+/** Converts `/apis/apps/v1/deployments` to `apps/v1`. */
 function apiVersionOf(path: string): string {
   const parts = path.split('/')
   return parts[1] === 'api' ? (parts[2] ?? '') : `${parts[2]}/${parts[3]}`
 }
 
-/** As the apiserver leaves them out of the items of built-in kinds. */
+/** Removes `kind` and `apiVersion`, as the API server does for list items of built-in kinds. */
 function withoutKind(text: string): string {
   const { kind, apiVersion, ...rest } = JSON.parse(text) as Record<string, unknown>
   return String(apiVersion).includes('.example') ? text : JSON.stringify(rest)

@@ -1,10 +1,10 @@
-/** An apiserver's memory: every version of every object by revision, from which lists and watches are answered. Pure. */
+/** The data of the fake API server. It contains every version of every object, ordered by revision. */
 
 export interface ServedKind {
   readonly path: string
   readonly kind: string
   readonly namespaced: boolean
-  /** With an etcd of its own: its revisions mean nothing beside the others'. */
+  /** Set if the kind is stored in a separate etcd, whose revisions are unrelated to those of other kinds. */
   readonly ownRevision?: bigint
 }
 
@@ -16,7 +16,7 @@ export interface ServedChange {
   readonly type: ChangeType
   /** `namespace/name` or `name`. */
   readonly tail: string
-  /** JSON of the object, its resourceVersion included. */
+  /** The object as JSON, including its resourceVersion. */
   readonly text: string
 }
 
@@ -34,14 +34,14 @@ export class ApiserverModel {
     this.kinds.set(kind.path, kind)
   }
 
-  /** One change at the next revision, or at the one given. The object needs a name. */
+  /** Adds a change at the given revision, or by default at the next one. The object must have a name. */
   write(path: string, type: ChangeType, object: object, revision = this.head + 1n): ServedChange {
     const own = JSON.parse(JSON.stringify(object)) as Meta
     own.metadata.resourceVersion = String(revision)
     return this.keep(path, type, JSON.stringify(own), revision)
   }
 
-  /** The lines of a recorded stream, whose first bookmark ends what was there before. */
+  /** Adds the events of a captured watch stream, and skips its bookmarks. */
   load(path: string, lines: readonly string[]): void {
     for (const line of lines) {
       const { type, object } = JSON.parse(line) as { type: ChangeType | 'BOOKMARK'; object: Meta }
@@ -61,7 +61,7 @@ export class ApiserverModel {
     return change
   }
 
-  /** The objects of a path after `revision`, in the order of their keys. */
+  /** Returns the objects of a path at `revision`, ordered by key. */
   stateAt(path: string, revision: bigint): readonly ServedChange[] {
     const state = new Map<string, ServedChange>()
     for (const change of this.changes) {
@@ -73,7 +73,7 @@ export class ApiserverModel {
     return [...state.values()].sort((a, b) => Buffer.compare(Buffer.from(a.tail), Buffer.from(b.tail)))
   }
 
-  /** What a watch of the path that begins behind `revision` has to tell, up to `through`. */
+  /** Returns the changes of a path after `revision`, up to and including `through`. */
   between(path: string, revision: bigint, through: bigint): readonly ServedChange[] {
     return this.changes.filter((c) => c.path === path && c.revision > revision && c.revision <= through)
   }

@@ -11,7 +11,7 @@ export interface EventOptions {
   readonly agent?: string
   readonly subresource?: string
   readonly code?: number
-  /** The resourceVersion that an update names. */
+  /** The resourceVersion that an update specifies. */
   readonly replaces?: number
   /** The resourceVersion in the response, at the RequestResponse level. */
   readonly returns?: number

@@ -10,11 +10,11 @@ interface Violation {
   readonly nodes: readonly { readonly html: string }[]
 }
 
-/** What axe finds serious or critical on the page as it stands, each with the first element at fault. */
+/** Returns axe's serious and critical findings for the page, each with the first affected element. */
 export async function seriousFindings(page: Page): Promise<string[]> {
   await page.evaluate(await readFile(axeFile, 'utf8'))
   return page.evaluate(async () => {
-    // The script above put it there.
+    // The script above defines `window.axe`.
     const { axe } = window as unknown as { axe: { run(): Promise<{ violations: readonly Violation[] }> } }
     const { violations } = await axe.run()
     return violations

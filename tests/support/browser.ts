@@ -16,14 +16,14 @@ export function launchBrowser(): Promise<Browser> {
   })
 }
 
-/** Collects what must not happen on a page: console errors, page errors, whatever its Content-Security-Policy stops. */
+/** Collects the console errors, uncaught errors and Content-Security-Policy violations of a page. */
 export function watchErrors(page: Page): string[] {
   const errors: string[] = []
   page.on('console', (message) => {
     if (message.type() === 'error') errors.push(`console: ${message.text()}`)
   })
   page.on('pageerror', (error) => errors.push(`page: ${error.message}`))
-  // What a script catches is not on the console by itself.
+  // A violation is not logged to the console if a script catches its error.
   void page.addInitScript(() =>
     document.addEventListener('securitypolicyviolation', (event) =>
       console.error(`${event.effectiveDirective} stopped ${event.blockedURI} in ${event.sourceFile}`),

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build } from 'esbuild'
 
-/** `collectorProcess.ts` as a program that Node runs: beside the sources, so that it finds packages and migrations. */
+/** Bundles `collectorProcess.ts` for Node into `dist`, where it can resolve packages and migrations. */
 export async function bundleCollector(): Promise<{ readonly file: string; remove(): Promise<void> }> {
   const file = path.resolve(import.meta.dirname, `../../dist/test-collector-${process.pid}.mjs`)
   await build({

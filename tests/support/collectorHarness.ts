@@ -8,8 +8,6 @@ import { openReader, openWriter, type RecordReader } from '../../lib/store'
 import type { EtcdCluster } from './etcdServer'
 import { until } from './until'
 
-/** A collector over a store in a temporary folder, as the product composes it, in this process. */
-
 export const testClusterName = 'under-test'
 
 export function clusterSettings(
@@ -32,14 +30,15 @@ export function clusterSettings(
   }
 }
 
+/** An in-process collector with a store in a temporary folder, composed as in the product. */
 export interface CollectorHarness {
   readonly databaseUrl: string
   readonly log: readonly string[]
-  /** Starts a collector on the same store; only one at a time. */
+  /** Starts a collector on the harness's store. Only one can run at a time. */
   start(overrides?: Partial<ClusterSettings>): Promise<void>
   stop(): Promise<void>
   reader(): Promise<RecordReader>
-  /** Waits until the record reaches the revision. */
+  /** Waits until the revision is stored. */
   recorded(revision: bigint, deadlineMs?: number): Promise<void>
   dispose(): Promise<void>
 }
@@ -68,7 +67,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
     stop,
     reader: openedReader,
     async start(overrides = {}) {
-      if (running !== null) throw new Error('the collector runs already')
+      if (running !== null) throw new Error('the collector is already running')
       const writer = await openWriter({ databaseUrl, clock: systemClock })
       const collector = startCollector({
         clusters: [clusterSettings(cluster.endpoints, overrides)],
@@ -82,7 +81,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
     async recorded(revision, deadlineMs = 30_000) {
       const from = await openedReader()
       await until(
-        `revision ${revision} in the record (${log.slice(-3).join('; ')})`,
+        `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
         async () => {
           const row = await from.cluster(testClusterName)
           return (row?.epochs.at(-1)?.storedRevision ?? -1n) >= revision

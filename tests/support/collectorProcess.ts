@@ -3,7 +3,7 @@ import { systemClock } from '../../lib/core/clock'
 import { openCollectorStores } from '../../lib/store'
 import { clusterSettings, testClusterName } from './collectorHarness'
 
-/** A collector as a process of its own, for tests that kill it: `node <bundle> <databaseUrl> [name=]<endpoint,…> …`. */
+/** A standalone collector for tests that kill it. Usage: `node <bundle> <databaseUrl> [name=]<endpoint,…> …`. */
 const [databaseUrl, ...clusters] = process.argv.slice(2)
 if (databaseUrl === undefined || clusters.length === 0) throw new Error('usage: databaseUrl endpoints')
 const aheadMs = Number(process.env.CLOCK_AHEAD_MS ?? 0)

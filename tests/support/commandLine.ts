@@ -4,20 +4,20 @@ import { painter } from '../../lib/cli/terminal/terminal'
 export interface Said {
   readonly code: number
   readonly out: string
-  /** Notes and errors, on standard error. */
+  /** The output on standard error. */
   readonly err: string
 }
 
 interface Surroundings {
   readonly env?: Record<string, string>
-  /** The width of a screen; without it output goes to a pipe. */
+  /** The terminal width. If it is omitted, the output is formatted for a pipe. */
   readonly columns?: number
   readonly colours?: boolean
   readonly abort?: AbortController
   readonly onWrite?: (text: string) => void
 }
 
-/** One command line in this process, as `etcdscope` runs it. */
+/** Runs an `etcdscope` command in this process. */
 export async function runHere(args: readonly string[], around: Surroundings = {}): Promise<Said> {
   const { env = {}, columns = null, colours = false, abort = new AbortController(), onWrite } = around
   let out = ''

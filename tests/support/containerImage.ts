@@ -14,8 +14,8 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 
 /**
- * Follows a Dockerfile where there is no container engine. Each stage is a folder, which is the root of whatever runs in
- * it; the bases are made of this machine: one with its programs, and one with Node and the libraries that it loads.
+ * Builds a Dockerfile without a container engine. Each stage is a folder that serves as the root file system. The base
+ * images are emulated with this machine's files: one has its programs, and the other only Node and its libraries.
  */
 
 const run = promisify(execFile)
@@ -32,7 +32,7 @@ interface Stage {
 
 export type Image = Readonly<Stage>
 
-/** `context` holds what COPY takes; `scratch` gets the stages. */
+/** `context` is the build context for COPY. The stages are created in `scratch`. */
 export async function buildImage(
   dockerfile: string,
   context: string,
@@ -46,7 +46,7 @@ export async function buildImage(
       const [base = '', , name = 'last'] = text.split(/\s+/).filter((word) => !word.startsWith('--platform='))
       stage = await baseOf(base, path.join(scratch, name))
       stages.set(name, stage)
-    } else if (stage === null) throw new Error(`${instruction} stands before FROM`)
+    } else if (stage === null) throw new Error(`${instruction} appears before FROM`)
     else if (instruction === 'RUN') await runStep(stage, text)
     else if (instruction === 'COPY') copy(stage, text, { context, ignore: `${dockerfile}.dockerignore` }, stages)
     else if (instruction === 'ARG') {
@@ -93,11 +93,11 @@ function follow(stage: Stage, instruction: string, text: string): void {
     case 'EXPOSE':
       return
     default:
-      throw new Error(`${instruction} is not known here`)
+      throw new Error(`${instruction} is not supported`)
   }
 }
 
-/** Folders of this machine that the base with a shell consists of. */
+/** The host directories that are mounted into the base image that has a shell. */
 const programs = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc', '/dev', '/proc']
 
 async function baseOf(name: string, root: string): Promise<Stage> {
@@ -106,12 +106,12 @@ async function baseOf(name: string, root: string): Promise<Stage> {
   chmodSync(path.join(root, 'tmp'), 0o1777)
   if (name.startsWith('node:')) {
     for (const folder of [...programs, '/root']) mkdirSync(path.join(root, folder), { recursive: true })
-    // How this machine reaches its registry is no part of the image.
+    // The build needs this machine's registry settings. They do not end up in the final image.
     const npmrc = path.join(process.env.HOME ?? '/root', '.npmrc')
     if (existsSync(npmrc)) cpSync(npmrc, path.join(root, 'root/.npmrc'))
     return stage
   }
-  if (!/distroless\/nodejs\d+-debian\d+:nonroot$/.test(name)) throw new Error(`there is no base like ${name} here`)
+  if (!/distroless\/nodejs\d+-debian\d+:nonroot$/.test(name)) throw new Error(`the base image ${name} is not supported`)
   const node = path.join(root, 'nodejs/bin/node')
   mkdirSync(path.dirname(node), { recursive: true })
   cpSync(realpathSync(process.execPath), node)
@@ -156,7 +156,7 @@ function copy(
   if (uid !== undefined && gid !== undefined && uid > 0) chownSync(place, uid, gid)
 }
 
-/** The last pattern of the ignore file that matches a path or one of its parents decides. */
+/** Applies the ignore file. The last pattern that matches the path or one of its parents wins. */
 function isInContext(file: string, ignore: string): boolean {
   const patterns = readFileSync(ignore, 'utf8').match(/^[^#\n].*$/gm) ?? []
   const last = patterns.findLast((pattern) =>
@@ -165,7 +165,7 @@ function isInContext(file: string, ignore: string): boolean {
   return file === '' || last === undefined || last.startsWith('!')
 }
 
-/** One file may be named by a star. */
+/** Resolves a `*` in the file name to the first matching file. */
 function onlyMatch(source: string): string {
   const folder = path.dirname(source)
   const [before = '', after] = path.basename(source).split('*')
@@ -175,7 +175,7 @@ function onlyMatch(source: string): string {
   return path.join(folder, found)
 }
 
-/** As `docker run --read-only --tmpfs /tmp --volume …:/data`: nothing else can be written. */
+/** Runs the image like `docker run --read-only --tmpfs /tmp --volume …:/data`. */
 export function runImage(
   image: Image,
   command: readonly string[],

@@ -7,20 +7,17 @@ import { freePorts } from './freePorts'
 import { program } from './programs'
 import { until } from './until'
 
-/**
- * A real Kubernetes control plane on an etcd of its own: apiserver and controller manager on free loopback ports, no
- * node and no kubelet. What tests read of it is what an apiserver truly writes.
- */
+/** A real API server and controller manager with their own etcd, on loopback. There is no node or kubelet. */
 
 export interface ControlPlane {
   readonly etcd: EtcdCluster
   readonly address: string
   readonly kubeconfig: string
-  /** Answers what kubectl printed; rejects with its errors. `input` goes to its standard input. */
+  /** Returns kubectl's output, or rejects with its errors. `input` is written to its standard input. */
   kubectl(args: readonly string[], input?: string): Promise<string>
-  /** The same, whatever its exit code: `create` on a list goes on after an object that it could not make. */
+  /** Like `kubectl`, but does not reject on failure. `create` continues with the rest of a list after an error. */
   tryKubectl(args: readonly string[], input?: string): Promise<KubectlAnswer>
-  /** Stops the apiserver and starts it with these flags beside its own. */
+  /** Restarts the API server with these additional flags. */
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
   stop(): Promise<void>
 }
@@ -34,8 +31,8 @@ export interface KubectlAnswer {
 const token = 'token-of-the-test-administrator'
 
 /**
- * `snapshot`: of an etcd whose cluster goes on here, without its controllers: they would tidy it up.
- * `users` are administrators with the tokens `token-of-NAME`.
+ * `snapshot` is an etcd snapshot to restore. The controllers are then not started, because they would change its
+ * objects. `users` are administrators with the tokens `token-of-NAME`.
  */
 export async function startControlPlane(
   options: { readonly snapshot?: string; readonly users?: readonly string[] } = {},

@@ -6,13 +6,13 @@ import { createRandom } from '../../lib/demo/random'
 
 export interface RecordedWrite {
   readonly key: string
-  /** Null: removed. */
+  /** Null for a deletion. */
   readonly value: Buffer | null
   readonly leaseId: string | undefined
   readonly atMs: number
 }
 
-/** The demo's world without etcd: time that only moves when told to, and every write kept. */
+/** Creates the demo's world without etcd. Time advances manually, and all writes are kept in memory. */
 export function createDemoWorld(
   seed: number,
   onWritten: (write: ObjectWrite, ...written: Parameters<OnWritten>) => void = () => {},
@@ -38,7 +38,7 @@ export function createDemoWorld(
   return {
     world,
     writes,
-    /** Moves the time. */
+    /** Advances the time. */
     pass(ms: number) {
       atMs += ms
     },

@@ -11,7 +11,7 @@ export interface Certificates {
   readonly serverKeyFile: string
   readonly clientCertFile: string
   readonly clientKeyFile: string
-  /** A CA that signed none of them. */
+  /** A CA that signed none of these certificates. */
   readonly otherCaFile: string
   readonly ca: Buffer
   readonly clientCert: Buffer
@@ -19,12 +19,12 @@ export interface Certificates {
   readonly otherCa: Buffer
 }
 
-/** A throw-away CA with a server certificate for 127.0.0.1 and `etcd.test`, and a client certificate `CN=root`. */
+/** Creates a CA, a server certificate for 127.0.0.1 and `etcd.test`, and a client certificate with `CN=root`. */
 export async function makeCertificates(folder: string): Promise<Certificates> {
   const file = (name: string) => path.join(folder, name)
   await authority(file('ca'), 'test CA')
   await authority(file('other-ca'), 'another CA')
-  // etcd dials itself through its gateway with the server certificate, so that one is good for clients too.
+  // etcd's gateway connects to etcd with the server certificate, so it must also be valid for clients.
   await signed(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth')
   await signed(file('client'), file('ca'), 'root', 'clientAuth')
   return {

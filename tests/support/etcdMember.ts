@@ -7,22 +7,21 @@ import path from 'node:path'
 import type { Certificates } from './etcdCertificates'
 import { until } from './until'
 
-/** One etcd process. It is killed at the latest when the process that started it ends. */
-
 interface EtcdMemberOptions {
   readonly name: string
   readonly endpoint: string
   readonly peerUrl: string
-  /** Where the other members reach it: a proxy, or `peerUrl` itself. */
+  /** The URL that other members connect to. It is either a proxy or `peerUrl`. */
   readonly peerUrlForOthers: string
   readonly binary: string
   readonly folder: string
   readonly args: readonly string[]
   readonly certificates: Certificates | null
-  /** Where it serves /health and /metrics, when that is not the client address. */
+  /** The URL for /health and /metrics, if it differs from the client URL. */
   readonly httpUrl?: string | undefined
 }
 
+/** One etcd process. It is killed when the test process exits, if it is still running. */
 export class EtcdMember {
   readonly name: string
   readonly endpoint: string
@@ -50,7 +49,7 @@ export class EtcdMember {
     return this.#child?.pid ?? null
   }
 
-  /** Starts the process and waits until it answers as healthy. */
+  /** Starts the process and waits until it is healthy. */
   async start(extraArgs: readonly string[] = this.#extraArgs): Promise<void> {
     this.spawn(extraArgs)
     await this.waitHealthy()
@@ -58,7 +57,7 @@ export class EtcdMember {
 
   /** Starts the process without waiting. */
   spawn(extraArgs: readonly string[] = this.#extraArgs): void {
-    if (this.#child) throw new Error(`${this.name} runs already`)
+    if (this.#child) throw new Error(`${this.name} is already running`)
     this.#extraArgs = extraArgs
     const { binary, args, httpUrl } = this.#options
     const log = openSync(this.logFile, 'a')
@@ -100,7 +99,7 @@ export class EtcdMember {
     }
   }
 
-  /** SIGKILL and SIGTERM resolve once the process is gone; SIGSTOP and SIGCONT at once. */
+  /** Sends the signal. For a terminating signal, it waits until the process has exited. */
   async kill(signal: NodeJS.Signals): Promise<void> {
     const child = this.#child
     if (!child) return

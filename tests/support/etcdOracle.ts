@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { EtcdCluster } from './etcdServer'
 
-/** What etcd's own client says happened: the independent witness that the record is compared with. */
+/** An event as reported by etcdctl, the independent reference that recorded history is compared with. */
 
 export interface WitnessEvent {
   readonly revision: bigint
@@ -29,21 +29,21 @@ interface WatchLine {
   }[]
 }
 
-/** The head revision, by a linearizable read. */
+/** Returns the head revision from a linearizable read. */
 export async function headRevision(cluster: EtcdCluster): Promise<bigint> {
   const answer = await cluster.etcdctl('get', 'no-such-key', '-w', 'json')
   const parsed = JSON.parse(answer) as { header: { revision: number } }
   return BigInt(parsed.header.revision)
 }
 
-/** Every event from `fromRevision` to `through`, by `etcdctl watch`; keys and values in base64. */
+/** Returns every event from `fromRevision` to `through` from `etcdctl watch`. Keys and values are in base64. */
 export async function witnessEvents(
   cluster: EtcdCluster,
   etcdctl: string,
   fromRevision: bigint,
   through: bigint,
 ): Promise<WitnessEvent[]> {
-  // The last revision must be an event, so a marker is written behind it and left out of the answer.
+  // A marker event tells the loop when to stop. It is not part of the result.
   await cluster.etcdctl('put', 'witness/marker', 'end')
   const markerRevision = await headRevision(cluster)
   const child = spawn(
@@ -56,7 +56,7 @@ export async function witnessEvents(
   let ordinal = 0
   try {
     for await (const line of createInterface({ input: child.stdout })) {
-      // Lease ids exceed 2^53; JSON.parse would round them.
+      // Lease IDs exceed 2^53, so JSON.parse would round them.
       const safe = line.replace(/"lease":(\d{10,})/g, '"lease":"$1"')
       for (const event of (JSON.parse(safe) as WatchLine).Events ?? []) {
         const mod = BigInt(event.kv.mod_revision)
@@ -83,7 +83,7 @@ export async function witnessEvents(
   return events
 }
 
-/** The keyspace at a revision, by `etcdctl get --prefix --rev`: base64 key → [base64 value, mod_revision]. */
+/** Returns the keyspace at a revision from etcdctl, as a map from base64 key to [base64 value, mod_revision]. */
 export async function witnessState(cluster: EtcdCluster, revision: bigint): Promise<Map<string, [string, bigint]>> {
   const answer = await cluster.etcdctl('get', '', '--prefix', `--rev=${revision}`, '-w', 'json')
   const parsed = JSON.parse(answer) as { kvs?: { key: string; value?: string; mod_revision: number }[] }

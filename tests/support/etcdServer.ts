@@ -9,7 +9,7 @@ import { EtcdMember } from './etcdMember'
 import { freePorts } from './freePorts'
 import { type PeerLinks, startPeerLinks } from './peerLinks'
 
-/** Real etcd clusters for tests: one or three members on free loopback ports, gone after `stop()`. */
+/** Starts real etcd clusters of one or three members on free loopback ports. */
 
 const run = promisify(execFile)
 
@@ -18,19 +18,19 @@ export interface StartEtcdOptions {
   readonly members?: 1 | 3
   /** Creates user `root` with this password and enables auth. */
   readonly auth?: { readonly password: string }
-  /** `server`: https; `mutual`: https that asks for a client certificate. */
+  /** `server` enables HTTPS. `mutual` also requires a client certificate. */
   readonly tls?: 'server' | 'mutual'
-  /** Further flags for every member. */
+  /** Additional flags for every member. */
   readonly args?: readonly string[]
-  /** Peers reach each other through proxies of ours, so that links between them can be cut. */
+  /** Routes peer traffic through proxies, so that tests can cut the links between members. */
   readonly peerLinks?: boolean
-  /** Health and metrics of the only member are served here, in plain http, and no longer on its client address. */
+  /** Serves health and metrics of a single member at this plain HTTP URL instead of its client URL. */
   readonly httpUrl?: string
 }
 
 interface RestoreOptions {
   readonly token?: string
-  /** Another snapshot for the first member: it differs from the others from then on. */
+  /** A different snapshot for the first member, which makes its data diverge. */
   readonly first?: string
 }
 
@@ -39,13 +39,13 @@ export interface EtcdCluster {
   readonly endpoints: readonly string[]
   readonly members: readonly EtcdMember[]
   readonly certificates: Certificates | null
-  /** Only with `peerLinks`. */
+  /** Null unless `peerLinks` is set. */
   readonly links: PeerLinks | null
-  /** Folder of the cluster's files, removed by `stop`. */
+  /** The folder with the cluster's files. `stop` removes it. */
   readonly folder: string
-  /** Runs the etcdctl of the same version against all members (or the given `--endpoints`); answers its stdout. */
+  /** Runs the matching etcdctl against all members, unless `--endpoints` is given, and returns its stdout. */
   etcdctl(...args: readonly string[]): Promise<string>
-  /** Replaces every member's data by the snapshot. A new token gives a new cluster id; the same token keeps it. */
+  /** Restores every member from the snapshot. A new token changes the cluster ID. */
   restoreSnapshot(file: string, options?: RestoreOptions): Promise<void>
   stop(): Promise<void>
 }
@@ -136,7 +136,7 @@ async function restoreMember(
   await run(binaries.etcdutl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() })
 }
 
-/** Without the caller's own ETCDCTL_* settings. */
+/** Returns the environment without the caller's ETCDCTL_* settings. */
 function ctlEnv(): NodeJS.ProcessEnv {
   const env = { ...process.env, ETCDCTL_API: '3' }
   for (const name of Object.keys(env)) {

@@ -1,7 +1,7 @@
 import type { ClusterSettings, TlsSettings } from '../../lib/config/settings'
 import type { EtcdCluster } from './etcdServer'
 
-/** Settings as they would be loaded for these endpoints. */
+/** Returns cluster settings for these endpoints. */
 export function clusterSettings(
   endpoints: readonly string[],
   parts: { readonly tls?: TlsSettings; readonly auth?: { readonly user: string; readonly password: string } } = {},
@@ -21,7 +21,7 @@ export function clusterSettings(
   }
 }
 
-/** The cluster's CA and client certificate as settings. */
+/** Returns TLS settings with the cluster's CA and client certificate. */
 export function clientTls(cluster: EtcdCluster, parts: Partial<TlsSettings> = {}): TlsSettings {
   const { certificates } = cluster
   if (!certificates) throw new Error('the cluster was started without TLS')

@@ -10,13 +10,13 @@ import {
 import type { WitnessEvent } from './etcdOracle'
 import { until } from './until'
 
-/** A watch session that gathers everything it is told. */
+/** A watch session that collects all items and events. */
 export interface Watching {
   readonly items: readonly WatchItem[]
   readonly events: readonly KeyEvent[]
-  /** Null while it runs. */
+  /** Null while the session is running. */
   readonly ended: { readonly error: unknown } | null
-  /** Resolves once this revision was delivered; rejects when the session ends before. */
+  /** Resolves once the revision has been delivered. Rejects if the session ends first. */
   through(revision: bigint, deadlineMs?: number): Promise<void>
   item<K extends WatchItem['kind']>(kind: K): Promise<Extract<WatchItem, { kind: K }>>
   end(deadlineMs?: number): Promise<unknown>
@@ -30,7 +30,7 @@ export interface WatchingOptions {
   readonly limits?: Partial<WatchLimits>
   readonly headRevision?: () => bigint | null
   readonly continues?: NonNullable<WatchKeyspaceOptions['continues']>
-  /** Called with each item before the next is taken. */
+  /** Called with each item. The next item is not read until it resolves. */
   readonly consume?: (item: WatchItem) => Promise<void>
 }
 
@@ -97,7 +97,7 @@ export function watching(options: WatchingOptions): Watching {
   }
 }
 
-/** Delivered events in the witness's words, for comparing the two. */
+/** Converts events to the format of `witnessEvents`, so that the two can be compared. */
 export function asWitnessed(events: readonly KeyEvent[]): WitnessEvent[] {
   let revision = -1n
   let ordinal = 0
@@ -117,7 +117,7 @@ export function asWitnessed(events: readonly KeyEvent[]): WitnessEvent[] {
   })
 }
 
-/** Where two event lists part, as one line; null when they are equal. A plain comparison would print megabytes. */
+/** Describes the first difference in one line, or returns null. A plain comparison would print megabytes. */
 export function firstDifference(told: readonly WitnessEvent[], witnessed: readonly WitnessEvent[]): string | null {
   const print = (event: WitnessEvent | undefined) =>
     event
@@ -137,7 +137,7 @@ export function firstDifference(told: readonly WitnessEvent[], witnessed: readon
     ].join()
   for (let i = 0; i < Math.max(told.length, witnessed.length); i++) {
     if (text(told[i]) !== text(witnessed[i]))
-      return `event ${i}: told ${print(told[i])}, witnessed ${print(witnessed[i])}`
+      return `event ${i}: received ${print(told[i])}, witnessed ${print(witnessed[i])}`
   }
   return null
 }

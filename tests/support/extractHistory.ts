@@ -1,9 +1,9 @@
 /**
- * Writes tests/fixtures/kubernetes/history.br from a running etcd that was restored from the recorded snapshot:
+ * Writes tests/fixtures/kubernetes/history.br from a running etcd that was restored from the fixture snapshot:
  *
- *   etcdctl watch --rev=1 --prefix '' -w json | npx tsx tests/support/extractHistory.ts 12001
+ *   etcdctl watch --rev=1 --prefix '' -w json | npx tsx tests/support/history/extractHistory.ts 12001
  *
- * The argument is the last revision to keep: what etcd itself expires after the restore is not part of the recording.
+ * The argument is the last revision to keep. Later revisions come from leases that expire after the restore.
  */
 import { writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -34,7 +34,7 @@ const lastRevision = Number(process.argv[2] ?? Number.POSITIVE_INFINITY)
 const parts: Buffer[] = []
 let count = 0
 for await (const line of createInterface({ input: process.stdin })) {
-  // A lease id does not fit in a double: it is quoted before the line is parsed.
+  // A lease ID does not fit in a double, so it is quoted before the line is parsed.
   const response = JSON.parse(line.replace(/"lease":(\d+)/g, '"lease":"$1"')) as { Events: WatchedEvent[] }
   for (const { type, kv } of response.Events) {
     if (kv.mod_revision > lastRevision) continue

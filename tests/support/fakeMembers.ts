@@ -8,24 +8,24 @@ import type { Timing } from '@/lib/collector/members/statusRound'
 import { ScopeError } from '@/lib/core/errors'
 import { FakeClock } from './fakeReaderClock'
 
-/** The members of a cluster as plain objects: what each answers, and how late, is set by the test. */
+/** A fake member transport. The test sets each member's response and delay. */
 export class FakeMembers implements MemberTransport {
   readonly clock = new FakeClock()
-  /** By endpoint: what Status answers there. Nothing: nobody listens. */
+  /** The Status response of each endpoint. An endpoint without an entry refuses connections. */
   readonly answers = new Map<string, StatusAnswer | Error | 'hangs'>()
   readonly delaysMs = new Map<string, number>()
-  /** By endpoint: what `/metrics` says there. */
+  /** The `/metrics` response of each endpoint. */
   readonly metrics = new Map<string, readonly ScrapedFamily[] | Error>()
-  /** Only root may ask Status. */
+  /** If true, Status fails with a permission error. */
   unprivileged = false
   list: ListedMember[] = []
-  /** Endpoints that do not give the list, as learners do not. */
+  /** Endpoints that reject MemberList, as learners do. */
   listless: ReadonlySet<string> = new Set()
-  /** What a linearizable read meets; null: an answer. */
+  /** The error that linearizable reads throw, or null if they succeed. */
   read: Error | null = null
-  /** How long each of the next linearizable reads takes. */
+  /** The durations of the next linearizable reads. */
   readDelaysMs: number[] = []
-  /** Every call with its endpoint, in order. */
+  /** A log of all calls with their endpoints. */
   readonly calls: string[] = []
 
   readonly timing: Timing = {
@@ -84,7 +84,7 @@ export class FakeMembers implements MemberTransport {
     return '3.5.30'
   }
 
-  /** Lets time pass until the work is done. */
+  /** Advances the clock until `work` settles. */
   async during<T>(work: Promise<T>, stepMs = 50): Promise<T> {
     let isDone = false
     const done = work.finally(() => {
@@ -126,7 +126,7 @@ export function statusOf(memberId: string, leader: string | null, more: Partial<
   }
 }
 
-/** What a member says of itself in `/metrics`. */
+/** Builds a member's `/metrics` response. */
 export function metricsOf(memberId: string, values: Readonly<Record<string, number>>): ScrapedFamily[] {
   const plain = Object.entries(values).map(([name, value]) => ({ name, series: [{ labels: {}, value }] }))
   return [
@@ -136,7 +136,7 @@ export function metricsOf(memberId: string, values: Readonly<Record<string, numb
   ]
 }
 
-/** Three members led by `a`, each on its own address. */
+/** Creates three members with separate addresses. The leader is `a`. */
 export function threeMembers(): FakeMembers {
   const world = new FakeMembers()
   world.list = ['c', 'a', 'b'].map((id) => listedAs(id))

@@ -5,12 +5,12 @@ import type { NotifyAccess } from '../../lib/query/common/scope'
 import type { AccessStore } from '../../lib/store'
 import type { OperatorWriter } from '../../lib/store/operator'
 
-/** For tests of reads: any verb of it is a mistake and says so. */
+/** An operator for tests that only read. Every method rejects. */
 export function fakeOperator(): OperatorWriter {
   return refusing as OperatorWriter
 }
 
-/** Every property is a function that rejects, which is what the type of each verb and read allows. */
+/** Every property is a function that rejects, which satisfies the type of each method. */
 const refusing = new Proxy(
   {},
   {
@@ -32,7 +32,7 @@ export function accessSettings(overrides: Partial<AccessSettings> = {}): AccessS
   }
 }
 
-/** Nobody has to sign in, as on loopback. */
+/** Access control without sign-in, as on loopback. */
 export const openToAll: Access = createAccess({
   store: refusing,
   operator: refusing,
@@ -41,7 +41,7 @@ export const openToAll: Access = createAccess({
   log: () => {},
 })
 
-/** No channel of a settings file, and a key that any test may know. */
+/** Notification settings without configured channels, and with a fixed encryption key. */
 export const noChannels: NotifyAccess = {
   keys: [new Uint8Array(32).fill(7)],
   settings: {

@@ -10,7 +10,7 @@ import type {
   ValueRow,
 } from '../../lib/store/store'
 
-/** A record in memory: what the queries see of it, without a database. Rows are given oldest first. */
+/** The in-memory data that `fakeReader` serves to queries. Rows must be ordered oldest first. */
 export interface FakeRecord {
   clusters: ClusterRow[]
   rows: ValueRow[]
@@ -22,9 +22,9 @@ export interface FakeRecord {
   ledger: Awaited<ReturnType<RecordReader['ledger']>>
   pulses: Awaited<ReturnType<RecordReader['pulses']>>
   version: number
-  /** Thrown by every read, to stand for a database that fails. */
+  /** If set, every read throws this error, which simulates a database failure. */
   broken: Error | null
-  /** Null or left out: it can be written. */
+  /** Why the database is not writable. It is null or omitted if the database is writable. */
   writeTrouble?: string | null
 }
 
@@ -73,7 +73,7 @@ export function clusterRow(overrides: Partial<ClusterRow> = {}): ClusterRow {
 
 const encoder = new TextEncoder()
 
-/** One put of `key` at `revision`, a second apart from the next. */
+/** Creates a put of `key` at `revision`. Consecutive revisions are one second apart. */
 export function changeRow(key: string, revision: number, overrides: Partial<ValueRow> = {}): ValueRow {
   return {
     epoch: 1,

@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/core/clock'
 
-/** Time that passes only when the test says so; between two sleepers everything else runs to its end. */
+/** A clock that the test advances manually. Pending promises settle before each sleeper wakes. */
 export class FakeClock implements Clock {
   #nowMs = 1_000_000
   readonly #sleeping = new Set<{ untilMs: number; wake: () => void }>()
@@ -25,7 +25,7 @@ export class FakeClock implements Clock {
     })
   }
 
-  /** As for a process that is paused: time goes by, and nobody wakes before the next `advance`. */
+  /** Simulates a paused process. Time passes, but no sleeper wakes until the next `advance`. */
   standStill(ms: number): void {
     this.#nowMs += ms
   }
@@ -45,7 +45,7 @@ export class FakeClock implements Clock {
   }
 }
 
-/** Two turns of the event loop: every promise that could go on has. */
+/** Waits two event loop iterations, so that all pending promise callbacks have run. */
 async function settled(): Promise<void> {
   for (let i = 0; i < 2; i++) await new Promise((resolve) => setImmediate(resolve))
 }

@@ -1,12 +1,12 @@
 import type { LeaderChangeInput, MemberStateInput, SampleInput } from '../../lib/store'
 
-/** The part of the record that the member watch writes to, kept in memory. */
+/** An in-memory version of the writer methods that member polling uses. */
 export interface FakeWriter {
   readonly changes: LeaderChangeInput[]
   readonly looks: { states: readonly MemberStateInput[]; atMs: number; pausedAfterMs: number }[]
   readonly samples: { atMs: number; samples: readonly SampleInput[] }[]
   newest: { term: bigint; memberId: string; lastSeenMs: number } | null
-  /** While set, every write is refused with it. */
+  /** If set, every write throws this error. */
   refuse: Error | null
   observeMembers(
     cluster: unknown,

@@ -8,28 +8,28 @@ import { createDatabase, type PostgresServer, startPostgres } from './postgresSe
 import { recordedCluster, recordedEvents } from './recordReading'
 import { until } from './until'
 
-/** Collectors that are processes of their own, over one PostgreSQL, and the clusters that they share. */
+/** Collector processes that share one PostgreSQL database and a set of etcd clusters. */
 export interface Fleet {
   readonly server: PostgresServer
   readonly databaseUrl: string
   readonly reader: RecordReader
   readonly clusters: ReadonlyMap<string, EtcdCluster>
-  /** Those that run, the oldest first. */
+  /** The running collectors, oldest first. */
   readonly collectors: ReadonlySet<ChildProcess>
-  /** `through`: another way to the same database; `aheadMs`: of its machine's clock. */
+  /** Starts a collector. `through` overrides the database URL, and `aheadMs` sets its clock ahead. */
   collect(through?: string, aheadMs?: number): ChildProcess
-  /** As when its machine fails. */
+  /** Kills a collector with SIGKILL. */
   end(collector: ChildProcess): Promise<void>
-  /** Waits until each cluster is recorded as far as it is written now. */
+  /** Waits until each cluster is recorded up to its current head. */
   reached(withinMs: number): Promise<void>
-  /** What each cluster's etcd says that happened, and what the record says: equal where nothing is lost or doubled. */
-  compare(): Promise<
-    readonly { readonly name: string; readonly told: WitnessEvent[]; readonly recorded: WitnessEvent[] }[]
-  >
+  /** Returns each cluster's events from etcd and from the database. They are equal if none was lost or duplicated. */
+  compare(): Promise<readonly Comparison[]>
   dispose(): Promise<void>
 }
 
-/** With one collector, that makes the tables. */
+type Comparison = { readonly name: string; readonly told: WitnessEvent[]; readonly recorded: WitnessEvent[] }
+
+/** Starts the fleet with one collector, which creates the tables. */
 export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const server = await startPostgres()
   const databaseUrl = await createDatabase(server.url)
@@ -44,7 +44,7 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
       stdio: ['ignore', 'ignore', 'pipe'],
       env: { ...process.env, CLOCK_AHEAD_MS: String(aheadMs) },
     })
-    // What nobody reads would stop it once the pipe is full.
+    // The collector would block once an unread pipe is full.
     child.stderr.resume()
     collectors.add(child)
     child.once('exit', () => collectors.delete(child))
@@ -79,7 +79,7 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
     },
     async compare() {
       const { etcdctl } = await etcdBinary('3.5')
-      const found = []
+      const found: Comparison[] = []
       for (const [name, etcd] of clusters) {
         const cluster = await recordedCluster(reader, name)
         const head = await headRevision(etcd)

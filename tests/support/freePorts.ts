@@ -1,14 +1,14 @@
 import { createServer } from 'node:net'
 
 /**
- * Test files run side by side, each in a worker with a span of ports of its own, below those that systems give out by
- * themselves: so nobody takes a port between its choice and its use, nor while a member that has it is down.
+ * Test files run in parallel, so each worker has its own port range below the ephemeral ports. No other test can take a
+ * port between its allocation and its use, or while the member that owns it is down.
  */
 const spanPorts = 2_500
 const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * spanPorts
 let next = Math.floor(Math.random() * spanPorts)
 
-/** Ports on which nobody listens on loopback. */
+/** Returns unused loopback ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {

@@ -10,7 +10,7 @@ export interface GrpcProxy {
   stop(): Promise<void>
 }
 
-/** etcd's own proxy before a cluster without TLS, by the given binary. It is killed at the latest with this process. */
+/** Starts etcd's gRPC proxy in front of a cluster without TLS. It is killed when the test process exits. */
 export async function startGrpcProxy(binary: string, cluster: EtcdCluster): Promise<GrpcProxy> {
   const [port] = await freePorts(1)
   const members = cluster.endpoints.map((url) => new URL(url).host).join(',')
@@ -29,7 +29,7 @@ export async function startGrpcProxy(binary: string, cluster: EtcdCluster): Prom
   }
   const connection = connectMember(endpoint, clusterSettings([endpoint]))
   try {
-    await until('the proxy to answer', () =>
+    await until('the proxy to respond', () =>
       linearizableRead(connection).then(
         () => true,
         () => false,

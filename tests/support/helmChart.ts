@@ -6,7 +6,7 @@ import { program } from './programs'
 
 export const chart = path.resolve(import.meta.dirname, '../../deploy/helm/etcdscope')
 
-/** Runs Helm with `values` as a values file. It rejects on warnings too, which is how Pod Security reports. */
+/** Runs Helm with `values` as a values file. It also rejects on warnings, which include Pod Security violations. */
 export function helm(args: readonly string[], values?: object, kubeconfig = '/dev/null'): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(

@@ -3,11 +3,11 @@ import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
 
-/** A server on loopback that keeps what it was sent and answers as it is told. */
+/** A loopback HTTP server that stores its requests and sends scripted responses. */
 export interface HttpReceiver {
   readonly url: string
   readonly requests: ReceivedRequest[]
-  /** The next answers; when there are no more it is 200 with `ok`. */
+  /** The next responses. When the list is empty, the server responds with 200 and `ok`. */
   readonly answers: { status?: number; headers?: Record<string, string>; body?: string; hang?: boolean }[]
 }
 
@@ -16,11 +16,11 @@ export interface ReceivedRequest {
   readonly path: string
   readonly headers: IncomingHttpHeaders
   readonly body: string
-  /** What it was answered; null: nothing. */
+  /** The response status, or null if the server did not respond. */
   readonly status: number | null
 }
 
-/** With a certificate it speaks TLS. */
+/** Starts the receiver, with TLS if a certificate is given. */
 export async function startHttpReceiver(certificate?: { cert: Buffer; key: Buffer }): Promise<HttpReceiver> {
   const requests: ReceivedRequest[] = []
   const answers: HttpReceiver['answers'] = []

@@ -7,16 +7,16 @@ export interface IdentityProvider {
   readonly issuer: string
   readonly clientId: string
   readonly clientSecret: string
-  /** What each group has in it; may change while it runs. */
+  /** The groups of each user. Tests can change them while the provider runs. */
   readonly groupsOf: Map<string, readonly string[]>
-  /** Further claims of each user. */
+  /** Additional claims of each user. */
   readonly claimsOf: Map<string, Readonly<Record<string, unknown>>>
-  /** Does what somebody does in a browser: signs in, agrees, and answers the address that leads back to us. */
+  /** Signs in and consents as a browser would, and returns the callback URL. */
   signIn(authorizationUrl: string, name: string): Promise<URL>
   stop(): Promise<void>
 }
 
-/** The ways in which providers differ. */
+/** Options that model the differences between providers. */
 export interface ProviderShape {
   readonly clientId?: string
   readonly clientSecret?: string
@@ -81,7 +81,7 @@ export async function startIdentityProvider(callback: string, shape: ProviderSha
         cookies.set(key, value)
       }
       const location = response.headers.get('location')
-      if (location === null) throw new Error(`${url.pathname} answered ${response.status}: ${await response.text()}`)
+      if (location === null) throw new Error(`${url.pathname} returned ${response.status}: ${await response.text()}`)
       return new URL(location, url)
     }
     let at = await go(new URL(authorizationUrl))

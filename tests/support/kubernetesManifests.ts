@@ -6,7 +6,7 @@ import ts from 'typescript'
 import { parseAllDocuments } from 'yaml'
 import { program } from './programs'
 
-/** Manifests as kustomize renders them, and what Kubernetes' own schemas say of them. */
+/** A rendered Kubernetes manifest. */
 
 export interface Manifest {
   readonly apiVersion: string
@@ -19,7 +19,7 @@ const run = promisify(execFile)
 
 export async function renderManifests(folder: string): Promise<Manifest[]> {
   const { stdout, stderr } = await run(program('kubectl'), ['kustomize', folder])
-  // It warns of what a later version will refuse.
+  // Kustomize warns about features that a later version will reject.
   if (stderr !== '') throw new Error(stderr)
   return parseAllDocuments(stdout).map((document) => document.toJS() as Manifest)
 }
@@ -48,15 +48,12 @@ export function find<T>(manifests: readonly Manifest[], kind: string): T {
 
 const library = path.resolve(import.meta.dirname, '../../node_modules/@kubernetes/client-node')
 
-/**
- * The Kubernetes client library carries the schemas of the API as types: each field with its name, its type and whether
- * it must be there. The compiler holds the manifests against them, so that an unknown field is an error too.
- */
+/** Type-checks the manifests against the Kubernetes client's API types, including missing and unknown fields. */
 export function schemaErrors(manifests: readonly Manifest[]): string[] {
   const file = path.join(library, 'manifests.check.ts')
   const lines = manifests.map((manifest, i) => {
     const type = typeOf(manifest)
-    // A reserved word to the library's generator.
+    // The library's generator renames `from`, which it treats as a reserved word.
     const literal = JSON.stringify(manifest).replaceAll('"from":', '"_from":')
     return `export const manifest${i}: ${type} = ${literal}`
   })
@@ -82,7 +79,7 @@ export function schemaErrors(manifests: readonly Manifest[]): string[] {
     .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'))
 }
 
-/** `rbac.authorization.k8s.io/v1 ClusterRole` is `V1ClusterRole`. */
+/** Returns the type name, such as `V1ClusterRole` for `rbac.authorization.k8s.io/v1 ClusterRole`. */
 function typeOf({ apiVersion, kind }: Manifest): string {
   const version = apiVersion.split('/').at(-1) ?? ''
   return `${version.charAt(0).toUpperCase()}${version.slice(1)}${kind}`

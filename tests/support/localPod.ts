@@ -9,8 +9,9 @@ import { freePorts } from './freePorts'
 import { until } from './until'
 
 /**
- * Does the kubelet's job for a Pod of a control plane that has no node. The built product runs as the image's user on a
- * read-only root file system, with the Pod's environment, volumes and service account token. It needs the `mount` tag.
+ * Runs a Pod in place of the kubelet, for a control plane without nodes. The built product runs as the image's user on
+ * a read-only root file system, with the Pod's environment, volumes and service account token. It needs the `mount`
+ * tag.
  */
 
 export interface LocalPod {
@@ -123,7 +124,7 @@ async function filesOf(plane: ControlPlane, pod: V1Pod, volume: V1Volume): Promi
   return { ...(await read(plane, pod, 'configmap', 'kube-root-ca.crt')), token: token.trim(), namespace }
 }
 
-/** Each file is a link into `..data`, which is a link that is replaced on every update. */
+/** Updates a volume as the kubelet does. Each file links into `..data`, a link that is replaced on every update. */
 function writeAtomically(folder: string, files: Files): void {
   const version = `..${randomUUID()}`
   mkdirSync(path.join(folder, version))

@@ -6,7 +6,7 @@ import type { EtcdCluster } from './etcdServer'
 import { createFakeWriter, type FakeWriter } from './fakeWriter'
 import { until } from './until'
 
-/** A member watch on a real cluster, writing into memory. */
+/** Member polling on a real cluster, with an in-memory writer. */
 export interface Watching {
   readonly watch: MemberWatch
   readonly writer: FakeWriter
@@ -14,7 +14,7 @@ export interface Watching {
   readonly logs: string[]
   view(): MembersView
   member(name: string): Member
-  /** Waits until every member is healthy and one leads. */
+  /** Waits until every member is healthy and there is a leader. */
   settled(): Promise<void>
 }
 
@@ -48,7 +48,7 @@ export function watchMembers(
   })
   const view = () => {
     const now = watch.view()
-    if (now === null) throw new Error(`No look yet; the log says: ${logs.join(' | ') || 'nothing'}`)
+    if (now === null) throw new Error(`No poll has completed. Log: ${logs.join(' | ') || 'nothing'}`)
     return now
   }
   const member = (name: string) => {

@@ -3,9 +3,9 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'n
 import { homedir } from 'node:os'
 import path from 'node:path'
 
-/** Somebody who has Node and git and no etcd, and who may install nothing: an ordinary user also where tests run as root. */
+/** A user who has Node and git, but no etcd or package manager. The user is not root, even if the tests run as root. */
 export interface Newcomer {
-  /** For `spawn`. */
+  /** The user options for `spawn`. */
   readonly identity: { readonly uid?: number; readonly gid?: number }
   readonly env: { readonly PATH: string; readonly HOME: string }
 }
@@ -14,7 +14,7 @@ export interface Newcomer {
 const nobody = { uid: 65_534, gid: 65_534 }
 const missing = ['apt-get', 'etcd', 'etcdctl']
 
-/** `folder`, with all that is in it, becomes theirs. */
+/** Creates the user's home and PATH in `folder`, and makes the user the owner of the folder. */
 export function newcomerOf(folder: string): Newcomer {
   const bin = path.join(folder, 'bin')
   const home = path.join(folder, 'home')
@@ -23,12 +23,12 @@ export function newcomerOf(folder: string): Newcomer {
   const taken = new Set(missing)
   for (const place of (process.env.PATH ?? '').split(path.delimiter).filter((one) => existsSync(one))) {
     for (const name of readdirSync(place)) {
-      // As in a path, the first one counts.
+      // As in a PATH lookup, the first match wins.
       if (!taken.has(name)) symlinkSync(path.join(place, name), path.join(bin, name))
       taken.add(name)
     }
   }
-  // How this machine reaches its registry.
+  // The user needs this machine's registry settings.
   const npmrc = path.join(homedir(), '.npmrc')
   if (existsSync(npmrc)) copyFileSync(npmrc, path.join(home, '.npmrc'))
   const isRoot = process.getuid?.() === 0

@@ -8,7 +8,7 @@ import { channelInput } from '../../lib/contract'
 import { systemClock } from '../../lib/core/clock'
 import { openNotifyStore, openReader } from '../../lib/store'
 
-/** A notifier as a process of its own, for tests that kill it: database URL, webhook URL, owner and token of the lease. */
+/** A standalone notifier for tests that kill it. Arguments: database URL, webhook URL, lease owner and lease token. */
 const [databaseUrl = '', url = '', owner = '', token = '0'] = process.argv.slice(2)
 const reader = await openReader({ databaseUrl })
 const writer = await openNotifyStore({ databaseUrl, clock: systemClock })

@@ -1,13 +1,10 @@
 import { openapiDocument } from '../../lib/contract/openapi'
 
-/**
- * Requests made from the OpenAPI document alone, as a stranger's client would: most of each is what the document allows,
- * and now and then a part is bent.
- */
+/** A request that is generated only from the OpenAPI document. Most parts are valid, and a few are malformed. */
 export interface MadeRequest {
   /** The endpoint's name in the contract. */
   readonly operation: string
-  /** The last word of the path before any `{id}`: `silences`. */
+  /** The last path segment before any `{id}`, such as `silences`. */
   readonly collection: string
   readonly method: string
   readonly params: Readonly<Record<string, string>>
@@ -45,7 +42,7 @@ const document = openapiDocument('test') as {
   components: { schemas: Record<string, Schema> }
 }
 
-/** What people and programs send by mistake, or to see what happens. */
+/** Malformed or hostile strings. */
 const bentTexts = [
   '',
   ' ',
@@ -79,7 +76,7 @@ const bentValues: readonly unknown[] = [null, true, -1, 0.5, 1e300, 2 ** 53, [],
 
 const plainTexts = ['a', 'app', 'prod', 'shop', '1', '5', '100', 'now', '-1h', '-5m', '10m', 'all']
 
-/** Of all values. A request has several, so that about one in ten is wrong. */
+/** The share of malformed values. A request has several values, so about one request in ten is invalid. */
 const bentShare = 0.02
 
 export interface RequestMaker {
@@ -87,8 +84,8 @@ export interface RequestMaker {
 }
 
 /**
- * `known`: values that exist, by the name of the parameter or field, ids by that of their collection (`silences.id`), so
- * that requests reach what is behind the checks.
+ * `known` lists existing values by parameter or field name, so that requests get past validation. IDs are listed by
+ * collection, such as `silences.id`.
  */
 export function createRequestMaker(
   random: () => number,

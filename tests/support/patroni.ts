@@ -54,7 +54,7 @@ export async function startPatroni(etcdUrl: string) {
     const isReady = async () => (await fetch(`http://${restapi.listen}/${role}`).catch(() => null))?.ok
     return until(`${name} to be the ${role}`, isReady, 120_000)
   }
-  /** `kill -9` of Patroni and PostgreSQL. */
+  /** Kills the node's Patroni and PostgreSQL processes with SIGKILL. */
   function kill(name: string) {
     nodes.get(name)?.kill('SIGKILL')
     if (!nodes.delete(name)) return

@@ -1,13 +1,10 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 
-/**
- * The network between the members of a test cluster: each member is reached by its peers through a proxy here, and
- * single links can be cut. Who calls stands in rafthttp's `X-Server-From`, which every peer request carries.
- */
+/** Proxies peer traffic, so that links can be cut. rafthttp's `X-Server-From` header identifies each sender. */
 export interface PeerLinks {
-  /** Where the peers reach the member, in the order of the ports given. */
+  /** The proxy URL of each member, in the order of the given ports. */
   readonly urls: readonly string[]
-  /** Cuts a member off from all others, in both directions; null joins all again. */
+  /** Isolates a member from all others in both directions. Null restores all links. */
   isolate(member: { readonly index: number; readonly id: string } | null): void
   stop(): Promise<void>
 }
@@ -15,9 +12,9 @@ export interface PeerLinks {
 interface Link {
   readonly client: Socket
   readonly server: Socket
-  /** The caller's member id, hex; null until it has said so. */
+  /** The sender's member ID in hex, or null until its first request. */
   from: string | null
-  /** Index of the port. */
+  /** The index of the target member's port. */
   readonly to: number
 }
 

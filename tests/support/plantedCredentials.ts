@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import protobuf from 'protobufjs'
 import descriptors from '@/lib/kubernetes/decode/tables/descriptors.json'
 
-/** A canary in every place that the default rules cover. Protobuf values are encoded by protobufjs. */
+/** Builds values with a canary in every field that the default rules redact. protobufjs encodes the protobuf. */
 
 const root = protobuf.Root.fromJSON(descriptors as protobuf.INamespace)
 

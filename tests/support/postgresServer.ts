@@ -17,21 +17,21 @@ const run = promisify(execFile)
 
 export interface PostgresServer {
   readonly port: number
-  /** Another server that follows this one, some moments behind; `promote` makes it take over. */
+  /** Starts an asynchronous standby of this server. `promote` makes it the primary. */
   standby(): Promise<
     PostgresServer & { promote(): Promise<void>; lagBehind(): Promise<void>; following(): Promise<unknown> }
   >
-  /** As DATABASE_URL has it, with the database that every server has. */
+  /** The URL of the default `postgres` database, in the format of DATABASE_URL. */
   readonly url: string
-  /** Everybody's connections end at once, as with a server that dies; what was committed stays. */
+  /** Stops the server abruptly and drops all connections. Committed data is kept. */
   kill(): Promise<void>
-  /** One of its processes dies, and it starts anew from its log; returns when it has. */
+  /** Kills one of the server's child processes, and blocks until crash recovery has finished. */
   crash(): void
   start(): Promise<void>
   dispose(): Promise<void>
 }
 
-/** `settings`: such as `fsync=off`. */
+/** Starts a server with the given settings, such as `fsync=off`. */
 export const startPostgres = (...settings: string[]): Promise<PostgresServer> => startServer(null, settings)
 
 async function startServer(follows: PostgresServer | null, settings: readonly string[] = []): Promise<PostgresServer> {
@@ -40,7 +40,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
   const data = path.join(folder, 'data')
   const [port = 0] = await freePorts(1)
   const url = `postgresql://postgres@127.0.0.1:${port}/postgres`
-  // It refuses to run as root.
+  // PostgreSQL refuses to run as root.
   const other = process.getuid?.() === 0 ? await nobody() : null
   if (other !== null) await chown(folder, other.uid, other.gid)
   await chmod(folder, 0o700)
@@ -74,7 +74,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
       const sql = postgres(own.url, { max: 1, onnotice: () => undefined })
       return {
         ...own,
-        // What comes from now on is received and not taken in: as with a network that is slower than the disk.
+        // Stops replication, so that the standby misses all later commits.
         async lagBehind() {
           await sql.unsafe("ALTER SYSTEM SET primary_conninfo = ''")
           await sql`SELECT pg_reload_conf()`
@@ -90,7 +90,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
         },
       }
     },
-    // "Immediate": as after a loss of power, it recovers from its log at the next start.
+    // SIGQUIT is an immediate shutdown, so the next start runs crash recovery.
     kill: () => end('SIGQUIT'),
     crash() {
       const starts = () => readFileSync(path.join(folder, 'log'), 'utf8').split('ready to accept connections').length
@@ -99,7 +99,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
       if (worker === undefined) throw new Error('PostgreSQL is not running.')
       process.kill(worker.pid, 'SIGKILL')
       for (let looks = 0; starts() === before; looks++) {
-        if (looks > 600) throw new Error('PostgreSQL has not started anew.')
+        if (looks > 600) throw new Error('PostgreSQL did not restart.')
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
       }
     },
@@ -120,7 +120,7 @@ async function startServer(follows: PostgresServer | null, settings: readonly st
       const started = spawn(path.join(programs, 'postgres'), args, { ...options, stdio: ['ignore', log, log] })
       child = started
       closeSync(log)
-      await until('PostgreSQL to answer', async () => {
+      await until('PostgreSQL to respond', async () => {
         if (started.exitCode !== null) throw new Error(`PostgreSQL ended:\n${await readFile(logFile, 'utf8')}`)
         return answers(url)
       })
@@ -152,12 +152,12 @@ async function nobody(): Promise<{ uid: number; gid: number }> {
   return { uid: uid ?? 65_534, gid: gid ?? 65_534 }
 }
 
-/** A new, empty database of a running server; gone with the server. */
+/** Creates a database from a template on a running server, and returns its URL. */
 export async function createDatabase(server: string, template = 'template1'): Promise<string> {
   const name = `test_${randomUUID().replaceAll('-', '')}`
   const sql = postgres(server, { max: 1, onnotice: () => undefined })
   try {
-    // Citus keeps a worker in each database, and one that is in use cannot be copied.
+    // Citus runs a worker in each database, and a database that is in use cannot be copied.
     await sql`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${template}`
     await sql.unsafe(`CREATE DATABASE ${name} TEMPLATE ${template}`)
   } finally {

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline'
 import { childrenOf } from './processTable'
 import { until } from './until'
 
-/** The built product as its users run it: one process that owns the others, on a free port, data in its own folder. */
+/** Runs the built product as a user would, on a free port and with its data in a temporary folder. */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
 
@@ -16,9 +16,9 @@ export interface Product {
   readonly output: readonly string[]
   serverPid(): number | undefined
   collectorPid(): Promise<number | undefined>
-  /** Starts it again on the same port and data after `stop`. */
+  /** Starts the product again after `stop`, with the same port and data. */
   start(): Promise<void>
-  /** SIGINT, as Ctrl C; answers the exit code. */
+  /** Sends SIGINT and returns the exit code. */
   stop(): Promise<number | null>
   dispose(): Promise<void>
 }
@@ -63,7 +63,7 @@ export async function startProduct(env: Readonly<Record<string, string>>, { ownG
       60_000,
     )
     ;({ protocol: scheme, port } = new URL(found))
-    // A test that configures HTTPS brings its own client.
+    // A test that configures HTTPS uses its own client.
     if (scheme === 'http:') await until('readyz', async () => (await fetch(`${found}/readyz`).catch(() => null))?.ok)
   }
   const stop = async () => {

@@ -10,7 +10,7 @@ export interface RunningProgram {
   stop(): Promise<void>
 }
 
-/** Starts it on loopback with this configuration (JSON is YAML) and waits until it is ready. */
+/** Starts the program on loopback and waits until it is ready. `config` is written as JSON, which is valid YAML. */
 export async function startPrometheusProgram(
   name: 'prometheus' | 'prometheus-alertmanager',
   port: number,
@@ -43,7 +43,7 @@ export async function startPrometheusProgram(
     await until(`${name} to be ready`, async () => {
       if (child.exitCode !== null) throw new Error(`${name} ended:\n${await readFile(logFile, 'utf8')}`)
       const answer = await fetch(`${url}/-/ready`).catch(() => null)
-      // Behind basic auth it is there too.
+      // With basic auth, a 401 also shows that the server is up.
       return answer?.ok === true || answer?.status === 401
     })
   } catch (error) {

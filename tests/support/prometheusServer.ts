@@ -7,13 +7,13 @@ import { freePorts } from './freePorts'
 import { program } from './programs'
 import { until } from './until'
 
-/** The installed Prometheus, scraping the given targets. */
+/** Runs the installed Prometheus, which scrapes the given targets. */
 
 const run = promisify(execFile)
 
 export interface PrometheusServer {
   readonly version: string
-  /** Values of the label `instance` for which the rule fires now. */
+  /** Returns the `instance` labels for which the rule is firing. */
   firing(rule: string): Promise<string[]>
   /** Evaluates PromQL at a time. The result is keyed by the `instance` label. */
   query(promql: string, atMs: number): Promise<Map<string, number>>

@@ -1,17 +1,17 @@
 import type { ChangeRow, ClusterRow, RecordReader } from '../../lib/store'
 import type { WitnessEvent } from './etcdOracle'
 
-/** Reads a whole record back through the public reader, for comparison with a witness. */
+/** Reads the complete history through the public reader, for comparison with etcdctl's results. */
 
 const everything = { from: new Uint8Array(0), to: new Uint8Array(0) }
 
 export async function recordedCluster(reader: RecordReader, name: string): Promise<ClusterRow> {
   const cluster = await reader.cluster(name)
-  if (cluster === null) throw new Error(`the record has no cluster ${name}`)
+  if (cluster === null) throw new Error(`the database has no cluster ${name}`)
   return cluster
 }
 
-/** All stored changes of an epoch, ascending. */
+/** Returns all stored changes of an epoch in ascending order. */
 export async function allChanges(reader: RecordReader, cluster: ClusterRow, epoch: number): Promise<ChangeRow[]> {
   const rows: ChangeRow[] = []
   for (;;) {
@@ -23,7 +23,7 @@ export async function allChanges(reader: RecordReader, cluster: ClusterRow, epoc
   }
 }
 
-/** Stored changes in the witness's terms, values included. */
+/** Returns the stored changes with their values, in the format of `witnessEvents`. */
 export async function recordedEvents(
   reader: RecordReader,
   cluster: ClusterRow,
@@ -46,7 +46,7 @@ export async function recordedEvents(
   return events
 }
 
-/** The keyspace at a revision: base64 key → [base64 value, mod_revision]. */
+/** Returns the keyspace at a revision, as a map from base64 key to [base64 value, mod_revision]. */
 export async function recordedState(
   reader: RecordReader,
   cluster: ClusterRow,

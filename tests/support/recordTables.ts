@@ -1,27 +1,27 @@
 import type { Cell } from '../../lib/store/sql/engine/database'
 import { databasePath, openForWriting } from '../../lib/store/sql/engine/openDatabase'
 
-/** A record's tables as SQL sees them: for tests that look behind the store, or alter what it wrote. */
+/** Direct SQL access to a database, for tests that inspect or alter what the store wrote. */
 export interface RecordTables {
-  /** The first column of the first row. */
+  /** Returns the first column of the first row. */
   cell(sql: string, ...values: unknown[]): Cell | undefined
   column(sql: string): (Cell | undefined)[]
-  /** By column; `T` is what the caller's SQL asks for. */
+  /** Returns the rows as objects keyed by column name. The caller asserts their type `T`. */
   rows<T = Record<string, Cell>>(sql: string, ...values: unknown[]): T[]
-  /** How many rows it changed. */
+  /** Returns the number of changed rows. */
   run(sql: string, ...values: unknown[]): number
   exec(sql: string): void
   close(): void
 }
 
-/** What SQLite has and the tests alter records with. */
+/** PostgreSQL versions of the SQLite functions that tests use to alter rows. */
 const tamperers = `
   CREATE OR REPLACE FUNCTION zeroblob(BIGINT) RETURNS BYTEA LANGUAGE sql
     AS 'SELECT decode(repeat(''00'', $1::INTEGER), ''hex'')';
   CREATE OR REPLACE FUNCTION json_set(TEXT, TEXT, BIGINT) RETURNS TEXT LANGUAGE sql
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
-/** A path, or a `file:` URL as DATABASE_URL has it. The test closes it. */
+/** Opens a path or a DATABASE_URL. The caller must close the result. */
 export function openTables(pathOrUrl: string): RecordTables {
   const db = openForWriting(databasePath(pathOrUrl))
   if (db.engine === 'postgresql') db.exec(tamperers)

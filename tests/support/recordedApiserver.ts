@@ -4,7 +4,7 @@ import type { FakeApiserver } from './apiserver'
 import { ApiserverModel } from './apiserverModel'
 import { until } from './until'
 
-/** An apiserver that serves the recorded watch streams, and where their objects lie in etcd. */
+/** The kind of each captured watch stream, by API path. */
 
 const kinds: Readonly<Record<string, string>> = {
   '/api/v1/configmaps': 'ConfigMap',
@@ -32,12 +32,15 @@ export function recordedModel(streams: ReadonlyMap<string, readonly string[]>): 
   return model
 }
 
-/** Late ones come when their stream is back; a bookmark then says that nothing is behind. */
+/**
+ * Waits until every resource is recorded through `revision`. It sends a bookmark once all watches are open, which
+ * confirms that no delayed event is outstanding.
+ */
 export async function everythingTold(server: FakeApiserver, { writer, cluster }: ApiRecording, revision: bigint) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size, 30_000)
   server.bookmark()
   await until(
-    'every resource to be told',
+    'every resource to be recorded',
     async () => {
       const cursors = [...(await writer.resourceCursors(cluster, 1)).values()]
       return cursors.length === server.model.kinds.size && cursors.every((at) => at >= revision)

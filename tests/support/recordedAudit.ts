@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 import { requestOf } from '../../lib/audit/requestOf'
 import type { AuditRequest } from '../../lib/store'
 
-/** The audit log of a recorded control plane, with the truth of which request made which revision. */
+/** The audit log fixture of a real control plane, with the ground truth of which request wrote which revision. */
 
 const folder = new URL('../fixtures/audit/', import.meta.url)
 
@@ -31,7 +31,7 @@ export function readAuditRevisions(): RecordedRevision[] {
   })
 }
 
-/** Of each writing request, by its id: the revisions that it made. */
+/** Returns the revisions that each write request produced, by audit ID. */
 export function readAuditTruth(): Map<string, ReadonlySet<bigint>> {
   return new Map(
     linesOf('requests.jsonl.gz').map((line) => {

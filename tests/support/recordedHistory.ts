@@ -1,9 +1,8 @@
 /**
- * The recorded Kubernetes cluster's whole history, one event after the other, as the unit tests read it: no etcd has
- * to be started for them. `extractHistory.ts` writes the file, this reads it.
+ * An event of the Kubernetes history fixture, which tests read without starting etcd. `extractHistory.ts` writes it.
  *
- * The file is Brotli over records of: op (0 put, 1 delete), then as varints modRevision, createRevision, version,
- * the lease as eight bytes, and key and value each with its length.
+ * The file is Brotli-compressed. Each event has an op byte (0 put, 1 delete), varints for modRevision, createRevision
+ * and version, an eight-byte lease ID, and a length-prefixed key and value.
  */
 import { readFileSync } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
@@ -20,7 +19,7 @@ export type RecordedEvent = {
 
 const folder = new URL('../fixtures/kubernetes/', import.meta.url)
 
-/** All 12,000 events in the order of their revisions. */
+/** Returns all 12,000 events in revision order. */
 export function readRecordedHistory(): RecordedEvent[] {
   const bytes = brotliDecompressSync(readFileSync(new URL('history.br', folder)))
   const events: RecordedEvent[] = []
@@ -52,7 +51,7 @@ export function readRecordedHistory(): RecordedEvent[] {
   return events
 }
 
-/** What lives after the last event up to `revision`, by key. */
+/** Returns the latest event of each key that exists at `revision`. */
 export function liveKeysAt(events: readonly RecordedEvent[], revision: bigint): Map<string, RecordedEvent> {
   const live = new Map<string, RecordedEvent>()
   for (const event of events) {
@@ -65,7 +64,7 @@ export function liveKeysAt(events: readonly RecordedEvent[], revision: bigint): 
 
 export type ObjectList = { kind: string; apiVersion: string; items: Record<string, unknown>[] }
 
-/** API path to the list that the apiserver itself returned at the end of the recording. */
+/** Returns the lists that the API server returned at the end of the capture, by API path. */
 export function readRecordedLists(): Record<string, ObjectList> {
   return JSON.parse(gunzipSync(readFileSync(new URL('objects.json.gz', folder))).toString())
 }
@@ -82,7 +81,7 @@ export type TimelineEntry = {
   resourceVersionAfter: string | null
 }
 
-/** What the driver of the recording did, each with the revision that it made. */
+/** Returns the actions of the script that produced the fixture, each with its resulting revision. */
 export function readRecordedTimeline(): TimelineEntry[] {
   return JSON.parse(readFileSync(new URL('timeline.json', folder)).toString())
 }

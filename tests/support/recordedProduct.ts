@@ -5,7 +5,7 @@ import { type Product, startProduct } from './product'
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
 
-/** The built product with its demo, and beside it `recorded`: a real Kubernetes cluster, imported as an archive. */
+/** Starts the built product with the demo, and imports the snapshot of a real Kubernetes cluster as `recorded`. */
 export async function startRecordedProduct(): Promise<Product> {
   const product = await startProduct({ ETCDSCOPE_DEMO: '1' })
   try {
@@ -20,7 +20,7 @@ export async function startRecordedProduct(): Promise<Product> {
 export const addRecordedCluster = (product: Product) =>
   importInto(product, 'import-snapshot', 'kubernetes/snapshot.db.gz', 'recorded')
 
-/** Another real one, `audited`, which has the audit log of the same time. */
+/** Imports a second real cluster as `audited`, together with its audit log. */
 export async function addAuditedCluster(product: Product): Promise<void> {
   await importInto(product, 'import-snapshot', 'audit/snapshot.db.gz', 'audited')
   await importInto(product, 'import-audit', 'audit/audit.log.gz', 'audited')

@@ -1,11 +1,11 @@
-/**
- * The recorded watch streams of eight resources of the Kubernetes cluster that `recordedHistory.ts` is of, as the
- * apiserver wrote them: Brotli over, for each resource, its path, its lines and an empty line.
- */
 import { readFileSync } from 'node:fs'
 import { brotliDecompressSync } from 'node:zlib'
 
-/** API path to the lines of its stream. */
+/**
+ * Returns the captured watch streams of eight resources by API path. They come from the same cluster as
+ * `recordedHistory.ts`. The file is Brotli-compressed, and has a path, the stream's lines and an empty line for each
+ * resource.
+ */
 export function readRecordedStreams(): ReadonlyMap<string, readonly string[]> {
   const file = new URL('../fixtures/kubernetes/watch.br', import.meta.url)
   const text = brotliDecompressSync(readFileSync(file)).toString('utf8')

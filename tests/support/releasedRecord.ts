@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib'
 
 export const releasedRecords = path.resolve(import.meta.dirname, '../fixtures/records')
 
-/** Unpacks the record that a released version wrote, with its keys, into a folder of its own. */
+/** Unpacks the database and key files of a released version into a new folder. */
 export function unpackRecord(version: string, into: string): { folder: string; databaseUrl: string } {
   const folder = path.join(into, version)
   mkdirSync(folder)

@@ -2,9 +2,8 @@ import { Etcd3 } from 'etcd3'
 import { bytesOf, seededRandom } from './seededRandom'
 
 /**
- * Writes a seeded mix of everything that etcd can do to keys: puts, deletes, range deletes, transactions over several
- * keys, leases (revoked and expiring), empty values, keys and values that are not UTF-8. `operations` calls, a few of
- * them at once.
+ * Sends `operations` seeded writes in concurrent batches. They include puts, deletes, range deletes, multi-key
+ * transactions, expiring leases, empty values, and keys and values that are not UTF-8.
  */
 export async function writeSeededLoad(
   endpoints: readonly string[],
@@ -22,7 +21,7 @@ export async function writeSeededLoad(
   try {
     let leaseId: string | null = null
     for (let done = 0; done < operations; ) {
-      // Short enough to expire during the test, long enough for a slow machine to use it once.
+      // The lease expires during the test, but lasts long enough for one batch on a slow machine.
       if (options.leases !== false) leaseId = await client.lease(5, { autoKeepAlive: false }).grant()
       const group: Promise<unknown>[] = []
       for (let i = 0; i < 50 && done < operations; i++, done++) {

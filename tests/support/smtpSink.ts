@@ -2,17 +2,17 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { createSecureContext, TLSSocket } from 'node:tls'
 import { onTestFinished } from 'vitest'
 
-/** A mail server on loopback that takes every mail and keeps it. Only what RFC 5321 needs for one. */
+/** A minimal SMTP server on loopback that accepts and stores every mail. */
 export interface SmtpSink {
   readonly port: number
   readonly mails: { from: string; to: string[]; data: string; login: string | null; encrypted: boolean }[]
-  /** Answers in place of 250, by command: `RCPT`, `DATA`, `AUTH`, `GREETING`; also by a whole line. */
+  /** Replies that replace the normal one. The key is a full command line, or `RCPT`, `DATA`, `AUTH` or `GREETING`. */
   readonly refusals: Map<string, string>
-  /** The names that clients gave of themselves. */
+  /** The host names that clients sent in EHLO. */
   readonly greetings: string[]
 }
 
-/** With a certificate it offers STARTTLS, or speaks TLS from the start. */
+/** With a certificate, the server offers STARTTLS, or uses TLS from the start if `implicit` is set. */
 export async function startSmtpSink(certificate?: { cert: Buffer; key: Buffer }, implicit = false): Promise<SmtpSink> {
   const mails: SmtpSink['mails'] = []
   const refusals: SmtpSink['refusals'] = new Map()

@@ -2,17 +2,17 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Newcomer } from './newcomer'
 import { until } from './until'
 
-/** etcdscope as somebody starts it at a terminal, by whatever command. */
+/** An etcdscope instance that was started with an arbitrary command, as from a terminal. */
 export interface StartedProgram {
   readonly address: string
   readonly output: string
-  /** From the command to the first page. */
+  /** The time from the start of the command until the first page was served. */
   readonly readyMs: number
-  /** Ctrl-C. npm itself then ends by the signal; the server's own exit code is held elsewhere. */
+  /** Sends SIGINT to the process group, like Ctrl+C. This also ends npm, so the server's exit code is lost. */
   interrupt(): Promise<void>
-  /** What a service manager or another shell does: only the command itself is told. */
+  /** Sends SIGTERM only to the command's own process, as a service manager does. */
   endByPid(): Promise<void>
-  /** For clean-up: nothing of the group must go on when a test failed half-way. */
+  /** Kills the process group. It is used for cleanup after a failed test. */
   kill(): void
 }
 
@@ -23,7 +23,7 @@ export interface StartOptions {
   readonly withinMs?: number
 }
 
-/** Resolves when the first page is there; the environment is what a shell has, and `env`. */
+/** Resolves once the first page is served. The environment is that of the user's shell plus `env`. */
 export async function startProgram(command: readonly string[], options: StartOptions): Promise<StartedProgram> {
   const { newcomer, cwd, env = {}, withinMs = 60_000 } = options
   const [program = '', ...args] = command
@@ -31,9 +31,9 @@ export async function startProgram(command: readonly string[], options: StartOpt
   const child: ChildProcess = spawn(program, args, {
     cwd,
     ...newcomer.identity,
-    // Next's types want NODE_ENV in every environment; a newcomer's shell has none.
+    // Next.js's types require NODE_ENV in every environment, but a user's shell does not set it.
     env: { ...newcomer.env, CI: 'true', PORT: '0', ...env } as unknown as NodeJS.ProcessEnv,
-    // A process group of its own, as a terminal gives it.
+    // The command gets its own process group, as in a terminal.
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   })

@@ -2,12 +2,12 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
 /**
- * A TCP proxy in a process of its own that leads to the first server, and once it is told to, to the second: the store
- * waits for PostgreSQL without giving other work of its thread a turn, a proxy in it included.
+ * A TCP proxy that can switch from one server to another. It runs in a separate process, because the store blocks its
+ * thread while it waits for PostgreSQL.
  */
 export interface SwitchedProxy {
   readonly port: number
-  /** Resets what is open. */
+  /** Switches to the second server and drops all open connections. */
   switch(): void
   stop(): void
 }

@@ -1,10 +1,7 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Transform } from 'node:stream'
 
-/**
- * A TCP proxy that tests use to cut, stall and refuse connections. Before several servers it is a load balancer: each
- * connection reaches the next one.
- */
+/** A TCP proxy that can cut, stall and refuse connections. With several targets, it balances them round-robin. */
 
 export interface TcpProxy {
   readonly port: number
@@ -16,11 +13,11 @@ export interface TcpProxy {
   readonly bytesDown: number
   /** Resets every open connection now. */
   cut(): void
-  /** Resets the connection that brings the total from server to client to this many bytes. */
+  /** Resets the connection that raises `bytesDown` to this total. */
   cutAfter(bytesDown: number): void
-  /** While true nothing passes in either direction; connections stay open. */
+  /** Pauses or resumes traffic in both directions. Connections stay open. */
   stall(on: boolean): void
-  /** While true new connections are reset at once. */
+  /** While enabled, new connections are reset immediately. */
   refuse(on: boolean): void
   stop(): Promise<void>
 }
@@ -30,7 +27,7 @@ interface Pair {
   readonly server: Socket
 }
 
-/** What comes is passed on so much later, in its order. */
+/** Returns a stream that delays each chunk and preserves their order. */
 function later(delayMs: () => number): Transform {
   const waiting: Buffer[] = []
   return new Transform({
@@ -43,7 +40,7 @@ function later(delayMs: () => number): Transform {
   })
 }
 
-/** A server that is farther away: each answer comes later by this time. */
+/** Starts a proxy that adds this round-trip time to the server's responses. */
 export async function startDistantServer(
   port: number,
   roundTripMs: number,

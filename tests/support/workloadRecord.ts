@@ -17,7 +17,7 @@ import { createDeriver } from '../../lib/workloads/deriver'
 import { createDatabase } from './postgresServer'
 import { type RecordedEvent, readRecordedHistory, readRecordedTimeline } from './recordedHistory'
 
-/** A record with the recorded Kubernetes history, or with objects that a test makes up, and what is derived of it. */
+/** A temporary database to which a test appends Kubernetes changes, and from which it derives workloads. */
 export interface WorkloadRecord {
   readonly writer: RecordWriter
   readonly reader: RecordReader
@@ -70,7 +70,7 @@ export async function openWorkloadRecord(): Promise<WorkloadRecord> {
   }
 }
 
-/** The recorded history as the collector would store it, timed by the list of what was done when. */
+/** Returns the history fixture as the collector would store it, with times from the fixture's timeline. */
 export function recordedChanges(events: readonly RecordedEvent[] = readRecordedHistory()): ChangeInput[] {
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) })
   const previous = new Map<string, Described>()
@@ -110,7 +110,7 @@ export function recordedChanges(events: readonly RecordedEvent[] = readRecordedH
   })
 }
 
-/** Between two actions of known time and revision, time passes evenly with the revisions. */
+/** Interpolates each event's time linearly between the timeline's actions, whose times and revisions are known. */
 function recordedTimes(events: readonly RecordedEvent[]): number[] {
   const known = readRecordedTimeline()
     .flatMap(({ t, resourceVersionAfter }) =>
