@@ -1,6 +1,6 @@
 /**
- * What rules cost: 1,000 rules on 10 clusters evaluated from the record within 200 ms of one core, and a month of
- * one rule at one minute. Processor time counts, not the clock: other work on the machine does not change the result.
+ * Measures the evaluation of 1,000 rules on 10 clusters, and a one-month backtest of one rule at one-minute steps. It
+ * uses CPU time, so other load on the machine does not affect the result.
  *
  *   npm run bench alerts
  */
@@ -34,7 +34,7 @@ const start = Date.UTC(2026, 0, 5)
 const bounds = [...Array.from({ length: 14 }, (_, at) => 0.001 * 2 ** at), Number.POSITIVE_INFINITY]
 const random = seededRandom(5)
 
-/** One scrape of one member: what a member of etcd 3.5 has, some 60 series. */
+/** Generates one scrape of an etcd 3.5 member, which has about 60 series. */
 function scraped(member: string, only: ReadonlySet<string> | null): SampleInput[] {
   const labels = { member, member_id: `id-${member}` }
   return [...metricCatalogue.values()].flatMap(({ name, kind }): SampleInput[] => {
@@ -62,7 +62,7 @@ function gaugeOf(metric: string): number {
   return metric === 'up' || metric === 'etcd_server_has_leader' ? 1 : Math.floor(random() * 3)
 }
 
-/** The built-in rules, and as many of people as are wanted: other metrics, windows, members and thresholds. */
+/** Returns the built-in rules, plus generated ones up to `rulesWanted` with varied metrics, windows and thresholds. */
 function manyRules(): PreparedRule[] {
   const usable = [...metricCatalogue.values()].filter(
     ({ name }) => !name.startsWith('etcdscope_') && !name.startsWith('go_'),
@@ -142,8 +142,8 @@ async function liveRounds(writer: RecordWriter, reader: RecordReader): Promise<n
       }
     }
     const tookMs = cpuMs(since)
-    // The first reads what the windows reach back to.
-    if (round === 0) console.log(`      the first round, with everything to be read: ${Math.round(tookMs)} ms`)
+    // The first cycle loads the samples of all windows, so it is reported separately.
+    if (round === 0) console.log(`      the first cycle, which loads all windows: ${Math.round(tookMs)} ms`)
     else best = Math.min(best, tookMs)
   }
   return best
@@ -189,7 +189,7 @@ try {
     Math.round(round),
     ' ms',
     { bound: 200, sense: 'at most' },
-    'processor time of one round, new samples read from SQLite',
+    'CPU time of one cycle, including reading new samples from SQLite',
   )
   const seconds = await monthOf(writer, reader)
   const past = report(

@@ -12,8 +12,8 @@ import { openTables } from '../support/recordTables'
 import { report } from './measure'
 
 /**
- * A million events of an audit log, made of the recorded one, taken in: how long that takes beside packing the same file
- * with gzip, how much memory, and what is stored of each event of the recorded log beside what gzip makes of it.
+ * Imports a million audit events that are generated from the fixture, and measures peak memory and the time relative to
+ * gzip. It also compares the stored bytes per event of the fixture with its gzip size.
  */
 
 const wanted = Number(process.env.ETCDSCOPE_BENCH_EVENTS ?? 1_000_000)
@@ -23,7 +23,7 @@ const recorded = gunzipSync(readFileSync(auditFile('audit.log.gz')))
   .trimEnd()
   .split('\n')
 
-/** The recorded events again and again, each time a quarter of an hour later and with ids of its own. */
+/** Repeats the fixture's events, each time 15 minutes later and with new IDs. */
 async function writeLong(file: string): Promise<void> {
   const out = createWriteStream(file)
   for (let round = 0, written = 0; written < wanted; round++) {
@@ -55,7 +55,7 @@ async function importInto(name: string, file: string): Promise<{ databaseUrl: st
   return { databaseUrl, stored }
 }
 
-/** Of the tables of the audit log alone. */
+/** Returns the size of the audit tables. */
 function bytesStored(databaseUrl: string): number {
   const tables = openTables(databaseUrl)
   const bytes = Number(tables.cell("SELECT sum(pgsize) FROM dbstat WHERE name LIKE 'audit%'"))

@@ -4,9 +4,9 @@ import { openSqlite } from '../../lib/store/sql/engine/sqlite'
 import { clusterSettings } from '../support/collectorHarness'
 
 /**
- * A process of its own that does the least a recorder must: `bareRecorder <endpoint> <file> <revision>` receives every
- * later event and writes it into three tables, in transactions as long as the collector's. It asks the member what the
- * collector asks, as often, reads nothing of the answers, and commits a sign of life.
+ * A minimal recorder that serves as a baseline. Usage: `bareRecorder <endpoint> <file> <revision>`. It writes every
+ * later event to three tables, with the collector's commit interval. It also polls the member as often as the collector
+ * does, ignores the responses, and commits a heartbeat.
  */
 
 const [endpoint = '', file = '', after = '0'] = process.argv.slice(2)

@@ -3,12 +3,12 @@ import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { build } from 'esbuild'
 
-/** Programs of the benchmarks as processes of their own, bundled once, so that their start costs nothing in the measured time. */
+/** Helper programs run as separate processes. They are bundled in advance, so that compiling them is not measured. */
 
 const fileOf = (program: string) => path.resolve(import.meta.dirname, `../../dist/bench-${program}-${process.pid}.mjs`)
 const load = 'putLoad'
 
-/** The file to start; of `<program>.ts` in this folder. */
+/** Bundles `<program>.ts` from this folder, and returns the path of the bundle. */
 export async function bundleProgram(program: string): Promise<string> {
   const outfile = fileOf(program)
   await mkdir(path.dirname(outfile), { recursive: true })
@@ -35,7 +35,7 @@ export const discardLoad = (): Promise<void> => discardProgram(load)
 export interface LoadResult {
   readonly puts: number
   readonly seconds: number
-  /** Paced mode: revision and time of each acknowledgement, epoch ms: two processes agree only on the wall clock. */
+  /** In paced mode, each acknowledgement's revision and Unix time. Processes share only the wall clock. */
   readonly acknowledged?: [revision: number, atMs: number][]
 }
 

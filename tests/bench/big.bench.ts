@@ -1,10 +1,10 @@
 /**
- * Big clusters: each load at a tenth of its size and whole, on a real etcd, recorded by the whole product. Time must grow
- * no faster than the data, memory must stay bounded, and the record must hold every change.
+ * Runs each load at a tenth of its size and at full size, with a real etcd and the complete product. Time must grow at
+ * most linearly, memory must stay bounded, and every change must be stored.
  *
- *   npm run bench big                       some minutes
+ *   npm run bench big                       takes several minutes
  *   BIG_ONLY=first BIG_ENGINE=postgresql npm run bench big
- *   BIG_ONLY=values BIG_VALUES=5400 npm run bench big     an etcd of 8 GiB; 30 GB in the temporary folder
+ *   BIG_ONLY=values BIG_VALUES=5400 npm run bench big     uses an 8 GiB etcd and 30 GB of temporary files
  */
 import { openReader } from '../../lib/store'
 import { headRevision } from '../support/etcdOracle'
@@ -21,7 +21,7 @@ type Write = (etcd: EtcdCluster, size: number) => Promise<unknown>
 interface Load {
   readonly name: string
   readonly size: number
-  /** Written and compacted before etcdscope starts. Its first read is what is timed, unless something is `live`. */
+  /** Written and compacted before etcdscope starts. The initial keyspace read is timed, unless `live` is set. */
   readonly before?: Write
   readonly live?: Write
 }
@@ -42,11 +42,11 @@ const loads: readonly Load[] = [
     live: (etcd) => etcd.etcdctl('del', 'bulk/', '--prefix'),
   },
 ]
-/** Ten, and what the speed of a machine differs by between two runs. */
+/** A factor of ten, plus a margin for the variation between runs. */
 const growthGoal = {
   bound: 13,
   sense: 'at most',
-  why: 'Likely, not measured: a tenth fits into the caches of etcd, the database and the system; the whole is read from the disk.',
+  why: 'Likely cause (not measured): a tenth fits in the etcd, database and OS caches, while the full size is read from disk.',
 } as const
 const deadlineMs = 900_000
 
@@ -78,7 +78,7 @@ async function recorded({ before, live }: Load, size: number): Promise<{ seconds
     ends.push(() => etcd.stop())
     await before?.(etcd, size)
     await etcd.etcdctl('put', 'last', 'one')
-    // To its end: an etcd of 8 GiB may answer nothing for minutes meanwhile.
+    // This waits for the compaction to finish, because an 8 GiB etcd may not respond for minutes during it.
     await etcd.etcdctl('compact', '--physical', '--command-timeout=10m', String(await headRevision(etcd)))
     const elsewhere = server === null ? null : { DATABASE_URL: await createDatabase(server.url) }
     const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] ?? '', ...elsewhere })
@@ -96,7 +96,7 @@ async function recorded({ before, live }: Load, size: number): Promise<{ seconds
       await until('all of it to be stored', async () => (await storedRevision(reader)) >= head, deadlineMs)
     }
     await stored()
-    // The start of the program is no part of it.
+    // The program's startup is not measured.
     let fromMs = (await reader.clusters())[0]?.epochs[0]?.startedMs ?? Number.NaN
     if (live !== undefined) {
       fromMs = Date.now()

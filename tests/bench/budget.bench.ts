@@ -1,8 +1,8 @@
 /**
- * Where the processor time of a change goes: microseconds for each step, in the collector and in the process of the
- * alert rules, under plain puts of 1 KiB and while a recorded Kubernetes goes on. It judges nothing.
+ * Breaks down the CPU time per change by pipeline stage, for the collector and alert processes. The loads are plain 1
+ * KiB puts and a replayed Kubernetes history. This benchmark has no targets.
  *
- *   npm run bench budget     two minutes; nothing else should run meanwhile
+ *   npm run bench budget     takes two minutes and needs an idle machine
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -34,18 +34,18 @@ interface ProfileNode {
   readonly children?: readonly number[]
 }
 
-/** Of the built programs, by file. */
+/** The source maps of the built programs, by file. */
 const maps = new Map<string, SourceMap | null>()
-/** By where their code lies; the first that fits. */
+/** Maps source paths to stages. The first match applies. */
 const steps: readonly (readonly [RegExp, string])[] = [
   [/lib\/etcd|grpc/, 'receiving'],
   [/lib\/kubernetes|describeEvents/, 'redacting and describing'],
   [/lib\/store\/(sql\/)?chain/, 'hash chain'],
-  [/lib\/store\/(sql\/)?value/, 'values as differences'],
+  [/lib\/store\/(sql\/)?value/, 'delta compression'],
   [/lib\/store\/sql\/engine/, 'SQLite'],
   [/workloads/, 'workloads'],
   [/lib\/store/, 'keys, rows and summaries'],
-  [/lib\/collector/, 'gathering and members'],
+  [/lib\/collector/, 'batching and member polling'],
   [/lib\/(alerts|query)/, 'rules'],
 ]
 
@@ -83,7 +83,7 @@ async function budget(name: string, write: (endpoint: string, seconds: number) =
     const writing = write(endpoint, warmSeconds + 2 * profiledSeconds + 2)
     await new Promise((resolve) => setTimeout(resolve, warmSeconds * 1000))
     const pids = processesUnder(product.serverPid() ?? 0).slice(1)
-    // The time without the profiler, which takes some itself; the shares with it.
+    // The total is measured without the profiler, which adds overhead. The profile provides only the shares.
     const headFrom = await headRevision(etcd)
     const from = pids.map((pid) => processorSeconds([pid]))
     await new Promise((resolve) => setTimeout(resolve, profiledSeconds * 1000))
@@ -115,7 +115,7 @@ function print(program: string, micros: number, rooms: ReadonlyMap<string, numbe
   )
 }
 
-/** Microseconds by room; what Node does counts for the room that asked for it. */
+/** Returns the microseconds per stage. Time in Node's own code is attributed to the calling stage. */
 function roomsOf({ nodes, samples, timeDeltas }: Profile): Map<string, number> {
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)))
   const byId = new Map(nodes.map((node) => [node.id, node]))
@@ -123,7 +123,7 @@ function roomsOf({ nodes, samples, timeDeltas }: Profile): Map<string, number> {
     const node = id === undefined ? undefined : byId.get(id)
     if (node === undefined) return 'Node itself'
     const { functionName } = node.callFrame
-    if (functionName === '(garbage collector)') return 'clearing memory'
+    if (functionName === '(garbage collector)') return 'garbage collection'
     return sourceRoom(node.callFrame) ?? roomOf(parents.get(node.id))
   }
   const rooms = new Map<string, number>()

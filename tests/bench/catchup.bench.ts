@@ -10,13 +10,13 @@ import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { report, storedRevision, watchMemory } from './measure'
 import { size } from './size'
 
-/** Catch-up of 200,000 events of 1 KiB into the durable store, against `etcdctl watch --rev=1` draining to nowhere. */
+/** Compares a durable backfill of 200,000 events of 1 KiB with `etcdctl watch --rev=1`, which stores nothing. */
 
 const [, events] = size.catchUp
 const goal = {
   bound: 5,
   sense: 'at least',
-  why: 'etcdctl waits for etcd, which reads all that is left anew for each thousand revisions. The collector waits for its own core: a chain is written in order. The fewer revisions hold the same bytes, the less etcdctl waits.',
+  why: 'etcdctl is limited by etcd, which rescans the remaining history for every 1,000 revisions. The collector is limited by one core, because the hash chain is sequential. etcdctl gets faster when the same bytes are in fewer revisions.',
 } as const
 
 await prepareLoad()
@@ -40,7 +40,7 @@ try {
     async () => ((await storedRevision(reader)) > 0 ? performance.now() : null),
     60_000,
   )
-  await until('the whole record', async () => (await storedRevision(reader)) >= head, 600_000)
+  await until('the complete history', async () => (await storedRevision(reader)) >= head, 600_000)
   const endMs = performance.now()
   const peak = memory()
   await reader.close()
@@ -60,7 +60,7 @@ try {
     {
       bound: 400,
       sense: 'at most',
-      why: 'etcd tells a thousand revisions at once, however many events they hold, and three such batches are under way.',
+      why: 'etcd sends 1,000 revisions per batch, regardless of their size, and three batches are in flight.',
     },
     'the larger of the two processes',
   )
@@ -71,7 +71,7 @@ try {
   await discardLoad()
 }
 
-/** Seconds from the first byte to the last event; its start is not counted either. */
+/** Returns the seconds from the first output to the last event. As for etcdscope, startup is not counted. */
 async function drainWithEtcdctl(endpoint: string): Promise<number> {
   const child = spawn(etcdctl, [`--endpoints=${endpoint}`, 'watch', '', '--prefix', '--rev=1'], {
     env: { ...process.env, ETCDCTL_API: '3' },

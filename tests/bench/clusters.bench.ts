@@ -26,7 +26,7 @@ try {
   ends.push(() => rm(folder, { recursive: true, force: true }))
   const server = await startPostgres()
   ends.push(server.dispose)
-  // One etcd under many names. etcdscope treats each as a separate cluster.
+  // One etcd is configured under many names. etcdscope treats each as a separate cluster.
   const etcd = await startEtcd({ version: '3.5', members: 1 })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
   ends.push(
@@ -56,7 +56,7 @@ try {
     const revision = BigInt((await client.put(key).value(value)).header.revision)
     const reached = async () =>
       (await reader.clusters()).filter(({ epochs }) => (epochs.at(-1)?.storedRevision ?? 0n) >= revision)
-    await until('a change in all records', async () => (await reached()).length === clusters, 120_000)
+    await until('a change in all clusters', async () => (await reached()).length === clusters, 120_000)
   }
   const answered = async (question: string) => {
     const answer = await fetch(`${first.address}/api/v1/${question}`)
@@ -64,7 +64,7 @@ try {
     if (!answer.ok) throw new Error(`${question}: ${answer.status} ${text}`)
   }
   await recordedEverywhere()
-  // Until the clusters are shared out.
+  // Waits for the instances to divide the clusters.
   await passed(15_000)
   const pids = [first, second].flatMap((one) => processesUnder(one.serverPid() ?? 0))
   const usedBefore = processorSeconds(pids)
@@ -76,14 +76,14 @@ try {
   const memory = Math.round(pids.reduce((sum, pid) => sum + residentMiB(pid), 0))
   const longest = (name: string, tookMs: number[]) =>
     report(
-      `${name}, at longest`,
+      `${name}, maximum`,
       Math.max(...tookMs),
       ' ms',
       { bound: 5_000, sense: 'at most' },
       `p50 ${Math.round(quantile(tookMs, 0.5))} ms`,
     )
   const results = [
-    longest('a change in all records', lags),
+    longest('a change stored for all clusters', lags),
     ...questions.map((one, at) => longest(one, answers[at] ?? [])),
   ]
   const sql = postgres(env.DATABASE_URL)

@@ -1,4 +1,4 @@
-/** The web server on a PostgreSQL that is 4 ms away: 16 readers against one, and `/livez` while a query waits for a lock. */
+/** Compares 16 readers with one at 4 ms of PostgreSQL latency, and times `/livez` while a query waits for a lock. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import postgres from 'postgres'
 import { median } from '../../lib/core/median'

@@ -15,30 +15,29 @@ import { processesUnder, processorSeconds, programOf, report, residentMiB, store
 import { size, startSizedEtcd } from './size'
 
 /**
- * What watching costs the machine: processor time of all processes for each event, over that of `etcdctl watch` with
- * the same events, and while nothing happens; and resident memory. Beside it what a program takes that only asks, receives
- * and writes down (`bareRecorder.ts`).
+ * Measures the CPU time of all processes per event relative to `etcdctl watch`, and the idle CPU and resident memory.
+ * `bareRecorder.ts`, which only polls, receives and writes, is a second baseline.
  */
 
 const puts = 60_000
 const clients = 400
 const restSeconds = 30
-/** The start of the program is not its rest: code is compiled, the first samples are rolled up. */
+/** Idle usage is measured after startup work, such as compilation and the first sample rollups. */
 const settleMs = 60_000
 const restGoal = {
   bound: 1,
   sense: 'at most',
-  why: 'Asking each second and scraping every five is what the bare recorder takes; the rest keeps the answers and evaluates the rules. Less would tell later of a lost leader.',
+  why: 'The bare recorder shows the cost of polling every second and scraping every five. The remainder stores the responses and evaluates the rules. Polling less often would delay the detection of a lost leader.',
 } as const
 const memoryGoal = {
   bound: 450,
   sense: 'at most',
-  why: 'Many keys fill the bounded caches of keys, values and pages, which spare each change a read; and Node gives back slowly what a first read took.',
+  why: 'A large keyspace fills the bounded key, value and page caches, which save a read per change. Node is also slow to release the memory of the initial read.',
 } as const
 const eventGoal = {
   bound: 3,
   sense: 'at most',
-  why: 'etcdctl keeps nothing. Beyond the bare recorder: redaction, the hash chain, differences that make the record small, indexes and rules; `npm run bench budget` has each.',
+  why: 'etcdctl stores nothing. Compared with the bare recorder, etcdscope adds redaction, the hash chain, delta compression, indexes and rules. `npm run bench budget` shows the cost of each.',
 } as const
 
 await prepareLoad()
@@ -49,7 +48,7 @@ await withEtcdscope()
 await discardLoad()
 process.exitCode = results.every(Boolean) ? 0 : 1
 
-/** Microseconds of processor time for each event. */
+/** Returns etcdctl's CPU time per event in microseconds. */
 function withEtcdctl(): Promise<number> {
   return besideEtcdctl(async ({ endpoint, pid }) => {
     const from = processorSeconds([pid])
@@ -83,7 +82,7 @@ async function withBareRecorder(): Promise<{ micros: number; restPercent: number
   }
 }
 
-/** Percent of a core, of each. */
+/** Returns the idle CPU usage of each process, in percent of a core. */
 async function atRest(pids: readonly number[]): Promise<number[]> {
   await passed(settleMs)
   const from = pids.map((pid) => processorSeconds([pid]))
@@ -109,7 +108,7 @@ async function withEtcdscope(): Promise<void> {
   const product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
   const reader = await openReader({ databaseUrl: product.databaseUrl })
   try {
-    await until('the record to be live', async () => (await storedRevision(reader)) >= first, 300_000)
+    await until('recording to be live', async () => (await storedRevision(reader)) >= first, 300_000)
     const pids = processesUnder(product.serverPid() ?? 0)
     const named = (figures: readonly number[], digits: number) =>
       pids.map((pid, at) => `${programOf(pid)} ${figures[at]?.toFixed(digits)}`).join(', ')
@@ -117,8 +116,8 @@ async function withEtcdscope(): Promise<void> {
     const resting = `of a core (${named(rest, 2)}), a bare recorder ${bare.restPercent.toFixed(2)} %`
     const memory = pids.reduce((sum, pid) => sum + residentMiB(pid), 0)
     results.push(
-      report('processor time at rest', sumOf(rest), ' %', restGoal, resting),
-      report('resident memory at rest', memory, ' MiB', memoryGoal, 'all processes'),
+      report('idle CPU time', sumOf(rest), ' %', restGoal, resting),
+      report('idle resident memory', memory, ' MiB', memoryGoal, 'all processes'),
     )
 
     for (const when of ['while the code is compiled', 'from then on']) {
@@ -129,7 +128,7 @@ async function withEtcdscope(): Promise<void> {
       const micros = pids.map((pid, at) => ((processorSeconds([pid]) - (from[at] ?? 0)) * 1e6) / puts)
       const peers = `etcdctl ${Math.round(peerMicros)} µs, a bare recorder ${Math.round(bare.micros)} µs`
       const shares = `${Math.round(sumOf(micros))} µs (${named(micros, 0)}), ${peers}`
-      results.push(report(`processor time for each event, ${when}`, sumOf(micros) / peerMicros, '×', eventGoal, shares))
+      results.push(report(`CPU time per event, ${when}`, sumOf(micros) / peerMicros, '×', eventGoal, shares))
     }
   } finally {
     await reader.close()

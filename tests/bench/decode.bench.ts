@@ -1,6 +1,6 @@
 /**
- * How many stored objects one core decodes and describes in a second, on the recorded Kubernetes history and on plain
- * values. Processor time counts, not the clock: other work on the machine does not change the result.
+ * Measures how many objects one core decodes and describes per second, for the Kubernetes fixture and for plain values.
+ * It uses CPU time, so other load on the machine does not affect the result.
  *
  *   npm run bench decode
  */
@@ -12,7 +12,7 @@ import { quantile, report } from './measure'
 
 const rounds = 5
 
-/** The median of some rounds, after one round that warms up. */
+/** Returns the median rate of several rounds, after one warm-up round. */
 function perSecond(count: number, run: () => void): number {
   run()
   const rates = Array.from({ length: rounds }, () => {
@@ -44,7 +44,7 @@ function describeAll(events: readonly RecordedEvent[]): void {
   }
 }
 
-/** Updates of few keys, each value of the given shape. */
+/** Generates updates of 500 keys with values from `textFor`. */
 function plainEvents(count: number, textFor: (i: number) => string): RecordedEvent[] {
   return Array.from({ length: count }, (_, i) => ({
     op: 'put' as const,

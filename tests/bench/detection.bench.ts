@@ -14,8 +14,8 @@ import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { quantile, report } from './measure'
 
 /**
- * Fault injected → alert firing, beside Debian's Prometheus with the same scrape and evaluation intervals and an equal
- * rule; and a change of the configuration: put acknowledged → the webhook's receiver has it.
+ * Compares the time from a fault to a firing alert with Prometheus, using the same intervals and an equivalent rule. It
+ * also measures the time from an acknowledged put to the receipt of its webhook notification.
  */
 
 const intervalSeconds = 5
@@ -29,7 +29,7 @@ const seed = 23
 const random = seededRandom(seed)
 const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-detection-'))
 const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
-/** By key: when the receiver had it. */
+/** The time at which the notification for each key was received. */
 const received = new Map<string, number>()
 const receiver = createServer((request, response) => {
   const chunks: Buffer[] = []
@@ -68,7 +68,7 @@ try {
   }
   results.push(await notification('alone', 0))
   const load = runLoad(cluster.endpoints[0] ?? '', 'paced', loadSeconds, loadPerSecond, 1024)
-  results.push(await notification(`beside ${loadPerSecond} other puts a second`, puts))
+  results.push(await notification(`with ${loadPerSecond} other puts per second`, puts))
   await load
 } finally {
   await discardLoad()
@@ -141,7 +141,7 @@ async function detection(
     const member = etcd.members[i % etcd.members.length]
     if (member === undefined) continue
     const instance = new URL(member.endpoint).host
-    // At any moment of both intervals alike.
+    // A random delay spreads the faults evenly over the scrape and evaluation intervals.
     await new Promise((resolve) => setTimeout(resolve, random() * 2_000 * intervalSeconds))
     const faultMs = Date.now()
     await member.kill(signal)
@@ -166,12 +166,12 @@ async function detection(
 async function pollUntil(condition: () => Promise<boolean>): Promise<void> {
   const endMs = Date.now() + 120_000
   while (!(await condition())) {
-    if (Date.now() > endMs) throw new Error('Waited two minutes in vain for an alert.')
+    if (Date.now() > endMs) throw new Error('Timed out after two minutes waiting for an alert.')
     await new Promise((resolve) => setTimeout(resolve, pollMs))
   }
 }
 
-/** `first`: the number of the first key, so that no two runs share one. */
+/** `first` is the number of the first key, so that each run uses its own keys. */
 async function notification(how: string, first: number): Promise<boolean> {
   const client = new Etcd3({ hosts: [...cluster.endpoints] })
   const put = new Map<string, number>()

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { etcdBinary } from '../support/etcdBinaries'
 import { startSizedEtcd } from './size'
 
-/** The peer of live recording: a fresh etcd of one member with `etcdctl watch` on all its keys. */
+/** Runs `use` with the baseline for live recording, which is `etcdctl watch` on all keys of a new one-member etcd. */
 export async function besideEtcdctl<T>(
   use: (watched: { readonly endpoint: string; readonly pid: number }) => Promise<T>,
 ): Promise<T> {

@@ -8,7 +8,7 @@ import { openWriter } from '../../lib/store'
 import { put } from '../unit/api/recordedStore'
 import { report, watchMemory } from './measure'
 
-/** Exports a million ConfigMap changes with the CLI. Compares its memory with a tenth of them, and its time with gzip. */
+/** Exports a million ConfigMap changes with the CLI. Memory is compared with a tenth of them, and time with gzip. */
 
 const changes = Number(process.env.ETCDSCOPE_BENCH_CHANGES ?? 1_000_000)
 const objects = 10_000

@@ -1,8 +1,8 @@
 /**
- * Two web servers and three collectors over one PostgreSQL record four clusters while processes and the database are
- * killed at random: whether anything is lost or stored twice, and whether pages answer throughout.
+ * Two web servers and three collectors record four clusters in one PostgreSQL, while processes and the database are
+ * killed at random. It checks that no change is lost or duplicated and that the API keeps responding.
  *
- *   npm run bench fleet      some twelve minutes
+ *   npm run bench fleet      takes about 12 minutes
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import { report } from './measure'
 const forMs = 10 * 60_000
 const seed = 1_216
 const pollMs = 250
-/** The database needs this long to come back, and nothing can answer without it. */
+/** Requests are not counted for this long after a database restart, because they cannot succeed without it. */
 const databaseBackMs = 5_000
 
 const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-fleet-'))
@@ -32,7 +32,7 @@ const webs = [await web(), await web()]
 let going = true
 const wait = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** A few writes each moment: more would only make the comparison at the end longer. */
+/** The load is light, because more writes would only lengthen the final comparison. */
 const loads = [...fleet.clusters.values()].map(async ({ endpoints }, at) => {
   for (let round = 0; going; round++) {
     await writeSeededLoad(endpoints, { seed: seed + at * 100_000 + round, operations: 20, leases: false })
@@ -42,7 +42,7 @@ const loads = [...fleet.clusters.values()].map(async ({ endpoints }, at) => {
 
 let databaseAwayUntilMs = 0
 const polls = { asked: 0, answered: 0, silentMs: 0, longestMs: 0 }
-/** A reader behind a balancer: whichever server answers will do. */
+/** Simulates a client behind a load balancer. A response from either server counts. */
 const polling = (async () => {
   for (let at = 0; going; at++) {
     await wait(pollMs)
@@ -58,7 +58,7 @@ const polling = (async () => {
       () => true,
       () => false,
     )
-    // It was killed while this one was under way.
+    // The database was killed during this request.
     if (Date.now() < databaseAwayUntilMs) continue
     polls.asked++
     polls.silentMs = isAnswered ? 0 : polls.silentMs + (Date.now() - startedMs) + pollMs
@@ -124,14 +124,14 @@ try {
     .map(([name, count]) => `${count} ${name}`)
     .join(', ')}`
   const results = [
-    report('clusters with lost or doubled events', wrong.length, '', { bound: 0, sense: 'at most' }, detail),
-    report('records with a gap or a broken chain', broken, '', { bound: 0, sense: 'at most' }, ''),
+    report('clusters with lost or duplicated events', wrong.length, '', { bound: 0, sense: 'at most' }, detail),
+    report('clusters with a gap or a broken chain', broken, '', { bound: 0, sense: 'at most' }, ''),
     report(
-      'questions answered by a web server',
+      'successful requests',
       (polls.answered / polls.asked) * 100,
       ' %',
       { bound: 99.9, sense: 'at least' },
-      `${polls.asked} asked while the database was there; longest silence ${polls.longestMs} ms`,
+      `${polls.asked} requests while the database was up; longest outage ${polls.longestMs} ms`,
     ),
   ]
   if (results.includes(false)) process.exitCode = 1

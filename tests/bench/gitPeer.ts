@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import type { RecordedEvent } from '../support/recordedHistory'
 
 /**
- * What people keep a history in when they have no tool for it: a git repository, one file a key, one commit a change,
- * packed as `git repack -a -d` does. Values are etcd's own bytes; the same objects as YAML take as much.
+ * The baseline for storage size is a git repository with one file per key and one commit per change, packed with `git
+ * repack -a -d`. The files contain etcd's raw values. The same objects take as much space as YAML.
  */
 
-/** Bytes of the packed repository: pack, index and bitmap. `folder` must not exist. */
+/** Returns the size of the packed repository, including its index and bitmap. `folder` must not exist. */
 export async function packedGitBytes(folder: string, events: Iterable<RecordedEvent>): Promise<number> {
   await git(['init', '--quiet', '--bare', folder])
   await git(['-C', folder, 'fast-import', '--quiet'], commits(events))

@@ -1,11 +1,11 @@
 /**
- * Size and speed of a record of 1,000,000 changes: the recorded Kubernetes history, gone on with (replicatedHistory.ts
- * says how, so that no replica's bytes are another's), through the describer and the writer that the collector has,
- * read through lib/query by a reader of its own. Beside it the same history in git.
+ * Measures the size and query latency of a database with 1,000,000 changes, and compares the size with git. The changes
+ * come from replicatedHistory.ts. They are written with the collector's describer and writer, and read through
+ * lib/query.
  *
- *   npm run bench history            some ten minutes, and 600 MB in the temporary folder while it runs
+ *   npm run bench history            takes about ten minutes and 600 MB of temporary files
  *   HISTORY_CHANGES=100000 npm run bench history
- *   HISTORY_FILE=long.db npm run bench history      keeps the record; once it is there, only reads it
+ *   HISTORY_FILE=long.db npm run bench history      keeps the database, and only reads it if it exists
  */
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,15 +22,16 @@ import { writeHistory } from './writeHistory'
 
 const wanted = Number(process.env.HISTORY_CHANGES ?? 1_000_000)
 /**
- * A commit costs git more the more files there are (844 bytes at 36,000 changes, 882 at 96,000, 905 at
- * 160,000), the database less (228 at the first, 220 at the last). This many take three minutes, a million far longer.
+ * The git comparison is limited to this many changes, which take three minutes. Git's cost per commit grows with the
+ * number of files (844 bytes at 36,000 changes, 882 at 96,000, 905 at 160,000), while the database's falls from 228 to
+ * 220.
  */
 const inGit = Math.min(wanted, 160_000)
 const rounds = 200
 const sizeGoal = {
   bound: 12,
   sense: 'at least',
-  why: 'Values alone are a twenty-fifth. The rest is rows and indexes by which any version is found at once: in packed pages each change would be written twice (docs/adr/0004-size-and-search.md).',
+  why: 'Values take 4% of their raw size. The rest is the rows and indexes that locate any version directly. Packing them into pages would write each change twice (docs/adr/0004-size-and-search.md).',
 } as const
 const cluster = 'bench'
 
@@ -66,11 +67,11 @@ async function reportSize(): Promise<void> {
 
 function whySlow(read: string): string {
   if (read.includes('search')) {
-    return 'Pages that have every three letters of the text are opened, in a millisecond each; an index of longer parts would be larger than the changes.'
+    return 'Each page that contains all trigrams of the text is read, at 1 ms per page. An index of longer n-grams would be larger than the changes.'
   }
-  if (read.includes('keys')) return 'Each key that ever was under the prefix is looked at.'
-  if (read.includes('activity')) return 'Sums of ten minutes are added up.'
-  return 'Hundreds of earlier values, or a page of summaries for each version, are unpacked: the price of the size.'
+  if (read.includes('keys')) return 'Every key that ever existed under the prefix is scanned.'
+  if (read.includes('activity')) return 'The query adds up ten-minute totals.'
+  return 'Compression requires unpacking hundreds of earlier values, or one page of summaries per version.'
 }
 
 function bytesByTable(): string {

@@ -8,8 +8,8 @@ import { report } from './measure'
 import { openMetrics } from './openMetrics'
 
 /**
- * `import-metrics` beside `promtool tsdb create-blocks-from openmetrics` on the same file: a day of three members.
- * In turns, whole programs with their start.
+ * Compares `import-metrics` with `promtool tsdb create-blocks-from openmetrics` on one day of metrics of three members.
+ * The programs run alternately, and their startup is included.
  */
 
 const rounds = 3

@@ -1,6 +1,6 @@
 /**
- * The headline benchmark: recorded Kubernetes writes at 150 per second, with etcdscope and `etcdctl watch` attached to the
- * same etcd. It reports the medians of five 20-second rounds after a warm-up.
+ * The main benchmark. It replays Kubernetes writes at 150 per second, with etcdscope and `etcdctl watch` attached to
+ * the same etcd. It reports the medians of five 20-second rounds after a warm-up.
  */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'

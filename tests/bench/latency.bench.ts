@@ -7,8 +7,8 @@ import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { quantile, report, storedRevision, watchMemory } from './measure'
 
 /**
- * Put acknowledged → durable at 500 events/s; put acknowledged → painted in Chromium; and how fast pages and their
- * data answer while 5,000 events/s come in.
+ * Measures the time from an acknowledged put to its commit at 500 events/s, and to its display in Chromium. It also
+ * measures page and API latency at 5,000 events/s.
  */
 
 await prepareLoad()
@@ -20,7 +20,7 @@ const reader = await openReader({ databaseUrl: product.databaseUrl })
 const browser = await launchBrowser()
 const results: boolean[] = []
 try {
-  await until('the record to be live', async () => (await storedRevision(reader)) >= 2, 30_000)
+  await until('recording to be live', async () => (await storedRevision(reader)) >= 2, 30_000)
   const collectorPid = await product.collectorPid()
   const memory = watchMemory({ web: product.serverPid, collector: () => collectorPid })
   await durable()
@@ -45,7 +45,7 @@ try {
 }
 process.exitCode = results.every(Boolean) ? 0 : 1
 
-/** From the acknowledgement to the first moment at which another process reads the committed row. */
+/** Measures the time from the acknowledgement until another process can read the committed row. */
 async function durable(): Promise<void> {
   const seen: [revision: number, atMs: number][] = []
   let watching = true
@@ -60,7 +60,7 @@ async function durable(): Promise<void> {
       await new Promise((resolve) => setTimeout(resolve, 1))
     }
   })()
-  // The collector has just started: its code is compiled within the first seconds of work, once.
+  // This load warms up the JIT compiler of the new collector process.
   await runLoad(endpoint, 'paced', 4, 500, 1024)
   const load = await runLoad(endpoint, 'paced', 10, 500, 1024)
   const last = Math.max(...(load.acknowledged ?? []).map(([revision]) => revision))
@@ -85,7 +85,7 @@ async function durable(): Promise<void> {
   )
 }
 
-/** A history page is open; each put's summary row must be painted. */
+/** Measures the time until each put is painted on an open history page. */
 async function painted(): Promise<void> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
   await page.goto(`${product.address}/c/default/history?prefix=paint%2F`)
@@ -96,7 +96,7 @@ async function painted(): Promise<void> {
     new MutationObserver(() => {
       for (const match of (document.querySelector('main')?.innerText ?? '').matchAll(/paint\/(\d+)/g)) {
         const id = match[1] ?? ''
-        // Two frames: the first callback runs before the paint that shows the change, the second after it.
+        // The first frame callback runs before the paint that shows the change, and the second one after it.
         if (!(id in seen)) {
           seen[id] = -1
           requestAnimationFrame(() =>
@@ -122,7 +122,7 @@ async function painted(): Promise<void> {
         return at > 0 ? at : null
       })
       waits.push(shownMs - ackMs)
-      // Each put follows a quiet period, so it is committed at once.
+      // Each put follows an idle period, so it is committed immediately.
       await new Promise((resolve) => setTimeout(resolve, 520 + (i % 7) * 60))
     }
   } finally {
@@ -161,7 +161,7 @@ async function pages(): Promise<void> {
       const startedMs = performance.now()
       const answer = await fetch(`${product.address}${path}`)
       await answer.arrayBuffer()
-      if (!answer.ok) throw new Error(`${path} answered ${answer.status}`)
+      if (!answer.ok) throw new Error(`${path} returned ${answer.status}`)
       waits.push(performance.now() - startedMs)
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
@@ -173,7 +173,7 @@ async function pages(): Promise<void> {
       quantile(waits, 0.95),
       ' ms',
       { bound: 200, sense: 'at most' },
-      `${waits.length} answers, p50 ${quantile(waits, 0.5).toFixed(1)} ms, ${Math.round(done.puts / done.seconds)} events/s`,
+      `${waits.length} responses, p50 ${quantile(waits, 0.5).toFixed(1)} ms, ${Math.round(done.puts / done.seconds)} events/s`,
     ),
   )
 }

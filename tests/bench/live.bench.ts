@@ -8,8 +8,8 @@ import { quantile, report, storedRevision, watchMemory } from './measure'
 import { size, startSizedEtcd } from './size'
 
 /**
- * etcd's put rate at saturation with etcdscope attached, over the rate with `etcdctl watch --prefix ''` attached.
- * Taken in turns, several times each, on fresh etcds, so that a slow moment of the machine meets both.
+ * Compares etcd's maximum put rate with etcdscope attached to the rate with `etcdctl watch --prefix ''` attached. The
+ * runs alternate on new etcd instances, so that machine noise affects both.
  */
 
 const rounds = 3
@@ -33,7 +33,7 @@ const met = report(
   {
     bound: 0.97,
     sense: 'at least',
-    why: 'etcd, its clients and the collector share the cores and the disk here: what storing a change takes, etcd lacks.',
+    why: 'etcd, its clients and the collector share the CPU and the disk here, so storing changes slows etcd down.',
   },
   `puts/s etcdscope ${rates.etcdscope.map(Math.round)}, etcdctl ${rates.etcdctl.map(Math.round)}`,
 )
@@ -65,8 +65,8 @@ async function withEtcdscope(): Promise<number> {
   const product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
   const reader = await openReader({ databaseUrl: product.databaseUrl })
   try {
-    await until('the record to be live', async () => (await storedRevision(reader)) >= first, 300_000)
-    // The start of the program is not the recording: every process has begun its work.
+    await until('recording to be live', async () => (await storedRevision(reader)) >= first, 300_000)
+    // Startup is not measured, so this waits until every process is working.
     await until('the rules to be evaluated', () => isEvaluating(product.address), 30_000)
     const collectorPid = await product.collectorPid()
     const memory = watchMemory({ web: product.serverPid, collector: () => collectorPid })

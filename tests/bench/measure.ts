@@ -1,21 +1,19 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { RecordReader } from '../../lib/store'
 
-/** Figures of a benchmark: quantiles, resident memory, and one line a result. */
-
 export function quantile(values: readonly number[], q: number): number {
   if (values.length === 0) return Number.NaN
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.min(sorted.length - 1, Math.ceil(q * sorted.length) - 1)] ?? Number.NaN
 }
 
-/** Resident memory of a process in MiB, from the kernel. */
+/** Returns the resident memory of a process in MiB. */
 export function residentMiB(pid: number): number {
   const match = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return match?.[1] === undefined ? Number.NaN : Number(match[1]) / 1024
 }
 
-/** The process and all that it has started, and what those have. */
+/** Returns the process and all its descendants. */
 export function processesUnder(pid: number): number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number)
   return [pid, ...children.flatMap(processesUnder)]
@@ -25,7 +23,7 @@ export function programOf(pid: number): string {
   return /(collector|alerts)\.js/.exec(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.[1] ?? 'web'
 }
 
-/** What the processes have used of all cores since they began, all their threads that live together. */
+/** Returns the total CPU time of the live threads of the processes. */
 export function processorSeconds(pids: readonly number[]): number {
   const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`))
   return (
@@ -33,7 +31,7 @@ export function processorSeconds(pids: readonly number[]): number {
   )
 }
 
-/** Samples the resident memory of processes until stopped; answers each one's maximum. */
+/** Samples the resident memory of processes. The returned function stops sampling and returns each peak. */
 export function watchMemory(
   processes: Readonly<Record<string, () => number | undefined>>,
 ): () => Record<string, number> {
@@ -45,7 +43,7 @@ export function watchMemory(
       try {
         peak[name] = Math.max(peak[name] ?? 0, residentMiB(pid))
       } catch {
-        // The process has just ended; its peak so far stands.
+        // The process has exited. Its earlier peak is kept.
       }
     }
   }, 100)
@@ -55,7 +53,7 @@ export function watchMemory(
   }
 }
 
-/** The newest durable revision, 0 before the first, read the cheapest way: from the pulse that the stream tells of. */
+/** Returns the latest stored revision, or 0 if there is none. The change counter is the cheapest source for it. */
 export async function storedRevision(reader: RecordReader): Promise<number> {
   const pulse = (await reader.pulses()).find(({ topic }) => topic === 'changes')
   return Number(pulse?.cursor.split(':')[1] ?? 0)
@@ -64,11 +62,11 @@ export async function storedRevision(reader: RecordReader): Promise<number> {
 export interface Goal {
   readonly bound: number
   readonly sense: 'at least' | 'at most'
-  /** Said where it is missed: what it goes into, and what it would cost to meet it. */
+  /** Printed if the goal is missed. It explains the cause and what meeting the goal would cost. */
   readonly why?: string
 }
 
-/** Prints one result against its goal and says whether it was met. */
+/** Prints a result with its goal, and returns whether the goal was met. */
 export function report(name: string, value: number, unit: string, goal: Goal, detail: string): boolean {
   const met = goal.sense === 'at least' ? value >= goal.bound : value <= goal.bound
   const shown = Number.isInteger(value) ? String(value) : value.toFixed(value < 10 ? 2 : 1)

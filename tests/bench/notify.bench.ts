@@ -15,8 +15,8 @@ import { type AlertInput, openAlertStore, openNotifyStore, openReader, openWrite
 import { quantile, report } from './measure'
 
 /**
- * From a stored alert to the receiver that has read its message: alone, and beside channels that are dead, hang, are
- * slow or answer errors. In turns, so that a slow moment of the machine meets both.
+ * Measures the time from storing an alert to its receipt, both alone and with channels that are down, hang, are slow or
+ * return errors. The two cases alternate, so that machine noise affects both.
  */
 
 const rounds = 3
@@ -56,11 +56,11 @@ const fast = report(
   `${alone.length} alerts, ms: ${spread(alone)}`,
 )
 const apart = report(
-  'median beside four channels in trouble over the median alone',
+  'median with four failing channels over the median without',
   quantile(beside, 0.5) / quantile(alone, 0.5),
   '×',
   { bound: 2, sense: 'at most' },
-  `ms: ${spread(beside)}; messages to each of them wait`,
+  `ms: ${spread(beside)}; each failing channel has queued messages`,
 )
 process.exitCode = fast && apart ? 0 : 1
 
@@ -90,7 +90,7 @@ async function measure(urls: readonly string[]): Promise<number[]> {
     newKey: randomUUID,
     log: (line) => console.error(line),
   })
-  // The first round loads the channels; what is measured begins after it.
+  // The notifier's first cycle loads the channels, and is not measured.
   await systemClock.sleep(1_500)
   const tries: Promise<number>[] = []
   for (let i = 0; i < alertsARound; i++) {
@@ -116,7 +116,7 @@ interface Body {
   readonly alerts?: readonly { readonly id: string }[]
 }
 
-/** A receiver; null from `answer` means that it never does. */
+/** Starts a receiver and returns its URL. If `respond` returns null, the receiver never responds. */
 async function serve(answer: (body: Body) => { status: number; afterMs: number } | null): Promise<string> {
   const server = createServer(async (request, response) => {
     const told = answer(JSON.parse(await textOf(request)))

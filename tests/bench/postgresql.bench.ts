@@ -9,7 +9,7 @@ import { report } from './measure'
 import { timeReads } from './timeReads'
 import { writeHistory } from './writeHistory'
 
-/** PostgreSQL over SQLite, with the same changes on the same machine: how quickly they are stored, and read. */
+/** Compares the write throughput and read latency of PostgreSQL with SQLite, for the same changes on one machine. */
 
 const changes = 30_000
 const readsOver = 100_000
@@ -17,19 +17,19 @@ const times = 200
 const storedGoal = {
   bound: 0.7,
   sense: 'at least',
-  why: 'Rows are written as text, handed to a thread and read again by the server, which shares the cores here.',
+  why: 'Rows are encoded as text, passed to a thread and parsed by the server, which shares the CPU here.',
 } as const
 const readGoal = {
   bound: 1.5,
   sense: 'at most',
-  why: 'A question takes five to ten ways to the server and back, a third of a millisecond each, and the server finds a row by an index in twice the time of SQLite, whose table is its index.',
+  why: 'A query needs 5 to 10 round trips of 0.3 ms each. An index lookup also takes twice as long as in SQLite, whose tables are clustered by key.',
 } as const
 
 const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-bench-'))
 const server = await startPostgres()
 try {
   const perSecond = async (databaseUrl: string) => {
-    // The first ones find nothing at hand.
+    // The first batch warms up the caches.
     await writeHistory({ databaseUrl, cluster: 'first', changes: 5_000 })
     const { appendMs } = await writeHistory({ databaseUrl, cluster: 'second', changes })
     return (changes / appendMs) * 1_000
@@ -41,11 +41,11 @@ try {
   const reads = async (databaseUrl: string) => {
     await writeHistory({ databaseUrl, cluster: 'long', changes: readsOver })
     const tables = openTables(databaseUrl)
-    // A server does so by itself within a minute, which would be in the middle of what is timed.
+    // Autovacuum would otherwise run within a minute, during the measurement.
     if (!databaseUrl.startsWith('file:')) tables.exec('VACUUM ANALYZE')
     tables.close()
     const reader = await openReader({ databaseUrl })
-    // Whoever came first would pay for compiling the code.
+    // This warms up the JIT compiler, which would otherwise penalize the first engine.
     await timeReads(reader, 'long', { times: 20, random: seededRandom(3) })
     const found = await timeReads(reader, 'long', { times, random: seededRandom(4) })
     await reader.close()

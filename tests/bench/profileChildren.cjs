@@ -1,4 +1,4 @@
-/** Loaded into each process before its program (NODE_OPTIONS): a signal has it write down where its time goes. */
+/** Preloaded into each process through NODE_OPTIONS. SIGUSR2 makes the process write a CPU profile. */
 const { writeFileSync } = require('node:fs')
 const { Session } = require('node:inspector')
 const path = require('node:path')

@@ -2,14 +2,15 @@ import { randomFillSync } from 'node:crypto'
 import { Client, credentials } from '@grpc/grpc-js'
 
 /**
- * A process of its own that writes to etcd: `putLoad <endpoint> <mode> …`, one JSON line of results at the end.
+ * A standalone load generator for etcd. Usage: `putLoad <endpoint> <mode> …`. It prints the results as one line of
+ * JSON.
  *
- * - `saturate <seconds> <clients> <valueBytes>`: that many puts in flight at all times.
- * - `paced <seconds> <perSecond> <valueBytes>`: evenly spaced puts; answers each acknowledgement's time by revision.
- * - `transactions <seconds> <perSecond> <valueBytes>`: evenly spaced transactions of ten puts each.
- * - `bulk <puts> <perSecond> <valueBytes>`: as many under `bulk/`, in transactions of a hundred; 0 a second: as fast as they go.
- * - `random <puts> <clients> <valueBytes>`: as `count`, with values that nothing makes smaller.
- * - `count <puts> <clients> <valueBytes>`: that many puts, as fast as they go.
+ * - `saturate <seconds> <clients> <valueBytes>`: keeps `clients` puts in flight.
+ * - `paced <seconds> <perSecond> <valueBytes>`: sends evenly spaced puts, and reports each acknowledgement's time.
+ * - `transactions <seconds> <perSecond> <valueBytes>`: sends evenly spaced transactions of ten puts.
+ * - `bulk <puts> <perSecond> <valueBytes>`: writes under `bulk/` in transactions of 100. A rate of 0 is unlimited.
+ * - `count <puts> <clients> <valueBytes>`: sends the puts as fast as possible.
+ * - `random <puts> <clients> <valueBytes>`: like `count`, with incompressible values.
  */
 
 /** PutRequest {1: key, 2: value}. */
@@ -33,7 +34,7 @@ function encodeTransaction(puts: { key: Buffer; value: Buffer }[]): Buffer {
   return Buffer.concat(puts.map((request) => field(2, field(2, encodePut(request)))))
 }
 
-/** PutResponse and TxnResponse {1: header {3: revision}}: every field before the revision is a varint. */
+/** PutResponse and TxnResponse {1: header {3: revision}}. Every field before the revision is a varint. */
 function decodeRevision(answer: Buffer): number {
   let at = 2
   for (;;) {
@@ -71,7 +72,7 @@ function requestOf(key: string): { key: Buffer; value: Buffer } {
 const put = (key: string) => call('Put', encodePut, requestOf(key))
 const putTogether = (keys: string[]) => call('Txn', encodeTransaction, keys.map(requestOf))
 
-/** Answers the revision that was written. */
+/** Returns the revision that was written. */
 function call<T>(method: string, encode: (request: T) => Buffer, request: T): Promise<number> {
   const channel = channels[next++ % channels.length] as Client
   return new Promise((resolve, reject) =>
@@ -81,7 +82,7 @@ function call<T>(method: string, encode: (request: T) => Buffer, request: T): Pr
   )
 }
 
-/** Starts `work` at even intervals, without waiting for it in between. */
+/** Starts `work` at even intervals, without waiting for earlier calls to finish. */
 async function paced(seconds: number, perSecond: number, work: (turn: number) => Promise<void>): Promise<void> {
   const pending: Promise<void>[] = []
   for (let turn = 0; turn < seconds * perSecond; turn++) {
@@ -92,7 +93,7 @@ async function paced(seconds: number, perSecond: number, work: (turn: number) =>
   await Promise.all(pending)
 }
 
-/** Leaves only when the reader has all of it. */
+/** Prints the result, and exits once it has been flushed. */
 async function answer(result: object): Promise<void> {
   await new Promise((resolve) => process.stdout.write(JSON.stringify({ ...result, seconds: secondsSince() }), resolve))
   process.exit(0)

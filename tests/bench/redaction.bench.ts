@@ -10,8 +10,8 @@ import { readRecordedHistory } from '../support/recordedHistory'
 import { report } from './measure'
 
 /**
- * What the default redaction rules add to the CPU time of describing and storing the recorded Kubernetes history. The
- * rules are timed on their own, because the whole varies by more than they take.
+ * Measures the CPU time that the default redaction rules add to describing and storing the Kubernetes fixture. The
+ * rules are timed separately, because the variance of the total exceeds their cost.
  */
 
 const rounds = 7

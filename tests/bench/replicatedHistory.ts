@@ -1,17 +1,17 @@
 /**
- * The recorded Kubernetes history, gone on with as often as asked for, so that no replica repeats another's bytes:
+ * Extends the Kubernetes history fixture to any length by repeating it. No replica repeats another's bytes:
  *
- * - every uid is another one in each replica, and so is every generated part of a name (the suffixes of Pods, Events,
- *   ReplicaSets and Jobs), in keys and values alike: new objects under new keys, as in a cluster that goes on;
- * - every time, in protobuf or as text, moves on by the length of the recording;
- * - objects whose names people gave are the same keys again: there the history gets longer, and versions count on.
+ * - UIDs and generated name suffixes (of Pods, Events, ReplicaSets and Jobs) are replaced in keys and values, so each
+ * replica creates new objects.
+ * - Timestamps, in protobuf or text, advance by the duration of the fixture.
+ * - Objects with user-chosen names keep their keys, so their versions keep increasing.
  *
- * Lengths stay the same, so that every value stays the protobuf that it was. Replica 0 is the recording itself. Pure.
+ * Lengths do not change, so every value remains valid protobuf. Replica 0 is the fixture itself.
  */
 import { createHash } from 'node:crypto'
 import type { RecordedEvent } from '../support/recordedHistory'
 
-/** Where bytes of a value or key differ between replicas. */
+/** A position in a key or value whose bytes differ between replicas. */
 interface Slot {
   readonly at: number
   readonly kind: 'token' | 'seconds' | 'text time'
@@ -20,7 +20,7 @@ interface Slot {
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 const textTime = /20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ/g
-/** apimachinery's alphabet of generated suffixes, the hex of an Event's name, the minutes in a CronJob's Job. */
+/** Matches apimachinery's generated suffixes, the hex suffix of an Event, and the minute count of a CronJob's Job. */
 const generated =
   /(?<=[-.])(?:[bcdfghjklmnpqrstvwxz2456789]{5}|[bcdfghjklmnpqrstvwxz2456789]{8,10}|[0-9a-f]{16}|\d{8})(?![^-.])/g
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789'
@@ -59,7 +59,7 @@ export function* replicate(recorded: readonly RecordedEvent[], changes: number):
   }
 }
 
-/** Seconds since 1970 of the oldest and newest time that a recent writer left in the values. */
+/** Returns the first and last timestamp in the values, in Unix seconds. Outliers far from the median are ignored. */
 function spanOf(recorded: readonly RecordedEvent[]): { first: number; last: number } {
   const seconds: number[] = []
   for (const { value } of recorded) {
@@ -100,7 +100,10 @@ function slotsOf(bytes: Buffer, names: ReadonlySet<string>, span: { first: numbe
   return slots
 }
 
-/** A token is a whole run of letters and digits, or its end: protobuf puts a length in front that may be a letter. */
+/**
+ * Finds a generated name in a run of letters and digits. One extra character is allowed, because an adjacent protobuf
+ * length or tag byte can be a letter.
+ */
 function* within(run: string, at: number, names: ReadonlySet<string>): Generator<[length: number, at: number]> {
   for (const length of [run.length, run.length - 1]) {
     for (const start of [0, run.length - length]) {
@@ -123,7 +126,7 @@ function createTokens(replica: number): (text: string) => string {
   }
 }
 
-/** The same shape, other characters. */
+/** Returns a token with the same format and different characters. */
 function madeUp(text: string, digest: Buffer): string {
   const digits = digest.toString('hex')
   if (/^\d{8}$/.test(text)) return String(10_000_000 + (digest.readUInt32BE(0) % 90_000_000))
@@ -145,7 +148,7 @@ function filled(bytes: Buffer, slots: readonly Slot[], tokenOf: (text: string) =
   return copy
 }
 
-/** Five bytes hold every second from 1978 to 3058. */
+/** Reads a five-byte varint, which covers the Unix seconds from 1978 to 3058. */
 function readSeconds(bytes: Buffer, at: number): number | null {
   let value = 0
   for (let i = 4; i >= 0; i--) {

@@ -7,8 +7,8 @@ import { seededRandom } from '../support/seededRandom'
 import { quantile, report } from './measure'
 
 /**
- * Retention over a million changes of a made-up cluster: how soon a preview answers, how long a step holds the write
- * lock, and how long live appends wait while it runs.
+ * Runs retention on a million synthetic changes. It measures the preview latency, how long a step holds the write lock,
+ * and how long live appends wait.
  */
 
 const changes = Number(process.env.ETCDSCOPE_BENCH_CHANGES ?? 1_000_000)
@@ -76,21 +76,21 @@ const verifyMs = await timed(async () => {
   if (firstBad !== null) throw new Error(firstBad.reason)
 })
 
-console.log(`${changes} changes: told ${expected} to go, ${removedChanges} went`)
+console.log(`${changes} changes: ${expected} predicted, ${removedChanges} removed`)
 console.log(`bytes in use ${before.usedBytes} -> ${after.usedBytes}; verify afterwards ${Math.round(verifyMs)} ms`)
 console.log(`removal ${Math.round((removedChanges / retainMs) * 1000)}/s, sweep ${Math.round(sweepMs)} ms`)
 const of = `of ${changes} changes`
-report('present cost', costMs, ' ms', { bound: 1_000, sense: 'at most' }, of)
+report('current storage cost', costMs, ' ms', { bound: 1_000, sense: 'at most' }, of)
 report('preview of a policy', previewMs, ' ms', { bound: 1_000, sense: 'at most' }, of)
 report(
-  'live append beside it, p99',
+  'concurrent live append, p99',
   quantile(waits, 0.99),
   ' ms',
   { bound: 100, sense: 'at most' },
   `${waits.length} appends`,
 )
 const worst = `p50 ${quantile(steps, 0.5).toFixed(1)}, max ${Math.max(...steps).toFixed(0)} ms; ${steps.length} steps`
-report('one step, proof and removal, p95', quantile(steps, 0.95), ' ms', { bound: 50, sense: 'at most' }, worst)
+report('one step, verification and removal, p95', quantile(steps, 0.95), ' ms', { bound: 50, sense: 'at most' }, worst)
 await reader.close()
 await writer.close()
 rmSync(folder, { recursive: true, force: true })
@@ -101,7 +101,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - at
 }
 
-/** Heartbeats of a hundred leases, Events that live for a while, Pods' status, and now and then an edit. */
+/** Generates heartbeats of 100 Leases, short-lived Events, Pod status updates and occasional edits. */
 function madeUp(seeded: number): { next(): ChangeInput } {
   const random = seededRandom(seeded)
   const versions = new Map<string, { created: bigint; version: bigint }>()

@@ -1,8 +1,8 @@
 /**
- * What etcdscope needs by members watched and changes a second: the model of docs/operations/sizing-and-retention.md, found on two sizes and
- * checked on three others. The changes are those of a recorded Kubernetes, gone on with.
+ * Fits the resource model of docs/operations/sizing-and-retention.md, which depends on the number of members and the
+ * change rate, and checks it on three other sizes. The changes come from replicatedHistory.ts.
  *
- *   npm run bench scale      some nine minutes; nothing else should run meanwhile
+ *   npm run bench scale      takes about nine minutes and needs an idle machine
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -23,18 +23,18 @@ const history = replicate(readRecordedHistory(), 1_000_000)
 
 interface Size {
   readonly clusters: number
-  /** Of each cluster. */
+  /** The rate per cluster. */
   readonly changesPerSecond: number
 }
 
 interface Needs extends Size {
-  /** Of one core. */
+  /** CPU usage as a fraction of one core. */
   readonly share: number
   readonly memoryMiB: number
   readonly bytesEach: number
 }
 
-/** Evenly spaced, until stopped. */
+/** Writes evenly spaced changes until the signal aborts. */
 async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Promise<void> {
   const startedMs = Date.now()
   for (let turn = 0; !signal.aborted && perSecond > 0; turn++) {
@@ -47,7 +47,7 @@ async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Pro
   }
 }
 
-/** One new etcd under as many names as there are clusters: to etcdscope each is one of its own. */
+/** Configures one new etcd under several names. etcdscope treats each as a separate cluster. */
 async function needsOf({ clusters, changesPerSecond }: Size): Promise<Needs> {
   const etcd = await startEtcd({ version: '3.5', members })
   const client = new Etcd3({ hosts: [...etcd.endpoints] })

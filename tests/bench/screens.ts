@@ -4,8 +4,8 @@ import { launchBrowser } from '../support/browser'
 import { startRecordedProduct } from '../support/recordedProduct'
 
 /**
- * Pictures of every screen, in both themes and at four widths, to be looked at: `npm run screens` writes them to
- * `.cache/screens`, with a page that shows them side by side.
+ * Takes screenshots of every page in both themes and at four widths, for visual review. `npm run screens` writes them
+ * to `.cache/screens` with a gallery page.
  */
 
 const folder = join(import.meta.dirname, '../../.cache/screens')
@@ -40,7 +40,7 @@ const screens: Readonly<Record<string, string>> = {
   people: '/c/demo/settings/people',
   log: '/c/demo/settings/log',
 }
-/** Until the demo has lost its leader and something fires. */
+/** The time until the demo has lost its leader and an alert fires. */
 const storyMs = 60_000
 const settleMs = 2_000
 

@@ -1,6 +1,6 @@
 import type { InputOf } from '../../lib/contract'
 
-/** What people type into the search field, by how much of it there is. */
+/** Typical search queries, grouped by how many changes they match. */
 type Term = Partial<Pick<InputOf<'changes'>, 'q' | 'significance'>>
 
 const timesEach = 40
@@ -11,7 +11,7 @@ export async function searchTerms(
   anyChange: () => Promise<{ key: string } | null>,
   random: () => number,
 ): Promise<[kind: string, terms: Term[]][]> {
-  /** Generated parts of names: in few keys and summaries, anywhere in the log. */
+  /** Generated name suffixes, which occur in only a few keys and summaries anywhere in the history. */
   const rare: string[] = []
   while (rare.length < timesEach) {
     const name = (await anyChange())?.key.split('/').at(-1) ?? ''

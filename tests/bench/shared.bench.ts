@@ -1,8 +1,8 @@
 /**
- * What several processes over one PostgreSQL bring: how quickly two collectors record two clusters, over one; and how
- * soon five hundred browsers on two web servers hear of what is written.
+ * Measures scaling on one PostgreSQL. It compares two collectors with one on two clusters, and measures how quickly 500
+ * browsers on two web servers are notified of a write.
  *
- *   npm run bench shared     some four minutes; nothing else should run meanwhile
+ *   npm run bench shared     takes about four minutes and needs an idle machine
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ import { discardLoad, prepareLoad, runLoad } from './benchProcess'
 import { processesUnder, processorSeconds, quantile, report, residentMiB } from './measure'
 
 const puts = 40_000
-/** As to a server in another building. */
+/** The typical latency to a server in another building. */
 const roundTripMs = 4
 const clients = 200
 const browsers = 500
@@ -24,7 +24,7 @@ const perSecond = 1_000
 const sharedGoal = {
   bound: 1.6,
   sense: 'at least',
-  why: 'A second collector brings no more than the cores that the first, the database and etcd leave idle.',
+  why: 'A second collector can only use the CPU that the first one, the database and etcd leave idle.',
 } as const
 const keys = { ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64') }
 
@@ -39,7 +39,7 @@ try {
   const address = new URL(fleet.databaseUrl)
   const distant = await startDistantServer(Number(address.port), roundTripMs)
   address.port = String(distant.port)
-  await twoOverOne(`with ${roundTripMs} ms to the database and back`, address.href)
+  await twoOverOne(`with ${roundTripMs} ms database round trips`, address.href)
   distant.stop()
   await openBrowsers()
 } finally {
@@ -59,14 +59,14 @@ async function twoOverOne(where: string, databaseUrl: string): Promise<void> {
   results.push(report('two collectors over one', ratio, '×', sharedGoal, `${rates}; ${busy}`))
 }
 
-/** Both clusters wait with the same changes; measured is the time in which both are recorded. */
+/** Writes the same backlog to both clusters, and measures the rate while both are being recorded. */
 async function recordedPerSecond(collectors: number, databaseUrl: string): Promise<{ rate: number; cores: number }> {
   await Promise.all([...fleet.collectors].map((collector) => fleet.end(collector)))
   const before = await stored()
   for (const endpoint of endpoints) await runLoad(endpoint, 'count', puts, clients, 1024)
   for (let i = 0; i < collectors; i++) fleet.collect(databaseUrl)
   const recorded = async () => (await stored()).map((revision, at) => revision - (before[at] ?? 0))
-  // They have just begun, and share the clusters out.
+  // This skips startup and the division of the clusters.
   await until('each cluster to be recorded', async () => Math.min(...(await recorded())) >= puts / 10, 120_000)
   const [from, fromMs, busyFromMs] = [await recorded(), performance.now(), busyMs()]
   await until('the first to be done', async () => Math.max(...(await recorded())) >= puts, 300_000)
@@ -77,7 +77,7 @@ async function recordedPerSecond(collectors: number, databaseUrl: string): Promi
   return { rate, cores }
 }
 
-/** The newest revision that is stored of each cluster. */
+/** Returns the latest stored revision of each cluster. */
 async function stored(): Promise<number[]> {
   const rows = await Promise.all([...fleet.clusters.keys()].map((name) => fleet.reader.cluster(name)))
   return rows.map((row) => Number(row?.epochs.at(-1)?.storedRevision ?? 0))
@@ -87,7 +87,7 @@ function sumOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0)
 }
 
-/** Of all cores together, whatever they did. */
+/** Returns the total busy time of all cores. */
 function busyMs(): number {
   return cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0)
 }
@@ -98,7 +98,7 @@ async function openBrowsers(): Promise<void> {
   const web = { DATABASE_URL: fleet.databaseUrl, ETCDSCOPE_CONFIG: config, ETCDSCOPE_ROLE: 'web', ...keys }
   webs.push(await startProduct(web), await startProduct(web))
   const over = new AbortController()
-  /** The newest revision that each browser has heard of. */
+  /** The latest revision that each browser has received. */
   const heard = new Array<number>(browsers).fill(0)
   const streams = heard.map((_, at) => follow(`${webs[at % 2]?.address}/api/v1/stream?cluster=one`, at, heard, over))
   const pids = webs.flatMap((each) => processesUnder(each.serverPid() ?? 0))
@@ -112,7 +112,7 @@ async function openBrowsers(): Promise<void> {
     const fromMs = performance.now()
     const answer = await fetch(`${webs[answers.length % 2]?.address}/api/v1/clusters/one/changes?limit=100`)
     await answer.arrayBuffer()
-    if (!answer.ok) throw new Error(`the page answered ${answer.status}`)
+    if (!answer.ok) throw new Error(`the page returned ${answer.status}`)
     answers.push(performance.now() - fromMs)
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
@@ -120,7 +120,7 @@ async function openBrowsers(): Promise<void> {
   const share = (processorSeconds(pids) - usedFrom) / seconds
   const last = Math.max(...acknowledged.map(([revision]) => revision))
   const fromMs = performance.now()
-  await until('all browsers to hear of the last change', () => heard.every((revision) => revision >= last), 60_000)
+  await until('all browsers to receive the last change', () => heard.every((revision) => revision >= last), 60_000)
   const behindMs = performance.now() - fromMs
   const memory = pids.reduce((sum, pid) => sum + residentMiB(pid), 0)
   over.abort()
@@ -133,14 +133,14 @@ async function openBrowsers(): Promise<void> {
       quantile(answers, 0.95),
       ' ms',
       { bound: 200, sense: 'at most' },
-      `${answers.length} answers`,
+      `${answers.length} responses`,
     ),
   )
 }
 
 async function follow(address: string, at: number, heard: number[], over: AbortController): Promise<void> {
   const answer = await fetch(address, { signal: over.signal })
-  if (!answer.ok || answer.body === null) throw new Error(`the stream answered ${answer.status}`)
+  if (!answer.ok || answer.body === null) throw new Error(`the stream returned ${answer.status}`)
   for await (const chunk of answer.body) {
     for (const [, cursor] of Buffer.from(chunk)
       .toString()

@@ -5,12 +5,12 @@ import { judgeSeed } from '../simulation/support/judgeSeed'
 import { openShelf } from '../simulation/support/runWorld'
 
 /**
- * Ten thousand seeded schedules of troubles against the whole recorder, on every core. Prints each seed at which the
- * record is not what happened; `SIMULATION_SEED=<seed> npx vitest run --project simulation` plays it alone.
+ * Runs 10,000 seeded fault schedules against the complete recorder on all cores, and prints each seed whose stored
+ * history is wrong. `SIMULATION_SEED=<seed> npx vitest run --project simulation` runs a single seed.
  */
 
 const seeds = Number(process.env.SIMULATION_SEEDS ?? 10_000)
-/** A database grows with the worlds in it. */
+/** The database grows with each seed, so it is replaced after this many. */
 const seedsPerShelf = 100
 
 const share = process.argv[2]

@@ -10,7 +10,7 @@ import type { RecordReader } from '../../lib/store'
 import { quantile } from './measure'
 import { searchTerms } from './searchTerms'
 
-/** What people ask of a long record, and how long each answer takes. */
+/** The latency of one typical query on a long history. */
 
 export interface TimedRead {
   readonly name: string
@@ -20,7 +20,7 @@ export interface TimedRead {
 }
 
 interface Options {
-  /** Of each question; of those that take long half as many. */
+  /** The number of runs per query. Slow queries run fewer times. */
   readonly times: number
   readonly random: () => number
 }
@@ -36,9 +36,9 @@ export async function timeReads(
   const scope: Scope = { reader, nowMs: systemClock.nowMs(), version: 'bench' }
   const row = await reader.cluster(cluster)
   const last = row?.epochs.at(-1)?.storedRevision ?? 0n
-  if (row === null) throw new Error('the record is empty')
+  if (row === null) throw new Error('the database is empty')
   const anyRevision = () => BigInt(1 + Math.floor(random() * Number(last)))
-  /** Objects as they come in the log: one that changes often is asked for often. */
+  /** Picks a random change, so objects that change often are queried more often. */
   const anyChange = async () => {
     const [found] = await reader.changes(row, { toRevision: anyRevision() }, { order: 'desc', limit: 1, after: null })
     if (found === undefined) return null
@@ -84,7 +84,7 @@ export async function timeReads(
   return found
 }
 
-/** p95 of what `prepare` makes, by the clock; the processor's own time tells what else ran on a busy machine. */
+/** Returns the wall-clock p95 of the query from `prepare`. The CPU time is included to reveal a busy machine. */
 async function timed(
   name: string,
   goalMs: number,
@@ -104,6 +104,6 @@ async function timed(
   }
   const [p50, most] = [quantile(tookMs, 0.5), Math.max(...tookMs)]
   const busy = quantile(busyMs, 0.95).toFixed(1)
-  const detail = `p95 of ${times}; p50 ${p50.toFixed(1)} ms, at most ${most.toFixed(1)} ms; processor p95 ${busy} ms`
+  const detail = `p95 of ${times}; p50 ${p50.toFixed(1)} ms, at most ${most.toFixed(1)} ms; CPU p95 ${busy} ms`
   return { name, goalMs, p95Ms: quantile(tookMs, 0.95), detail }
 }

@@ -94,7 +94,7 @@ async function followTutorial(page: Page): Promise<void> {
   await navigate('Main', 'Workloads')
   // The README's picture starts after the burst of writes that fills the demo.
   await page.goto(`${product.address}/?range=2m`)
-  // The demo stops a follower at about this time. The picture should not catch the page halfway through that.
+  // The demo stops a follower at about this time. Waiting for that avoids a screenshot of a half-updated page.
   await main.getByText('2 of 3 members healthy').first().waitFor()
   await screenshot('overview')
   if (unvisited.size > 0) throw new Error(`These tutorial labels were not visited: ${[...unvisited].join(', ')}.`)

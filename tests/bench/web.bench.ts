@@ -1,6 +1,6 @@
 /**
- * Measures the built UI on the demo, a history of 100,000 changes, and 30 days of metrics of five members. Every figure
- * is a median. It takes about six minutes, and nothing else should run.
+ * Measures the built UI on the demo, a history of 100,000 changes, and 30 days of metrics of five members. Every result
+ * is a median. It takes about six minutes and needs an idle machine.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -54,7 +54,7 @@ const product = await startProduct({ ETCDSCOPE_DEMO: '1' })
 const browser = await launchBrowser()
 try {
   await writeHistory({ databaseUrl: product.databaseUrl, cluster: 'long', changes: rows })
-  // First, while the record is whole: retention soon removes heartbeats of that age.
+  // This runs first, because retention soon removes heartbeats of this age.
   await untilQuiet()
   const frames = await scrolled()
   results.push(
@@ -67,7 +67,7 @@ try {
     ),
   )
   const loads: Load[] = []
-  // The server has been running: its first page of all takes longer.
+  // This warms up the server, whose first page is slower.
   await firstLoad(browser, product, '/')
   for (const path of screens) loads.push(await medianLoad(path))
   const most = (of: (load: Load) => number) => loads.reduce((a, b) => (of(a) >= of(b) ? a : b))
@@ -100,7 +100,7 @@ try {
 }
 if (results.includes(false)) process.exitCode = 1
 
-/** The goals are for a quiet machine; the demo and the long record have just begun, and are worked on for a while. */
+/** Waits for the background work on the demo and the long history to end, as the goals assume an idle machine. */
 async function untilQuiet(): Promise<void> {
   const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0)
   const [everyMs, atMost, tries] = [5_000, 0.6, 24]
@@ -124,7 +124,7 @@ async function medianLoad(path: string): Promise<Load> {
 }
 
 async function firstLoad(on: Browser, { address }: Product, path: string): Promise<Load> {
-  // A context of its own has nothing in its cache.
+  // A new context has an empty cache.
   const context = await on.newContext({ viewport: { width: 1440, height: 900 } })
   const page = await context.newPage()
   await page.addInitScript(() => {
@@ -153,7 +153,7 @@ async function firstLoad(on: Browser, { address }: Product, path: string): Promi
   return { path, scriptKiB: bytes / 1024, paintMs: seen.paintMs, shift: seen.shift }
 }
 
-/** Of the main thread, in percent of a core, while nobody touches the page. */
+/** Returns the main thread's usage in percent of a core, without user input. */
 async function idleShare(path: string): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
   await page.goto(`${product.address}${path}`)
@@ -176,7 +176,7 @@ async function idleShare(path: string): Promise<number> {
 
 async function scrolled(): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
-  // What turns TypeScript into JavaScript names functions with it, also those that run in the page.
+  // tsx wraps functions in `__name`, including those that are evaluated in the page.
   await page.addInitScript('globalThis.__name = (named) => named')
   await page.goto(`${product.address}/c/long/history?noise=1&range=2026-11-22T00:00:00Z..2026-11-24T00:00:00Z`)
   await page.getByRole('row').nth(5).waitFor()
@@ -198,7 +198,7 @@ function framesPerSecond(page: Page): Promise<number[]> {
     await new Promise<void>((resolve) => {
       const next = () => {
         frames++
-        // A hand that hurries: ten thousand pixels a second.
+        // This is fast scrolling at 10,000 pixels per second.
         grid.scrollTop -= 170
         const nowMs = performance.now()
         if (nowMs - secondMs >= 1000) {
@@ -215,7 +215,7 @@ function framesPerSecond(page: Page): Promise<number[]> {
   })
 }
 
-/** Goes to the end again and again, until no further page has come for some seconds. */
+/** Presses End repeatedly until no more rows have loaded for a few seconds. */
 async function loadAll(page: Page): Promise<void> {
   const grid = page.getByRole('grid').first()
   const count = async () => Number(await grid.getAttribute('aria-rowcount'))
@@ -240,7 +240,7 @@ function importMonth(): void {
   execFileSync(process.execPath, [program, 'import-metrics', file, '--cluster', 'month'], { env })
 }
 
-/** Frames per second while the mouse moves across a chart. */
+/** Returns the frame rate while the mouse moves across a chart. */
 async function hovered(): Promise<number> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
   await page.goto(`${product.address}/c/month/metrics?range=30d`)

@@ -1,10 +1,10 @@
 /**
- * How fast workloads are evaluated, derived and answered for.
+ * Measures workload evaluation, derivation and queries.
  *
  *   npm run bench workloads
  *
- * Evaluation and derivation count processor time, on the recorded Kubernetes history. Answers count the clock: the
- * list of 10,000 workloads at random past moments, and one workload's thirty days with 10,000 changes.
+ * Evaluation and derivation use CPU time on the Kubernetes fixture. Queries use wall-clock time. They list 10,000
+ * workloads at random revisions, and read 30 days of one workload with 10,000 changes.
  */
 import { endpoints } from '../../lib/contract'
 import { decodeValue } from '../../lib/kubernetes/decode/decodedObjects'
@@ -28,7 +28,7 @@ function cpuSeconds(start: NodeJS.CpuUsage): number {
   return (user + system) / 1e6
 }
 
-/** One Deployment's version as the apiserver would store it in JSON. */
+/** Creates one version of a Deployment, stored as JSON. */
 function version(name: string, revision: number, atMs: number, generation: number, ready: number): ChangeInput {
   const object = {
     apiVersion: 'apps/v1',
@@ -180,8 +180,8 @@ const listAt = async (limit: string, more: Record<string, string> = {}) => {
 const first = await listAt('100')
 const detail = `${first.counts.total} workloads, p50`
 for (const [name, limit, more] of [
-  ['list at a past moment, 100 on a page', '100', {}],
-  ['list at a past moment, 1,000 on a page', '1000', {}],
+  ['list at a past revision, 100 per page', '100', {}],
+  ['list at a past revision, 1,000 per page', '1000', {}],
   ['list with steps of a day, 100 on a page', '100', { from: '-30d' }],
 ] as const) {
   const times = await timesOf(asked, () => listAt(limit, more))

@@ -5,18 +5,18 @@ import { openWriter } from '../../lib/store'
 import { readRecordedHistory } from '../support/recordedHistory'
 import { replicate } from './replicatedHistory'
 
-/** Changes a transaction. */
+/** The number of changes per transaction. */
 const batch = 1_000
 
 interface HistoryOptions {
   readonly databaseUrl: string
   readonly cluster: string
   readonly changes: number
-  /** After each change; `flush` stores what waits. */
+  /** Called for each change, before it is queued. `flush` stores the queued changes. */
   readonly each?: (count: number, flush: () => Promise<void>) => Promise<void> | void
 }
 
-/** A record of as many changes as asked for, through the describer and the writer that the collector has. */
+/** Writes a history of the requested length with the collector's describer and writer. */
 export async function writeHistory(options: HistoryOptions): Promise<{ rawBytes: number; appendMs: number }> {
   const { databaseUrl, cluster: name, changes, each } = options
   const writer = await openWriter({ databaseUrl, clock: systemClock })
