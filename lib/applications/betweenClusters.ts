@@ -21,10 +21,7 @@ export interface ClusterSide {
   readonly isLeased: boolean
 }
 
-/**
- * `names` are the cluster names. Returns null if the values are equal or the object is generated on every side that has
- * it.
- */
+/** `names` are the cluster names. Returns null if the values are equal or only generated objects exist. */
 export function describeBetween(
   key: string,
   names: readonly [string, string],

@@ -16,10 +16,7 @@ import { createRedactor, type DescriberOptions } from './redactor'
 
 export interface Describer {
   describe(change: ChangeToDescribe): Described
-  /**
-   * Checks whether a key lacks the Kubernetes layout. Describing the deletion of such a key requires its previous
-   * value.
-   */
+  /** Checks whether a key lacks the Kubernetes layout. Describing its deletion requires its previous value. */
   isPlain(key: Uint8Array): boolean
 }
 

@@ -1,8 +1,5 @@
 export interface PatternMatch {
-  /**
-   * The part of the key before the pattern. It is empty or ends in a slash. For a whole-key pattern, it is the first
-   * fixed segment.
-   */
+  /** The key's prefix up to a slash, possibly empty. For a whole-key pattern, it is the first fixed segment. */
   readonly root: string
   readonly parts: readonly string[]
 }
@@ -18,10 +15,7 @@ export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|
 export const literalOf = (pattern: string): string =>
   pattern.split(/\{[^}]*\}/).sort((a, b) => b.length - a.length)[0] ?? ''
 
-/**
- * `{name}` matches one segment and `{name...}` several. `{lease}` and `{leaseDecimal}` match the ID of the key's own
- * lease.
- */
+/** `{name}` matches one segment and `{name...}` several. `{lease}` and `{leaseDecimal}` match the key's lease ID. */
 export function compilePattern(pattern: string): KeyPattern {
   const pieces = pattern.split(/(\{[^}]*\})/)
   const placeholders = pieces.filter((_, at) => at % 2 === 1)

@@ -3,10 +3,7 @@ import { decodeObject, isJsonObject } from '../kubernetes/decode/decodeObject'
 import type { ObjectStore } from './kube/objectStore'
 import type { KubeObject } from './kube/objects'
 
-/**
- * Loads the objects that an earlier run left in etcd, and returns their number. Events are skipped because their leases
- * expire.
- */
+/** Loads and counts the objects that an earlier run left in etcd. Events are skipped because they expire. */
 export async function adoptObjects(endpoints: readonly string[], objects: ObjectStore): Promise<number> {
   const client = new Etcd3({
     hosts: [...endpoints],

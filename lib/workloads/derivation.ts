@@ -73,9 +73,7 @@ export class Derivation {
     }
   }
 
-  /**
-   * Resumes from the last stored rows of an earlier derivation. `lost` lists the resources that are in a partial gap.
-   */
+  /** Resumes from the last stored rows. `lost` lists the resources that are in a partial gap. */
   restore(rest: DerivationRest, gaps: readonly DerivationGap[], lost: readonly string[]): void {
     this.#model.moved.clear()
     for (const resource of lost) this.#model.lost.add(resource)
@@ -141,9 +139,7 @@ export class Derivation {
     this.#evaluate(touched, at)
   }
 
-  /**
-   * Emits the time-based insights that are due by `toMs`. The caller guarantees that nothing else changed before then.
-   */
+  /** Emits the time-based insights that are due by `toMs`. No other change may precede that time. */
   advance(toMs: number): void {
     if (toMs < this.#nextDueMs) return
     const due = [...this.#dueMs].filter(([, dueMs]) => dueMs <= toMs).map(([keyId]) => keyId)
@@ -422,10 +418,7 @@ export class Derivation {
   }
 }
 
-/**
- * Returns null while a rollout continues. kstatus reports many unfinished rollouts as Current, so health is checked
- * too.
- */
+/** Returns null while a rollout continues. It checks health because kstatus often reports Current too early. */
 function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
   // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
   if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))

@@ -115,10 +115,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     }
   }
 
-  /**
-   * Rewinds to before the late changes. If that is inside a gap, it rewinds to before the gap, because derivation
-   * restarts after each gap.
-   */
+  /** Rewinds to before the late changes, or to before their gap, because derivation restarts after each gap. */
   async function stepBack({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
     const around = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)
     const through = around === undefined ? below : around.fromRevision - 1n

@@ -28,8 +28,7 @@ export function healthOf(entry: Entry, figures: Figures | null, insights: readon
   const counts =
     isCustom && own.health !== 'Progressing' && figures !== null ? countHealth({ ...figures, updated: null }) : null
   const stated = counts?.health === 'Progressing' ? counts : own
-  // A healthy status can hide failing Pods if it comes from a running Job or from an operator that reports no replica
-  // counts.
+  // A running Job, or an operator without replica counts, can report a healthy status while its Pods fail.
   const trustsStatus =
     stated.health === 'Healthy' &&
     job?.outcome !== 'running' &&

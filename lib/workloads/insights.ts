@@ -15,10 +15,7 @@ import type { Entry, WorkloadModel } from './model'
 const provisionWindowMs = 60_000
 /** A run counts as missed if it has not started this long after its schedule. */
 export const missedAfterMs = 60_000
-/**
- * A run is long if it exceeds both `longFactor` times the median and one minute. The median needs `minRuns` earlier
- * runs.
- */
+/** A run is long above both `longFactor` times the median and one minute. The median needs `minRuns` runs. */
 const longFactor = 3
 const runsNeeded = 3
 const longAtLeastMs = 60_000
@@ -33,10 +30,7 @@ export interface InsightContext {
   readonly model: WorkloadModel
   /** The durations of a CronJob's earlier runs, oldest first. */
   readonly runs: readonly number[]
-  /**
-   * The times at which the workload left Current in its present generation, oldest first. Null if only time has
-   * advanced.
-   */
+  /** When the workload left Current in this generation, oldest first. Null if only time has advanced. */
   readonly departures: readonly number[] | null
   /** The previous Flapping insight. */
   readonly flapping: StoredInsight | null
@@ -220,9 +214,7 @@ function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] 
   return [insight('JobLong', String(usual), running, Math.min(...froms))]
 }
 
-/**
- * Keeps the existing insight while more than half of its window remains, to avoid writing a row for every departure.
- */
+/** Keeps the existing insight while over half of its window remains, to avoid a row for every departure. */
 function flapInsights({ departures, flapping, atMs }: InsightContext): StoredInsight[] {
   // The insight has its own expiry time, and must stay in the row when it is re-evaluated later.
   if (departures === null) return flapping === null ? [] : [flapping]

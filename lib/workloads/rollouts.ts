@@ -53,8 +53,7 @@ export class RolloutTrack {
     // A Deployment also increments its generation when an annotation changes.
     if (before !== null && wantsTheSame(before, desired)) return []
     const cause = this.#causeOf(before, desired)
-    // Other spec changes do not replace Pods, so an open rollout continues. For a kind without a template, every change
-    // counts.
+    // Other spec changes replace no Pods, so an open rollout continues. Without a template, every change counts.
     if (cause === 'other' && desired.template !== null) return []
     const rows = this.end(cause === 'rollback' ? 'rolled-back' : 'superseded', at)
     if (desired.template !== null) this.#templates.add(desired.template)

@@ -47,10 +47,7 @@ async function yieldSometimes(): Promise<void> {
   yieldedMs = performance.now()
 }
 
-/**
- * Estimates how far the API server's clock is ahead of the collector's. The upper quartile ignores changes that were
- * recorded late.
- */
+/** Estimates how far the API server's clock is ahead. The upper quartile ignores changes recorded late. */
 function clockOffset(firstPass: readonly { sequence: Sequence; possible: Candidates }[]): number {
   const offsets = firstPass.flatMap(({ sequence, possible }) =>
     sequence.steps.flatMap(({ version: { change } }, index) => {
@@ -117,10 +114,7 @@ async function decide(
   })
 }
 
-/**
- * If no request matches a change's recorded time, the change was recorded late. So were the other changes in its
- * backlog.
- */
+/** A change that no request matches in time was recorded late, as were the other changes in its backlog. */
 function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
     prompt.remaining[index]?.length === 0 && possible.remaining[index]?.length ? version.change.atMs : [],
@@ -162,10 +156,7 @@ function withDoubts(possible: Candidates, prompt: Candidates): (readonly Write[]
   })
 }
 
-/**
- * Checks that the write certainly produced this version. Other requests can be no-ops, even an update that names the
- * version it replaces.
- */
+/** Checks that the write certainly produced this version. Even an update that names a version can be a no-op. */
 function isProven(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
   const rivals = (possible.fitting[index] ?? []).filter((other) => other !== write)
   if (write.claim?.kind === 'made' && write.claim.revision === revision) return rivals.length === 0

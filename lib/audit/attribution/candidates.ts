@@ -93,10 +93,7 @@ function concurrentGroups(writes: readonly Write[]): Write[][] {
   return groups
 }
 
-/**
- * A write that is the only candidate for one version cannot have produced another. If two versions need it, neither
- * gets it.
- */
+/** Removes each version's only candidate from the other versions. If two versions need it, neither gets it. */
 function eliminate(candidates: readonly (readonly Write[])[]): (readonly Write[])[] {
   const needed = new Map<Write, number>()
   for (const [only, ...others] of candidates) {

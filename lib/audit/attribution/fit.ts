@@ -14,9 +14,7 @@ export interface Step {
 const matched = 10
 const confirmed = 3
 
-/**
- * Scores how well a write explains a version, ignoring time and order. 0 means that the write cannot have produced it.
- */
+/** Scores how well a write explains a version, ignoring time and order. 0 means that it cannot be the cause. */
 export function weightOf(step: Step, write: Write): number {
   if (!fitsEffect(step, write) || !fitsClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matched + confirmed

@@ -56,10 +56,7 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
   return sequences
 }
 
-/**
- * Splits a long sequence. Each part keeps every write that may belong to it. Extra writes can make a result ambiguous,
- * but not wrong.
- */
+/** Each part keeps every write that may belong to it. Extra writes can make a result ambiguous, but not wrong. */
 function split(steps: readonly Step[], writes: readonly Write[]): Sequence[] {
   const parts: Sequence[] = []
   for (let from = 0; from < steps.length; from += maxSteps) {

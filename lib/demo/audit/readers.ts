@@ -2,10 +2,7 @@ import type { ObjectStore } from '../kube/objectStore'
 import type { AuditLog, DemoRequest } from './auditLog'
 import { kubectl, person, type Requester } from './requester'
 
-/**
- * Simulates requests that change nothing: an exporter that lists Pods too often, and requests that a security audit
- * looks for.
- */
+/** Simulates requests that write nothing, such as excessive Pod lists, Secret reads and denied requests. */
 
 const exporter: Requester = {
   user: 'system:serviceaccount:monitoring:pod-exporter',

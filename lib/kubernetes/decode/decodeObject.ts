@@ -79,9 +79,7 @@ export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: stri
   }
 }
 
-/**
- * With `fieldSetsAsText`, fieldsV1 in managedFields stays JSON text, which is cheaper and sufficient for comparisons.
- */
+/** With `fieldSetsAsText`, fieldsV1 stays JSON text, which is cheaper and sufficient for comparisons. */
 export function decodeObject(value: Uint8Array, options: { fieldSetsAsText?: boolean } = {}): Decoded {
   const bytes = bufferOf(value)
   const cursor = new Cursor(bytes, 4, options.fieldSetsAsText === true)

@@ -54,10 +54,7 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
   }
 }
 
-/**
- * Reads a KMS v2 EncryptedObject. Field 1 is the data, field 2 is the key ID, and field 5 specifies whether the key
- * source is a seed.
- */
+/** Reads a KMS v2 EncryptedObject: the data (field 1), key ID (2) and whether the key source is a seed (5). */
 function readKms(payload: Buffer): { data: number; keyId: string; seed: boolean } {
   const cursor = new Cursor(payload, 0, false)
   const found = { data: 0, keyId: '', seed: false }

@@ -100,9 +100,7 @@ function messageReader(message: string, type: string): Read {
   }
 }
 
-/**
- * A map entry is a message with a key (field 1) and a value (field 2). A missing field has the zero value of its type.
- */
+/** A map entry is a message with a key (field 1) and a value (field 2). A missing field has its zero value. */
 function mapEntryReader(readValue: Read, zero: unknown): Read {
   return (cursor, end) => {
     let key = ''

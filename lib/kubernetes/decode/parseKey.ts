@@ -30,10 +30,7 @@ export function keyPrefixes(configured: readonly string[]): readonly string[] {
   return [...new Set(bare.flatMap((prefix) => [`${prefix}/`, ...(prefix.startsWith('/') ? [] : [`/${prefix}/`])]))]
 }
 
-/**
- * Returns null if the key does not have the Kubernetes layout. `prefixes` can be as configured or from {@link
- * keyPrefixes}.
- */
+/** Returns null for a key without the Kubernetes layout. `prefixes` do not need to be normalised. */
 export function parseKey(key: Uint8Array, prefixes: readonly string[]): ParsedKey | null {
   return parseKeyText(textOfKey(key), normalised(prefixes))
 }
@@ -95,10 +92,7 @@ function placed(
   return namespaced === false ? null : { resource, group, namespace: a, name: b }
 }
 
-/**
- * Returns the chart label of a non-Kubernetes key: its first path segment with any leading slash. Returns null for a
- * key with only one segment.
- */
+/** Returns the chart label of a plain key, which is its first path segment, or null if it has only one. */
 export function plainResource(key: Uint8Array): string | null {
   return plainResourceOfText(textOfKey(key))
 }

@@ -1,9 +1,6 @@
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/**
- * Decodes UTF-8. Returns null if it is invalid or contains control characters other than tab, line feed, form feed and
- * carriage return.
- */
+/** Decodes UTF-8. Returns null if it is invalid or has control characters other than tab, LF, FF and CR. */
 export function plainText(bytes: Uint8Array): string | null {
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number

@@ -1,6 +1,4 @@
-/**
- * Detects the encoding of a value from its bytes, and never throws. `note` explains why a value is not fully decoded.
- */
+/** Detects a value's encoding from its bytes, and never throws. `note` explains any incomplete decoding. */
 import { parseExactJson } from '../../core/exactJson'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { encryptionOf } from './encryptionAtRest'
@@ -49,9 +47,7 @@ function recogniseJson(text: string): Recognised | null {
   return { encoding: 'json', object: parsed, text, note: null }
 }
 
-/**
- * Parses a JSON object or array, and returns undefined for anything else. A bare number or string counts as plain text.
- */
+/** Parses a JSON object or array. Returns undefined for anything else, including a bare number or string. */
 export function parseContainer(text: string): unknown {
   const first = /^\s*([[{])/.exec(text.slice(0, 64))
   if (first === null) return undefined

@@ -7,10 +7,7 @@ const maxValues = 150_000
 const maxLines = 300_000
 const maxIndentation = 4_000_000
 
-/**
- * Returns the reason why the JSON is too complex to parse, phrased to follow "The value". Returns null if it is within
- * the limits.
- */
+/** Returns the exceeded limit as a phrase that follows "The value", or null if the JSON is within all limits. */
 export function exceededLimit(json: string): string | null {
   const { depth, values, lines, indentation } = measureJson(json)
   if (depth > maxDepth) return `is nested more than ${maxDepth} levels deep`

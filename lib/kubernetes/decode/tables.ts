@@ -44,10 +44,7 @@ function nodeOf(fullName: string): DescriptorNode | undefined {
   return node
 }
 
-/**
- * Returns a message's fields in Go struct order, which is the order that Kubernetes prints. Returns undefined for an
- * unknown message.
- */
+/** Returns a message's fields in Go struct order, as Kubernetes prints them, or undefined if it is unknown. */
 export function fieldsOf(message: string): FieldDescriptors | undefined {
   return nodeOf(message)?.fields
 }
@@ -56,10 +53,7 @@ export function ruleOf(message: string, field: string): JsonRule {
   return rules[message]?.[field] ?? {}
 }
 
-/**
- * Resolves a field's type as protobuf does. A name with a leading dot is absolute. Other names are looked up from the
- * innermost scope outward.
- */
+/** Resolves a type as protobuf does: absolutely after a leading dot, otherwise from the innermost scope outward. */
 export function resolveType(message: string, type: string): string | undefined {
   if (type.startsWith('.')) return type.slice(1)
   const scope = message.split('.')

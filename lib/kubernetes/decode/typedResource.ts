@@ -57,9 +57,7 @@ export function meansResource(typed: TypedResource, resource: string): boolean {
   return dot < 0 ? means(typed, word, '') : means(typed, word.slice(0, dot), word.slice(dot + 1))
 }
 
-/**
- * Returns the known resources that match the text. Returns the text itself if it is an exact match or matches nothing.
- */
+/** Returns the known resources that match the text, or the text itself if it matches exactly or not at all. */
 export function resourcesTyped(text: string, known: readonly string[]): readonly string[] {
   const typed = known.includes(text) ? null : parseResource(text)
   const meant = typed === null ? [] : known.filter((resource) => meansResource(typed, resource))

@@ -48,10 +48,7 @@ const timeSlots = 1024
 const cachedSeconds = new Float64Array(timeSlots).fill(Number.NaN)
 const cachedTimes: string[] = new Array(timeSlots).fill('')
 
-/**
- * Returns null for years outside 1 to 9999, which the JSON format cannot represent. Results are cached because an
- * object repeats a few timestamps.
- */
+/** Returns null outside the years 1 to 9999 that the JSON format allows. Repeated timestamps are cached. */
 function timeText(cursor: Cursor, seconds: number): string | null {
   if (seconds < -62_135_596_800 || seconds > 253_402_300_799) {
     cursor.undecoded += ` ${seconds}`

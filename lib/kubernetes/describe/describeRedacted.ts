@@ -60,10 +60,7 @@ export function describeRedacted(
   }
 }
 
-/**
- * Only the fingerprint of the previous version is available. It includes the content length only if the value was
- * encrypted.
- */
+/** Only the previous fingerprint is available. It includes the content length only for an encrypted value. */
 function newlyEncrypted({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
   if (previousFingerprint === null) return null
   const before = readFingerprint(previousFingerprint)

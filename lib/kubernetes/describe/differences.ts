@@ -18,10 +18,7 @@ export interface Difference {
 /** The last path segment of a difference that reports a reordered list. */
 export const order = '(order)'
 
-/**
- * The fields that identify list elements, such as containers, conditions, taints and volume mounts. The first match is
- * used.
- */
+/** The fields that identify list elements, such as containers or conditions. The first match is used. */
 const elementNames = ['name', 'type', 'key', 'uid', 'mountPath', 'containerPort', 'ip'] as const
 
 export function differences(before: unknown, after: unknown, path: readonly string[], limit: number): Difference[] {
@@ -97,9 +94,7 @@ class Search {
     for (const [name, element] of before) if (!after.has(name)) this.#step(`[${name}]`, element, undefined)
   }
 
-  /**
-   * Compares string lists of different lengths, such as finalizers, verbs or hosts, by membership instead of by index.
-   */
+  /** Compares string lists of different lengths, such as finalizers, by membership instead of by index. */
   #walkSet(before: readonly string[], after: readonly string[]): void {
     const [old, fresh] = [new Set(before), new Set(after)]
     for (const text of after) if (!old.has(text)) this.#step(`[${text}]`, undefined, text)

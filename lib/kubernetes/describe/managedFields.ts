@@ -61,8 +61,7 @@ export function writerOf(
   // A manager that loses a field keeps its timestamp, so only a new timestamp or a new entry identifies the writer.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))
   if (rewritten.length > 0) return owner(rewritten, changed)
-  // A second write within one second, or a write through the scale subresource, sets no new timestamp. Use the owner of
-  // the changed fields.
+  // A scale write or a second write in one second sets no new timestamp. Use the owner of the changed fields.
   const recent = entries.filter((e) => e.time === last || e.time === '')
   const set = changed.filter((d) => d.after !== undefined)
   const paths = set.map(({ path }) => path)
@@ -70,8 +69,8 @@ export function writerOf(
 }
 
 /**
- * The manager with the latest entry, for when the previous value is unknown. If several wrote in that second, it is the only
- * one that owns the fields that are known to have been set, and otherwise null.
+ * Finds the writer without the previous value. If several managers share the latest timestamp, returns the one that
+ * owns `setPaths`, or null if that is ambiguous.
  */
 export function latestManager(object: JsonObject, setPaths: readonly (readonly string[])[]): string | null {
   const latest = writerOf(null, object, [])
@@ -106,10 +105,7 @@ function ownersOf(entries: readonly ManagerEntry[], paths: readonly (readonly st
   return entries.filter((_, index) => depths[index] === deepest)
 }
 
-/**
- * Returns the number of path segments that the field set matches, or null if it does not own the path. Searching the
- * text avoids parsing it.
- */
+/** Counts the path segments that the field set matches, without parsing it. Null if it does not own the path. */
 function ownedDepth(fields: string, path: readonly string[]): number | null {
   for (const [index, name] of path.entries()) {
     // List elements have keys instead of names.

@@ -6,10 +6,7 @@ import { type Difference, order } from './differences'
 
 const maxQuoted = 60
 
-/**
- * Formats a scalar for a summary. Returns null if the value is not a scalar, is too long or contains line breaks or
- * tabs.
- */
+/** Formats a scalar for a summary. Returns null for objects, long text, and text with line breaks or tabs. */
 function quote(value: unknown): string | null {
   if (value === undefined || value === null) return 'unset'
   if (typeof value === 'object') return null
@@ -32,10 +29,7 @@ function bare(segment: string): string {
   return segment.startsWith('[') && segment.endsWith(']') ? segment.slice(1, -1) : segment
 }
 
-/**
- * Formats a path as `a.b[c].d`. An element of a string list is identified by its value, which is omitted if it may be a
- * credential.
- */
+/** Formats a path as `a.b[c].d`. A string list element appears by value, unless it may be a credential. */
 export function dotted(path: readonly string[]): string {
   return path.reduce((text, part) => {
     if (!part.startsWith('[')) return text === '' ? part : `${text}.${part}`
@@ -125,10 +119,7 @@ function entryPhrase(difference: Difference): string {
   return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
 }
 
-/**
- * Returns the changed line if the texts have the same number of lines and differ in exactly one. Otherwise returns
- * null.
- */
+/** Returns the only changed line, or null if the line counts differ or several lines changed. */
 function changedLine(before: string, after: string): { before: string; after: string } | null {
   if (before.length > 65_536 || after.length > 65_536) return null
   const [old, fresh] = [before.split('\n'), after.split('\n')]

@@ -7,10 +7,7 @@ const pattern = /^([+-]?)(\d*)(?:\.(\d*))?(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|E
 const decimal: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 }
 const binary: Readonly<Record<string, bigint>> = { Ki: 10n, Mi: 20n, Gi: 30n, Ti: 40n, Pi: 50n, Ei: 60n }
 
-/**
- * Returns the amount in billionths, the smallest unit that Kubernetes keeps. Returns null if the value is not a
- * quantity.
- */
+/** Returns the amount in billionths, the smallest unit in Kubernetes, or null if it is not a quantity. */
 export function billionthsOf(value: unknown): bigint | null {
   if (typeof value !== 'string' && typeof value !== 'number') return null
   const [, sign, whole = '', part = '', suffix = '', exponent = '0'] = pattern.exec(String(value)) ?? []

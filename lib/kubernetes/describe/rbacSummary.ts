@@ -23,10 +23,7 @@ const rulesOf = (role: JsonObject) =>
     return `${list(verbs)} on ${list(resources ?? nonResourceURLs)}${groups === '' ? '' : ` (${groups})`}${names === '' ? '' : ` named ${names}`}`
   })
 
-/**
- * Lists the permissions granted and revoked between two versions. Pass null for a version that does not exist. The
- * result is empty for non-RBAC kinds.
- */
+/** Lists the permissions granted and revoked between two RBAC versions. Null means that a version is absent. */
 export function rbacPhrases(before: JsonObject | null, after: JsonObject | null): string[] {
   const object = after ?? before
   if (object === null || !isRbac(object)) return []

@@ -23,10 +23,7 @@ const heartbeatResources = new Set([
 const endpointResources = new Set(['endpoints', 'endpointslices'])
 const heartbeatName = /-(lock|lease|leader-election|heartbeat)$|^cluster-autoscaler-status$/
 
-/**
- * Checks whether a resource is routine noise regardless of its content. ConfigMaps and custom resources can also store
- * leader election records.
- */
+/** Matches resources that are always noise, including election records in ConfigMaps and custom resources. */
 export function isHeartbeat(resource: string, name: string): boolean {
   if (heartbeatResources.has(resource)) return true
   return (resource === 'configmaps' || resource.includes('.')) && heartbeatName.test(name)
@@ -61,18 +58,13 @@ const controlPlane = new Set([
   'kubelite',
 ])
 
-/**
- * Like {@link isHeartbeat}, but excludes manually managed endpoints. `object` is the current or last version, or null
- * if it is unknown.
- */
+/** Like {@link isHeartbeat}, but excludes manually managed endpoints. `object` is null if it is unknown. */
 export function isBeatOf(resource: string, name: string, object: JsonObject | null, manager: string | null): boolean {
   if (!isHeartbeat(resource, name)) return false
   return !endpointResources.has(resource) || object === null || isKept(object, manager)
 }
 
-/**
- * Checks whether a controller maintains the endpoints. If the writer is unknown, the labels and managedFields decide.
- */
+/** Checks whether a controller maintains the endpoints. Without a known writer, it uses their metadata. */
 function isKept(object: JsonObject, manager: string | null): boolean {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {}
   const [labels, annotations] = [metadata.labels, metadata.annotations].map((part) => (isJsonObject(part) ? part : {}))
@@ -106,8 +98,7 @@ export function significanceOfLife(
 ): Significance {
   if (isBeatOf(resource, name, object, manager)) return 'heartbeat'
   if (bookkeepingResources.has(resource)) return 'status'
-  // A user can create a Job from a CronJob manually. The same test does not work for Pods, whose controllers can have
-  // any name.
+  // A user can create a Job from a CronJob. Pods are not checked, because their controllers can have any name.
   const byHand = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return byHand ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'
@@ -134,10 +125,7 @@ export function significanceOfUpdate(
   return status.every(isBeat) ? 'heartbeat' : 'status'
 }
 
-/**
- * Matches binding, and the scaling or deletion of generated objects. A manual edit of a generated object does not
- * match.
- */
+/** Matches binding, and the scaling or deletion of generated objects, but not manual edits of them. */
 function isByControlPlane(
   resource: string,
   after: JsonObject,

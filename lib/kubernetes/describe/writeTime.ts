@@ -8,10 +8,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export interface WriteTime {
   readonly ms: number
-  /**
-   * True if the API server set the time on this write. Otherwise it comes from another clock or possibly from an
-   * earlier write.
-   */
+  /** True if the API server set the time on this write, and not another component or an earlier write. */
   readonly stamped: boolean
 }
 

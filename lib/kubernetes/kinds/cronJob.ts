@@ -46,10 +46,7 @@ export function zoneRemark(cron: CronFacts): string | null {
   return `The schedule ${schedule} is read in the time zone of the controller manager, which no object tells`
 }
 
-/**
- * If no time zone is set and the last run does not match the schedule in UTC, the controller manager uses an unknown
- * time zone.
- */
+/** If no zone is set and the last run does not match the schedule in UTC, the controller's zone is unknown. */
 export function isZoneTold({ schedule, timeZone, lastScheduledMs }: CronFacts): boolean {
   if (timeZone !== null || lastScheduledMs === null || schedule.startsWith('@every')) return true
   return nextRunMs(schedule, null, lastScheduledMs) === null || isDueAt(schedule, null, lastScheduledMs)

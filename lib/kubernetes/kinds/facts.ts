@@ -120,10 +120,7 @@ function desiredOf(
   }
 }
 
-/**
- * Many custom resources contain only configuration or bookkeeping. They are not listed, even while they are
- * terminating.
- */
+/** Custom resources with only configuration or bookkeeping are not listed, even while they are terminating. */
 function isRecognized({ health, reason }: Verdict, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

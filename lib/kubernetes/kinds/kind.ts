@@ -4,10 +4,7 @@ import type { Labels } from './identity'
 import type { PodState } from './podState'
 import type { ObjectStatus } from './result'
 
-/**
- * Defines how a built-in kind is interpreted. To add a kind, export one of these from a new file and list it in
- * `kinds.ts`.
- */
+/** Defines how a built-in kind is interpreted. Each kind has its own file and is listed in `kinds.ts`. */
 export interface Kind {
   /** The `kind` field, such as `Deployment`. */
   readonly kind: string

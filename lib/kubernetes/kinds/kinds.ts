@@ -57,10 +57,7 @@ export function hasRollouts(resource: string): boolean {
   return byResource.get(resource)?.rollsOut === true || resource.includes('.')
 }
 
-/**
- * Checks whether a built-in kind owns Pods, directly or indirectly. Owners of other kinds may be missing from the
- * history.
- */
+/** Matches built-in kinds that own Pods, even indirectly. Other owners may be missing from the history. */
 export function ownsWorkloads(group: string, kind: string): boolean {
   const known = kindOfObject(group, kind)
   return known !== undefined && known.listing !== 'never' && known !== pod

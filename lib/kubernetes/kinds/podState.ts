@@ -3,10 +3,7 @@ import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields'
 import { metadataOf, timeAt } from './identity'
 
-/**
- * The phase of a Pod and its problem, if any. All times come from the object, so a version always yields the same
- * state.
- */
+/** The phase and problem of a Pod. All times come from the object, so the result is deterministic. */
 
 export interface PodState {
   readonly phase: PodPhase
@@ -60,8 +57,7 @@ interface ContainerState {
 
 export function podStateOf(pod: JsonObject, conditions: readonly Condition[]): PodState {
   const status = objectAt(pod, 'status')
-  // Ephemeral debug containers are ignored. They are not part of the workload, and a failed one remains until the Pod
-  // is deleted.
+  // Ephemeral debug containers are ignored. They are not part of the workload, and a failed one cannot be removed.
   const containers = ['initContainerStatuses', 'containerStatuses']
     .flatMap((list) => objectsAt(status, list))
     .map(containerOf)

@@ -1,9 +1,6 @@
 import type { WorkloadStatus } from '../../contract/workload'
 
-/**
- * The kstatus result for an object. `reason` comes from the condition that kstatus sets, and is null if the object is
- * Current.
- */
+/** The kstatus result. `reason` comes from the condition that kstatus sets, and is null for a Current object. */
 export interface ObjectStatus {
   readonly status: WorkloadStatus
   readonly reason: string | null

@@ -3,10 +3,7 @@ import { writeJson } from '../../core/writeJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { objectAt } from './fields'
 
-/**
- * Hashes parts of a spec to show whether a new generation changed the pod template, the replica count or something
- * else.
- */
+/** Hashes parts of a spec to show whether a new generation changed the pod template or other fields. */
 
 /** Returns a 48-bit hash of the pod template, or null if the object has none. */
 export function templateHashOf(object: JsonObject): number | null {

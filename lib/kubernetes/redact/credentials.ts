@@ -54,10 +54,7 @@ export function isCredentialName(name: string): boolean {
   return credentialName.test(name) && !harmlessName.test(name) && !isReference
 }
 
-/**
- * Matches a long token of digits and mixed-case letters, which is probably a key. Image digests contain a colon and do
- * not match.
- */
+/** Matches long tokens of digits and mixed-case letters. Image digests contain a colon and do not match. */
 function isRandom(value: string): boolean {
   return /^[A-Za-z0-9+/_=-]{24,}$/.test(value) && /\d/.test(value) && /[a-z]/.test(value) && /[A-Z]/.test(value)
 }

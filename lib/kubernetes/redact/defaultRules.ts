@@ -2,18 +2,12 @@ import type { RedactionDefault } from '../../core/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { Subject } from './subject'
 
-/**
- * The default redaction rules, which apply in addition to those of the application profiles. They are documented in
- * docs/reference/security.md.
- */
+/** These defaults apply in addition to the profiles' rules. They are listed in docs/reference/security.md. */
 
 export interface DefaultRule {
   /** The setting that disables the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
-  /**
-   * If absent, the rule applies to every value. If only the key is known, `value` is null and the function returns
-   * whether the rule could apply.
-   */
+  /** If absent, the rule always applies. If `value` is null, this returns whether the rule could apply. */
   readonly applies?: (subject: Subject, value: Buffer | null) => boolean
   /** Dotted paths of strings. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]

@@ -32,10 +32,7 @@ type Redact = (part: unknown) => string | null
 /** A path can lead through a field that could not be decoded. */
 export class PathNotEvaluated extends Error {}
 
-/**
- * Replaces matching parts in place and returns their number. This includes the JSON or compressed copies that tools
- * keep in annotations.
- */
+/** Replaces matching parts in place, including JSON or compressed copies in annotations, and counts them. */
 export function replaceAll(object: unknown, paths: readonly Words[], redact: Redact): number {
   let found = 0
   for (const path of paths) found += replace(object, path, redact)

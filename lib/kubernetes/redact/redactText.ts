@@ -72,10 +72,7 @@ const isBase64Byte = Uint8Array.from({ length: 256 }, (_, byte) =>
 /** The shortest usual line length of wrapped base64. */
 const base64Line = 60
 
-/**
- * Scans backward from the end of each possible run, so most bytes are never read. Requiring a capital letter excludes
- * SHA-256 digests.
- */
+/** Scans each run from its end, which skips most bytes. Requiring a capital letter excludes SHA-256 digests. */
 function hasBase64Line(bytes: Buffer): boolean {
   for (let start = 0; start + base64Line <= bytes.length; ) {
     let [at, hasCapital] = [start + base64Line - 1, false]

@@ -142,10 +142,7 @@ const unconverted: ReadonlyMap<string, string> = new Map([
   ),
 ])
 
-/**
- * `live` is the current object, or null if it was deleted. Validation is stricter for new objects than for existing
- * ones.
- */
+/** `live` is the current object, or null if it was deleted. New objects are validated more strictly. */
 export function asServed(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)

@@ -1,7 +1,4 @@
-/**
- * Removes fields that are specific to one instance of an object. Re-creating the object with them would fail or cause
- * damage.
- */
+/** Removes instance-specific fields, which would make re-creating the object fail or cause damage. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export const isJob = ({ kind }: JsonObject) => kind === 'Job'
@@ -30,9 +27,7 @@ const jobLabels = [
   ['spec', 'template', 'metadata', 'labels', label],
 ])
 
-/**
- * The fields to remove from a re-created object, by kind. An existing object keeps them, because most are immutable.
- */
+/** The fields to remove from a re-created object. An existing object keeps them, because most are immutable. */
 const boundOnce: Readonly<Record<string, readonly Path[]>> = {
   Job: [['spec', 'selector'], ...jobLabels],
   PersistentVolume: [

@@ -85,10 +85,7 @@ function keepsByField({ apiVersion, spec }: JsonObject): boolean {
   return apiVersion === 'apiextensions.k8s.io/v1' ? said === true : said !== false
 }
 
-/**
- * The NonStructuralSchema condition lists violations that a new schema must not have. Reports those that this
- * conversion does not fix.
- */
+/** Reports the violations in the NonStructuralSchema condition that this conversion does not fix. */
 function looseSchema({ status }: JsonObject): string[] {
   const conditions =
     isJsonObject(status) && Array.isArray(status.conditions) ? status.conditions.filter(isJsonObject) : []
@@ -134,10 +131,7 @@ function openProperties(properties: JsonObject, isResource: boolean): JsonObject
 
 const intOrStringForms = [{ type: 'integer' }, { type: 'string' }]
 
-/**
- * Matches the pattern that generators used before `x-kubernetes-int-or-string`. v1 allows types under `anyOf` only in
- * that case.
- */
+/** Matches the pattern that preceded `x-kubernetes-int-or-string`. v1 allows no other types under `anyOf`. */
 function isIntOrString(anyOf: unknown): boolean {
   if (!Array.isArray(anyOf) || anyOf.length !== 2) return false
   return intOrStringForms.every(({ type }) =>

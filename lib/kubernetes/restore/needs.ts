@@ -19,10 +19,7 @@ const names: ReadonlyMap<string, string> = new Map([
   ['serviceAccountName', 'serviceaccounts'],
 ])
 
-/**
- * Returns entries such as `secrets/name`. StatefulSet claims appear as `persistentvolumeclaims/data-web-#`, where `#`
- * is the ordinal.
- */
+/** Returns entries such as `secrets/name`. In the names of StatefulSet claims, `#` replaces the ordinal. */
 export function needsOf(object: JsonObject): ReadonlySet<string> {
   const { kind, spec, template, imagePullSecrets } = object
   const found = new Set<string>()

@@ -36,10 +36,7 @@ const ownAnnotations = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
 ])
 
-/**
- * `live` is the current object, or null if it was deleted. Returns null if the recorded object lacks an apiVersion,
- * kind or name.
- */
+/** `live` is null if the object was deleted. Returns null if `recorded` lacks an apiVersion, kind or name. */
 export function restorableObject(recorded: JsonObject, live: JsonObject | null): Restorable | null {
   const served = asServed(recorded, live)
   const { apiVersion, kind, metadata, status: _status, ...content } = served.object
@@ -91,9 +88,7 @@ function ownMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/**
- * Objects that only these managers wrote, such as CA bundles, endpoints and system accounts, exist in every cluster.
- */
+/** Every cluster creates the objects that only these managers write, such as CA bundles and system accounts. */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 

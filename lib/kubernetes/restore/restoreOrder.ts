@@ -1,9 +1,6 @@
 import { parseKey } from '../decode/parseKey'
 
-/**
- * Dependencies come first, and admission controls that could reject other objects come last. Objects of equal rank stay
- * in key order.
- */
+/** Dependencies come first, and admission controls that could reject objects come last. Ties keep key order. */
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],

@@ -10,9 +10,7 @@ import type { ChangeInput, RolloutRow } from '@/lib/store'
 import { readRecordedTimeline } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 
-/**
- * Checks the state derived from the recorded cluster against the driver's log (timeline.json) and a reference model.
- */
+/** Checks the derived state against the recording driver's log (timeline.json) and a reference model. */
 
 let record: WorkloadRecord
 let changes: ChangeInput[]

@@ -144,8 +144,7 @@ export function conventionalHealth(
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
-    // An operator that is still reconciling also reports not ready. In that case, only a failure reason counts as
-    // degraded.
+    // An operator also reports not ready while it reconciles. Only a failure reason counts as degraded then.
     const hasFailed = meaningOf(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []
