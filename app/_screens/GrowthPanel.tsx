@@ -58,7 +58,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
                 Keys
               </th>
               <th scope="col" className="num">
-                Holds
+                Size
               </th>
               <th scope="col" className="num">
                 Grew by

@@ -57,7 +57,9 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
     >
       <Panel
         title="Differences"
-        {...(query.isPlaceholderData ? { note: <StaleNote>of the moments before, reading</StaleNote> } : {})}
+        {...(query.isPlaceholderData
+          ? { note: <StaleNote>showing the previous comparison while loading</StaleNote> }
+          : {})}
         flush
         {...(first === undefined || query.isError
           ? {}
@@ -88,12 +90,12 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
             title={
               hidden > 0
                 ? 'Only heartbeats and status differ'
-                : `The two ${other === null ? 'moments' : 'clusters'} hold the same`
+                : `The two ${other === null ? 'states' : 'clusters'} are identical`
             }
             {...(hidden === 0 ? {} : { action: { label: 'Show them', onAct: () => onNoise(true) } })}
           >
             {hidden === 0
-              ? `${prefix === '' ? 'Every key' : `Every key under ${prefix}`} has equal content ${other === null ? 'at both, whatever happened in between' : 'in both, less what controllers make of it'}.`
+              ? `${prefix === '' ? 'Every key' : `Every key under ${prefix}`} has equal content ${other === null ? 'at both times, regardless of changes in between' : 'in both, except for what controllers generate'}.`
               : `${plural(hidden, 'difference')} that do not affect configuration.`}
           </EmptyState>
         )}

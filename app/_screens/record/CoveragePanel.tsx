@@ -34,7 +34,7 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
                 <th scope="col" className="num">
                   To
                 </th>
-                <th scope="col">Begun</th>
+                <th scope="col">Started</th>
               </tr>
             </thead>
             <tbody>
@@ -59,7 +59,7 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
       </Panel>
       <Panel
         title="Gaps"
-        note={gaps === 0 && cluster.gaps.length > 0 ? 'none since the record began' : plural(gaps, 'gap')}
+        note={gaps === 0 && cluster.gaps.length > 0 ? 'none since recording started' : plural(gaps, 'gap')}
         flush
         className="col-span-12 lg:col-span-7"
         foot={<ThinnedNote cluster={cluster.name} />}

@@ -128,7 +128,7 @@ function Answer({ cluster, answer, head }: { cluster: string; answer: VerifyAnsw
           ))}
           {range.thinned.length > 0 && (
             <small className="proof-missing">
-              Thinned by retention: {range.thinned.map(({ class: what }) => what).join(', ')}
+              Pruned by retention: {range.thinned.map(({ class: what }) => what).join(', ')}
             </small>
           )}
         </div>

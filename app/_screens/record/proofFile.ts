@@ -15,7 +15,7 @@ export function proofText(answer: VerifyAnswer, cluster: string, askedHead: stri
     lines.push('', `From ${range.from}`, `To   ${range.to}`, rangeSentence(range))
     for (const { from, to, reason } of range.missing) lines.push(`  not recorded: ${from} to ${to}: ${reason}`)
     for (const { class: name, at } of range.thinned)
-      lines.push(`  thinned by retention: ${name}, of which not every change up to ${at} is kept`)
+      lines.push(`  pruned by retention: ${name}, incomplete up to ${at}`)
     for (const { epoch, fromRevision, toRevision } of range.epochs)
       lines.push(`  epoch ${epoch}: revisions ${fromRevision} to ${toRevision}`)
   }
@@ -46,11 +46,11 @@ export function rangeSentence(range: Range): string {
   if (isWhole(range)) return 'Nothing is missing: every change of this time is recorded.'
   if (range.missing.length === 0) return 'Every change was recorded; retention has removed some since.'
   const count = range.missing.length
-  return `${count === 1 ? 'One interval' : `${count} stretches`} of this time ${count === 1 ? 'is' : 'are'} not recorded.`
+  return `${count === 1 ? 'One interval' : `${count} intervals`} of this time ${count === 1 ? 'is' : 'are'} not recorded.`
 }
 
 export const proofSpans = [
-  { value: 'all', label: 'since the record began' },
+  { value: 'all', label: 'since recording started' },
   { value: 'monday', label: 'since Monday' },
   { value: 'month', label: 'since the first of the month' },
   { value: 'from', label: 'since …' },

@@ -102,7 +102,7 @@ const columns: readonly Column<AuditRequestItem>[] = [
   },
   {
     id: 'code',
-    head: 'Answer',
+    head: 'Status',
     width: '72px',
     align: 'end',
     cell: ({ code }) => code ?? '',

@@ -68,7 +68,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
             wrong={wrong}
           />
-          <FormField label="Lasts" hint="such as 90d, a date, or never" wrong={wrong('expiresAt')}>
+          <FormField label="Expires" hint="such as 90d, a date, or never" wrong={wrong('expiresAt')}>
             <input
               className="text-field"
               aria-invalid={wrong('expiresAt') !== null}

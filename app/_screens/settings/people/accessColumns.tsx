@@ -66,7 +66,7 @@ export function tokenColumns(nowMs: number, lastColumn: Column<ApiToken>): reado
     {
       id: 'name',
       narrow: 'title',
-      head: 'What for',
+      head: 'Description',
       width: 'minmax(140px, 2fr)',
       sort: ({ name }) => name.toLowerCase(),
       cell: ({ name, createdBy }) => (

@@ -45,7 +45,11 @@ export function EncryptionPanel({ cluster }: { cluster: string }) {
               <td>{use.resource}</td>
               <td className="wraps">{wayOf(use)}</td>
               <td className="wraps">
-                {use.newest ? <span className="dim">as the last write</span> : <Named cluster={cluster} use={use} />}
+                {use.newest ? (
+                  <span className="dim">same as the latest write</span>
+                ) : (
+                  <Named cluster={cluster} use={use} />
+                )}
               </td>
               <td className="num">
                 <Count value={use.objects} />

@@ -95,7 +95,7 @@ export function PodLanes({ cluster, pods, total, of, endMs, selectedMarkId }: Po
       )}
       {total > pods.length && (
         <p className="dim pods-more">
-          {total} pods lived in this range; the newest {pods.length} are here.
+          {total} pods existed in this range. The newest {pods.length} are shown.
         </p>
       )}
     </div>

@@ -26,9 +26,9 @@ export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; auto
             {blind ? 'cannot read its metrics' : atLimit ? 'at its limit' : 'within its limits'}
           </Status>
         </dd>
-        <dt>Wants</dt>
+        <dt>Desired</dt>
         <dd>
-          {count(autoscaler.desired)} replicas, has {count(autoscaler.current)}
+          {count(autoscaler.desired)} replicas, currently {count(autoscaler.current)}
         </dd>
         <dt>Between</dt>
         <dd>
@@ -36,7 +36,7 @@ export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; auto
         </dd>
         {message !== null && (
           <>
-            <dt>Says</dt>
+            <dt>Message</dt>
             <dd>{message}</dd>
           </>
         )}
