@@ -6,12 +6,12 @@ import { placesOf } from '@/app/_ui/frame/places'
 import { readSignInAddress, signInHref } from '@/app/sign-in/signInAddress'
 import type { Grant, OperatorLogEntry } from '@/lib/contract'
 
-describe('a role and its limits', () => {
+describe('grant form', () => {
   it.each<[string, string[] | null, string]>([
     ['', null, 'all clusters'],
     ['prod, other', ['prod', 'other'], 'prod, other'],
     [' prod;other ', ['prod', 'other'], 'prod, other'],
-  ])('are read as they are typed: %j', (clusters, names, words) => {
+  ])('parses and formats the cluster list %j', (clusters, names, words) => {
     const grant = grantOfDraft({ role: 'editor', clusters, namespaces: '' })
     expect(grant).toEqual({ role: 'editor', clusters: names, namespaces: null })
     expect(limitWords(grant)).toBe(words)
@@ -19,12 +19,12 @@ describe('a role and its limits', () => {
   })
 })
 
-describe('the places', () => {
+describe('navigation', () => {
   it.each<[Partial<Grant>, string]>([
     [{}, 'overview members metrics revisions workloads history keys alerts settings'],
     [{ clusters: ['prod'] }, 'overview members metrics revisions workloads history keys alerts settings'],
     [{ namespaces: ['shop'] }, 'overview workloads history keys alerts'],
-  ])('are those that somebody may see: %j', (limits, ids) => {
+  ])('shows only the sections that the grant %j permits', (limits, ids) => {
     const who: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
       placesOf(who)
@@ -34,19 +34,19 @@ describe('the places', () => {
   })
 })
 
-describe('the address of the sign-in page', () => {
-  it('leads back to the page that was asked for, and to no other site', () => {
+describe('sign-in URL', () => {
+  it('returns to the requested page and never to another site', () => {
     const there = new URL(signInHref('/c/prod/history?op=delete'), 'http://localhost')
     expect(readSignInAddress(there.search, there.hash)).toMatchObject({ to: '/c/prod/history?op=delete', link: null })
     expect(readSignInAddress('?to=//evil.example', '').to).toBe('/')
     expect(readSignInAddress('?failed=<b>', '').failed).toBe(null)
   })
-  it('holds a link where no server sees it', () => {
+  it('reads the sign-in link from the fragment, which servers do not receive', () => {
     expect(readSignInAddress('', '#link=secret&name=bob')).toMatchObject({ link: 'secret', name: 'bob' })
   })
 })
 
-describe('an entry of the log', () => {
+describe('operator log entry', () => {
   const entry = (given: Partial<OperatorLogEntry>): OperatorLogEntry => ({
     seq: 1,
     at: '2026-01-01T00:00:00.000Z',
@@ -58,7 +58,7 @@ describe('an entry of the log', () => {
     after: null,
     ...given,
   })
-  it('says what changed, from what to what', () => {
+  it('lists the changed fields with their old and new values', () => {
     const changed = entry({
       before: { role: 'viewer', x: [1] },
       after: { role: 'admin', x: [1] },
@@ -68,11 +68,11 @@ describe('an entry of the log', () => {
     expect(changedFields(changed)).toEqual([{ field: 'role', from: 'viewer', to: 'admin' }])
     expect(gistOf(changed)).toBe('role viewer → admin; a new password')
   })
-  it('tells a limit that was lifted from one that was set', () => {
+  it('shows a removed limit as not set', () => {
     const lifted = entry({ before: { clusters: ['prod'] }, after: { clusters: null } })
     expect(gistOf(lifted)).toBe('clusters ["prod"] → not set')
   })
-  it('says of what was made or deleted that it was', () => {
+  it('labels creations and deletions', () => {
     expect([entry({ after: { name: 'bob' } }), entry({ before: { name: 'bob' } })].map(verbOf)).toEqual([
       'created',
       'deleted',

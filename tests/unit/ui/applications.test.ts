@@ -17,11 +17,11 @@ it('reports an election and a slow disk before a failover', () => {
   ])
 })
 
-it('does not call etcd healthy if it was not observed', () => {
+it('does not report etcd as healthy if it was not observed', () => {
   expect(etcdFindings([], [['WAL fsync', p99(null)]]).map(({ tone }) => tone)).toEqual(['unknown', 'unknown'])
 })
 
-it('looks back from the start of the outage, and gives the time without a leader as bounds', () => {
+it('looks back from the start of the outage, and formats the leaderless time as bounds', () => {
   const change = { at, leaderlessMs: 200, unavailableAtMostMs: 30_000 }
   expect(Date.parse(at) - windowBefore(change).fromMs).toBe(120_000)
   expect([withoutLeader(change), withoutLeader({ leaderlessMs: null, unavailableAtMostMs: null })]).toEqual([
@@ -30,7 +30,7 @@ it('looks back from the start of the outage, and gives the time without a leader
   ])
 })
 
-it('draws a missing leader as a problem, and a free lock as none', () => {
+it('draws a missing leader as a problem, but not a free lock', () => {
   const vacant = (kind) => ({
     prefix: kind,
     name: kind,
@@ -39,12 +39,12 @@ it('draws a missing leader as a problem, and a free lock as none', () => {
   expect(holderLanes([vacant('leader'), vacant('lock')]).map(({ state }) => state)).toEqual(['no-leader', 'free'])
 })
 
-it('does not call an application converged while nothing is recorded', () => {
+it('does not report an application as converged while recording is stopped', () => {
   const items = [{ name: 'a', checks: [{ state: 'met' }] }]
   expect([convergence(items, true).tone, convergence(items, false).tone]).toEqual(['ok', 'unknown'])
 })
 
-it('lists a configuration that changes often among new keys and counters, and counts what it leaves out', () => {
+it('lists frequently changed configuration, and only counts new data keys and counters', () => {
   const change = (key, op, summary) => ({
     key,
     op,

@@ -28,19 +28,19 @@ const shown = (lines: readonly BlameLine[], foldUnimportant: boolean, opened = n
     item.kind === 'fold' ? `[${item.name} ${item.lines}]` : `${item.number}${item.first ? '*' : ''}`,
   )
 
-describe('blame on the screen', () => {
-  it('names a version once at the head of each run of its lines', () => {
+describe('blame view', () => {
+  it('labels only the first of consecutive lines from one version', () => {
     expect(shown(object, false)).toEqual(['1*', '2', '3', '4*', '5*', '6*', '7*', '8*', '9*', '10*', '11*'])
   })
-  it('folds what differs with every write, and a run begins anew after a fold', () => {
+  it('folds server-managed fields and repeats the label after a fold', () => {
     const folded = ['1*', '2', '3', '[resourceVersion 1]', '[managedFields 2]', '7*', '8*', '9*', '[status 2]']
     expect(shown(object, true)).toEqual(folded)
     expect(shown(object, true, new Set(['fold-4']))).toEqual([...folded.slice(0, 4), '5*', '6*', ...folded.slice(5)])
   })
-  it('tells a version after a gap from the same one without', () => {
+  it('distinguishes lines of one version by whether they follow a gap', () => {
     expect(shown([line('a', 1), line('b', 1, true), line('c', 1, true)], false)).toEqual(['1*', '2*', '3'])
   })
-  it('gives each version its age among those of the value', () => {
+  it('ranks the age of each version among the versions in the value', () => {
     const ages = prepareBlame({ lines: object, language: 'yaml' }, { foldUnimportant: false, opened: none }).map(
       (item) => (item.kind === 'line' ? item.age : null),
     )

@@ -13,8 +13,8 @@ const series = [
   { name: '=cmd()', points: [[1000, 0.001]] },
 ] as const
 
-describe('a chart as rows', () => {
-  it('has a row a moment, and says nothing where nothing was measured', () => {
+describe('chart data table', () => {
+  it('has one row per timestamp and leaves missing values empty', () => {
     expect(tableCsv(seriesTable(series)).split('\r\n')).toEqual([
       "time,etcd-1,'=cmd()",
       '1970-01-01T00:00:00.000Z,0.004,',
@@ -28,7 +28,7 @@ describe('a chart as rows', () => {
     })
   })
 
-  it('is told in a sentence to those who do not see it', () => {
+  it('summarizes each series for screen readers', () => {
     expect(seriesWords(series.slice(0, 1), 'seconds')).toBe('etcd-1: 12 ms, 4 ms to 12 ms')
     expect(seriesWords([{ name: 'x', points: [[0, null]] }], 'count')).toBe('x: no data')
   })

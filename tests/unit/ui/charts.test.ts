@@ -19,13 +19,13 @@ const span = { fromMs: 1_000_000, toMs: 1_100_000 }
 const scale = timeScale(span)
 const series = (id: string, points: ChartSeries['points']): ChartSeries => ({ id, name: id, points, color: 'red' })
 
-describe('the x scale', () => {
-  it('by time: places and moments are inverse', () => {
+describe('x scale', () => {
+  it('converts between times and positions in both directions', () => {
     expect(scale.place(1_050_000)).toBe(0.5)
     expect(scale.msAt(0.25)).toBe(1_025_000)
   })
 
-  it('by revision: straight between anchors, and time stands still where no revision passed', () => {
+  it('interpolates between revision anchors, and stays flat while the revision is constant', () => {
     const anchors = [
       { ms: 1_000_000, revision: 0 },
       { ms: 1_050_000, revision: 100 },
@@ -40,7 +40,7 @@ describe('the x scale', () => {
     expect(byRevision?.ticks(4).map((tick) => tick.revision)).toEqual(['0', '50', '100', '150', '200'])
   })
 
-  it('by revision: needs two different revisions', () => {
+  it('needs two different revisions for a revision scale', () => {
     expect(revisionScale(span, [])).toBeNull()
     expect(
       revisionScale(span, [
@@ -56,8 +56,8 @@ describe('the x scale', () => {
   })
 })
 
-describe('rows of a chart', () => {
-  it('missing stays missing, also in a stack', () => {
+describe('chart rows', () => {
+  it('keeps missing values null, even when stacked', () => {
     const rows = prepareRows(
       [
         series('a', [
@@ -81,7 +81,7 @@ describe('rows of a chart', () => {
     ])
   })
 
-  it('stops at a gap also where no point fell into it', () => {
+  it('breaks the line at a gap that contains no point', () => {
     const gaps = [{ fromMs: 1_030_000, toMs: 1_040_000, reason: 'away' }]
     const rows = prepareRows(
       [
@@ -96,7 +96,7 @@ describe('rows of a chart', () => {
     expect(rows.map((row) => row.values[0])).toEqual([1, null, 2])
   })
 
-  it('reads the value under the cursor, but not one from long before', () => {
+  it('reads the value under the cursor, but not a stale one', () => {
     const one = series('a', [
       [1000, 1],
       [2000, 2],
@@ -111,7 +111,7 @@ describe('rows of a chart', () => {
     expect(newestValue(one)).toBe(2)
   })
 
-  it('hands out colours and styles in order', () => {
+  it('assigns colours and styles in order', () => {
     expect([seriesLook(0), seriesLook(1), seriesLook(8)]).toEqual([
       { color: 'var(--chart-1)', style: 'solid' },
       { color: 'var(--chart-2)', style: 'dashed' },
@@ -119,15 +119,15 @@ describe('rows of a chart', () => {
     ])
   })
 
-  it('asks for a round step', () => {
+  it('chooses a round step for a span', () => {
     expect([stepForSpan(900_000), stepForSpan(6 * 3_600_000), stepForSpan(1000)]).toEqual([5000, 120_000, 1000])
   })
 })
 
-describe('marks', () => {
+describe('chart marks', () => {
   const mark = (id: string, ms: number, kind: ChartMark['kind'] = 'planned'): ChartMark => ({ id, ms, kind, label: id })
 
-  it('closer than 16 px stack into one, and what nobody asked for stands for them', () => {
+  it('merges marks closer than 16 px and shows the unplanned one', () => {
     const placed = placeMarks([mark('a', 1_010_000), mark('b', 1_011_000, 'leader'), mark('c', 1_050_000)], scale, 1000)
     expect(placed.map(({ mark: { id }, together }) => [id, together.length])).toEqual([
       ['b', 2],
@@ -135,12 +135,12 @@ describe('marks', () => {
     ])
   })
 
-  it('outside the span are not drawn', () => {
+  it('omits marks outside the span', () => {
     expect(placeMarks([mark('a', 900_000), mark('b', 1_200_000)], scale, 1000)).toEqual([])
   })
 })
 
-describe('lanes', () => {
+describe('member lanes', () => {
   const state = (
     memberId: string,
     kind: MemberState['state'],
@@ -156,7 +156,7 @@ describe('lanes', () => {
     to: new Date(toMs).toISOString(),
   })
 
-  it('follow the order of the member list, with members that left it after them', () => {
+  it('follows the order of the member list, with former members last', () => {
     const lanes = prepareLanes([state('z', 'follower', 1_000_000, 1_050_000)], ['a', 'b'], scale)
     expect(lanes.map((lane) => [lane.id, lane.now])).toEqual([
       ['a', null],
@@ -165,7 +165,7 @@ describe('lanes', () => {
     ])
   })
 
-  it('a follower in a new term goes on; a leader of a new term is a new bar; a pause is a hole', () => {
+  it('merges follower terms, splits leader terms and leaves a hole for a pause', () => {
     const lanes = prepareLanes(
       [
         state('a', 'follower', 1_000_000, 1_010_000, '1'),
@@ -186,7 +186,7 @@ describe('lanes', () => {
   })
 })
 
-it('heat: zero has the lowest shade, the highest value the highest, and gaps have no cell', () => {
+it('shades heat map cells from zero to the maximum and omits cells in gaps', () => {
   expect([shadeOf(0, 100), shadeOf(1, 100), shadeOf(100, 100)]).toEqual([0, 1, 5])
   const gaps = [{ fromMs: 1_010_000, toMs: 1_020_000, reason: 'away' }]
   const cells = prepareHeat(
@@ -208,7 +208,7 @@ it('heat: zero has the lowest shade, the highest value the highest, and gaps hav
   expect(cells.map((cell) => cell.ms)).toEqual([1_000_000, 1_030_000])
 })
 
-it('a spark is cut where nothing was measured', () => {
+it('breaks a sparkline at missing values', () => {
   const { line } = prepareSpark(
     [
       [1_000_000, 1],
@@ -223,7 +223,7 @@ it('a spark is cut where nothing was measured', () => {
   expect(line.split('M')).toHaveLength(3)
 })
 
-it('a silence longer than three samples is a gap', () => {
+it('treats more than three missed samples as a gap', () => {
   const gaps = silentGaps(
     [
       [1_000_000, 1],

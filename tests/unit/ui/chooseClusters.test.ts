@@ -11,7 +11,7 @@ const clusters = [
 ]
 const names = (some: readonly Cluster[]) => some.map(({ name }) => name).join('')
 
-it('every label is offered with how many clusters have each value', () => {
+it('lists every label with the number of clusters per value', () => {
   expect(labelsOf(clusters)).toEqual([
     {
       name: 'environment',
@@ -30,17 +30,17 @@ it.each([
   [['environment=production', 'environment=staging'], 'abc'],
   [['environment=production', 'region=eu'], 'a'],
   [['region'], 'ab'],
-])('%j leaves %s', (wanted, left) => {
+])('filters by %j to clusters %s', (wanted, left) => {
   expect(names(withLabels(clusters, wanted))).toBe(left)
 })
 
-it('choosing values of one label leaves the others', () => {
+it('keeps the filters of other labels when one label changes', () => {
   const wanted = withChosen(['region=eu', 'environment=staging'], 'environment', ['production', 'a=b'])
   expect(wanted).toEqual(['region=eu', 'environment=production', 'environment=a=b'])
   expect(chosenOf('environment', wanted)).toEqual(['production', 'a=b'])
 })
 
-it('groups stand in order, clusters without the label last', () => {
+it('sorts groups by label value, with unlabelled clusters last', () => {
   expect(groupClusters(clusters, 'environment').map(({ title, clusters: some }) => [title, names(some)])).toEqual([
     ['production', 'ac'],
     ['staging', 'b'],

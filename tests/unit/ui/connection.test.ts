@@ -8,18 +8,18 @@ const endpoint = (outcome: 'passed' | 'failed') => ({
   steps: [{ step: 'tcp' as const, outcome, detail: '', remedy: null }],
 })
 
-describe('a tried connection', () => {
+describe('connection test', () => {
   it.each([
     [['passed', 'passed'], true, 'All checks passed'],
     [['passed', 'failed'], true, 'but one endpoint does not pass'],
     [['failed', 'failed'], false, 'cannot be recorded yet'],
-  ] as const)('%j', (outcomes, works, words) => {
+  ] as const)('summarizes the endpoint outcomes %j', (outcomes, works, words) => {
     const told = connectionSentence({ endpoints: outcomes.map(endpoint) })
     expect(told.works).toBe(works)
     expect(told.sentence).toContain(words)
   })
 
-  it('becomes settings that a shell reads, without the password', () => {
+  it('builds a shell-quoted start command without the password', () => {
     const text = startCommand({
       endpoints: '10.0.0.1:2379; 10.0.0.2:2379',
       user: "o'neil",
@@ -36,18 +36,18 @@ describe('a tried connection', () => {
   })
 })
 
-describe('the tour', () => {
+describe('demo tour', () => {
   const known = {
     cluster: { storedRevision: '4200', leader: null },
     changes: [],
     workloads: { total: 6, Healthy: 5, Degraded: 1 },
   }
 
-  it('stops only at screens that there are', () => {
+  it('links only to screens that exist', () => {
     for (const { screen } of tourStops) expect(findScreen(`/c/demo/${screen}`), screen).not.toBeNull()
   })
 
-  it('tells what the cluster does now, and nothing that is not known', () => {
+  it('describes the current state of the cluster and omits what is unknown', () => {
     expect(tourWords('revision', known as never)).toContain('4')
     expect(tourWords('leader', known as never)).toBe('There is no leader now.')
     expect(tourWords('drift', known as never)).toBe('1 of 6 workloads have not converged.')

@@ -12,7 +12,7 @@ import {
   plural,
 } from '@/app/_client/format'
 
-describe('figures keep at most three significant figures', () => {
+describe('number formatting', () => {
   it.each([
     [0, '0'],
     [0.2, '0.2'],
@@ -20,7 +20,7 @@ describe('figures keep at most three significant figures', () => {
     [1240, '1,240'],
     [0.00887, '0.00887'],
     [123456, '123,000'],
-  ])('%s reads %s', (value, text) => expect(formatNumber(value)).toBe(text))
+  ])('formats %s as %s', (value, text) => expect(formatNumber(value)).toBe(text))
 
   it.each([
     [0, '0'],
@@ -28,7 +28,7 @@ describe('figures keep at most three significant figures', () => {
     [41906, '41,900'],
     [2_680_000, '2.68 M'],
     [1_400_000_000, '1.4 G'],
-  ])('count %s reads %s', (value, text) => expect(formatCount(value)).toBe(text))
+  ])('formats the count %s as %s', (value, text) => expect(formatCount(value)).toBe(text))
 
   it.each([
     [0, '0 B'],
@@ -37,10 +37,10 @@ describe('figures keep at most three significant figures', () => {
     [14_541, '14.2 KiB'],
     [6_335_076_761, '5.9 GiB'],
     [321_912_832, '307 MiB'],
-  ])('%s bytes read %s', (value, text) => expect(formatBytes(value)).toBe(text))
+  ])('formats %s bytes as %s', (value, text) => expect(formatBytes(value)).toBe(text))
 })
 
-describe('durations read like people say them', () => {
+describe('duration formatting', () => {
   it.each([
     [0.42, '0.4 ms'],
     [18, '18 ms'],
@@ -50,9 +50,9 @@ describe('durations read like people say them', () => {
     [13_260_000, '3 h 41 min'],
     [86_400_000, '1 day'],
     [260_000_000, '3 days'],
-  ])('%s ms', (ms, text) => expect(formatDuration(ms)).toBe(text))
+  ])('formats %s ms', (ms, text) => expect(formatDuration(ms)).toBe(text))
 
-  it('spans keep the larger unit only', () => {
+  it('keeps only the largest unit of a span', () => {
     expect([formatSpan(59_999), formatSpan(61_000), formatSpan(7_300_000), formatSpan(2 * 86_400_000)]).toEqual([
       '59 s',
       '1 min',
@@ -61,7 +61,7 @@ describe('durations read like people say them', () => {
     ])
   })
 
-  it('lag shows tenths of a second while it is small', () => {
+  it('shows tenths of a second for a small lag', () => {
     expect([formatLag(200), formatLag(9_900), formatLag(61_000)]).toEqual(['0.2 s', '9.9 s', '1 min'])
   })
 })
@@ -73,19 +73,22 @@ it.each([
   [182, '1/s', '182/s'],
   [0.36, 'ratio', '36%'],
   [12, 'count', '12'],
-])('%s in %s reads %s', (value, unit, text) => expect(formatMetric(value, unit)).toBe(text))
+])('formats %s in %s as %s', (value, unit, text) => expect(formatMetric(value, unit)).toBe(text))
 
-it('a share under one percent is not zero', () => {
+it('does not round a share under one percent to zero', () => {
   expect([formatShare(0), formatShare(0.004), formatShare(0.41)]).toEqual(['0%', 'under 1%', '41%'])
 })
 
-it.each(['7', '42', '999', '1000', '4388177843', '9223372036854775807'])('revision %s keeps all digits', (revision) => {
-  const groups = digitGroups(revision)
-  expect(groups.join('')).toBe(revision)
-  expect(groups.slice(1).every((group) => group.length === 3)).toBe(true)
-})
+it.each(['7', '42', '999', '1000', '4388177843', '9223372036854775807'])(
+  'keeps all digits of revision %s',
+  (revision) => {
+    const groups = digitGroups(revision)
+    expect(groups.join('')).toBe(revision)
+    expect(groups.slice(1).every((group) => group.length === 3)).toBe(true)
+  },
+)
 
-it('one is not many', () => {
+it('uses the singular only for one', () => {
   expect([plural(1, 'failure'), plural(0, 'failure'), plural(2, 'failure')]).toEqual([
     '1 failure',
     '0 failures',

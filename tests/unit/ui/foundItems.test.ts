@@ -15,7 +15,7 @@ const found = (cluster: string, ...objects: (ReturnType<typeof key> | ReturnType
   workloads: [],
 })
 
-describe('what a search found in several clusters', () => {
+describe('search results from several clusters', () => {
   const { live, gone } = foundGroups(
     [found('a', key('/app/flags/x'), key('/app/flags/y')), found('b', object('flags'), object('flags-old', false))],
     'flags',
@@ -23,13 +23,13 @@ describe('what a search found in several clusters', () => {
   )
   const listed = live.find(({ heading }) => heading === 'Objects and keys')?.items ?? []
 
-  it('has the very name first, and says whose it is', () => {
+  it('lists an exact name match first, with its namespace and cluster', () => {
     expect(listed.map(({ label }) => label)).toEqual(['flags', '/app/flags/x', '/app/flags/y'])
     expect(listed[0]?.note).toContain('shop, b')
     expect(listed[0]?.href).toMatch(/^\/c\/b\/history\/object/)
   })
 
-  it('keeps what was deleted apart', () => {
+  it('lists deleted objects separately', () => {
     expect(gone.items.map(({ label, faded }) => [label, faded])).toEqual([['flags-old', true]])
   })
 })

@@ -17,8 +17,8 @@ const lines = (texts: readonly string[]) => texts.map((text) => `${text}\n`).joi
 const sideOf = (rows: readonly LineRow[], side: 'left' | 'right') =>
   rows.flatMap((row) => (row[side] === null ? [] : [row[side].text]))
 
-describe('lines of two values', () => {
-  it('gives back both values whole, whatever they are', () => {
+describe('line diff', () => {
+  it('reproduces both values for random input', () => {
     const random = seededRandom(7)
     for (let round = 0; round < 300; round++) {
       const text = () =>
@@ -54,7 +54,7 @@ describe('lines of two values', () => {
     ])
   })
 
-  it('stands a replaced field beside itself, not beside a field added above it', () => {
+  it('pairs a replaced field with its old line, not with a field added above it', () => {
     const rows = rowsOf(lines(['x', 'replicas: 4']), lines(['x', 'paused: true', 'replicas: 6']))
     expect(rows.slice(1).map(({ left, right }) => [left?.text ?? null, right?.text ?? null])).toEqual([
       [null, 'paused: true'],
@@ -70,7 +70,7 @@ describe('lines of two values', () => {
     expect(countLines(rows)).toEqual({ added: 2, removed: 2, places: 2, unimportant: 0 })
   })
 
-  it('counts unimportant lines apart', () => {
+  it('counts server-managed lines separately', () => {
     const rows = rowsOf(lines(['a', 'b']), lines(['c', 'b']))
     expect(countLines(rows, ['status', null])).toEqual({ added: 0, removed: 0, places: 0, unimportant: 1 })
   })
@@ -108,10 +108,10 @@ const shown = (rows: readonly LineRow[], given: Partial<Parameters<typeof prepar
 const foldsOf = (items: ReturnType<typeof prepareDiffItems>) =>
   items.flatMap((item) => (item.kind === 'fold' ? [`${item.fold.names.join(', ')}: ${foldWords(item.fold)}`] : []))
 
-describe('folds', () => {
+describe('diff folding', () => {
   const rows = rowsOf(manifest(4, 100, 4), manifest(6, 101, 4))
 
-  it('say what is folded, how much, and whether it changed', () => {
+  it('labels each fold with its fields, its size and whether it changed', () => {
     expect(foldsOf(shown(rows))).toEqual([
       'apiVersion, kind, metadata: 5 lines, equal',
       'resourceVersion: 1 line, server-managed: 1 changed',
@@ -121,7 +121,7 @@ describe('folds', () => {
     ])
   })
 
-  it('take kubectl’s copy of the whole object for what it is', () => {
+  it('folds kubectl’s last-applied-configuration as server-managed', () => {
     const applied = (replicas: number) =>
       lines([
         'metadata:',
@@ -137,7 +137,7 @@ describe('folds', () => {
     ])
   })
 
-  it('hide no changed line but unimportant ones', () => {
+  it('hides changed lines only if they are server-managed', () => {
     for (const foldUnimportant of [true, false]) {
       const items = shown(rows, { foldUnimportant })
       for (const item of items)
@@ -147,7 +147,7 @@ describe('folds', () => {
     expect(foldsOf(all).some((words) => words.includes('unimportant'))).toBe(false)
   })
 
-  it('open one by one until every row is there', () => {
+  it('shows every row once all folds are opened', () => {
     let items = shown(rows)
     const opened = new Set<string>()
     for (
@@ -161,17 +161,17 @@ describe('folds', () => {
     expect(items).toHaveLength(rows.length)
   })
 
-  it('leave short equal runs alone', () => {
+  it('does not fold short runs of equal lines', () => {
     const short = rowsOf(lines(['a', 'b', 'c']), lines(['a', 'b', 'd']))
     expect(foldsOf(shown(short))).toEqual([])
   })
 
-  it('know nothing unimportant in what is not a Kubernetes object', () => {
+  it('treats no field as server-managed in plain text', () => {
     const text = rowsOf(lines(['status: 1']), lines(['status: 2']))
     expect(foldsOf(shown(text, { language: 'text' }))).toEqual([])
   })
 
-  it('in one column stand removed lines above those added in their place', () => {
+  it('puts removed lines above their replacements in the inline view', () => {
     const items = inlineItems(shown(rowsOf(lines(['a: 1', 'b: 1']), lines(['a: 2', 'b: 2']))))
     expect(items.map((item) => (item.kind === 'line' ? item.side : 'fold'))).toEqual([
       'removed',
@@ -182,7 +182,7 @@ describe('folds', () => {
   })
 })
 
-describe('words', () => {
+describe('word diff', () => {
   const marked = (parts: readonly { text: string; changed: boolean }[]) =>
     parts.map(({ text, changed }) => (changed ? `[${text}]` : text)).join('')
 
@@ -205,13 +205,13 @@ describe('words', () => {
       `${'a'.repeat(50)}[d]${'c'.repeat(50)}`,
     ],
     ['alpha beta', 'gamma delta', '[alpha beta]', '[gamma delta]'],
-  ])('%s → %s', (before, after, left, right) => {
+  ])('highlights the changed words in %s → %s', (before, after, left, right) => {
     const words = wordDiff(before, after)
     expect(marked(words.before)).toBe(left)
     expect(marked(words.after)).toBe(right)
   })
 
-  it('lose no letter, whatever the texts', () => {
+  it('preserves every character for random input', () => {
     const random = seededRandom(11)
     const text = () =>
       Array.from({ length: Math.floor(random() * 40) }, () => 'ab :/="\n'[Math.floor(random() * 8)] ?? '').join('')
@@ -223,7 +223,7 @@ describe('words', () => {
     }
   })
 
-  it('show the stretch around the difference of a line of a megabyte', () => {
+  it('shows only a window around the difference in a one-megabyte line', () => {
     const long = 'x'.repeat(1_000_000)
     const words = lineWords(`${long} old ${long}`, `${long} new ${long}`)
     expect(marked(words.before)).toContain('[old]')
@@ -233,8 +233,8 @@ describe('words', () => {
   })
 })
 
-describe('fields of a change', () => {
-  it('counts bookkeeping instead of listing it', () => {
+describe('changed fields', () => {
+  it('counts server-managed fields instead of listing them', () => {
     const fields = prepareFields([
       { path: 'spec.replicas', op: 'replace', before: 4, after: 6 },
       { path: 'metadata.resourceVersion', op: 'replace', before: '1', after: '2' },
@@ -244,19 +244,19 @@ describe('fields of a change', () => {
     expect(fields.unimportant).toBe(2)
   })
 
-  it('lists at most forty, and says how many more', () => {
+  it('lists at most 40 fields and counts the rest', () => {
     const changes = Array.from({ length: 100 }, (_, i) => ({ path: `data.k${i}`, op: 'add' as const, after: i }))
     const fields = prepareFields(changes)
     expect([fields.fields.length, fields.more]).toEqual([40, 60])
     expect(fields.fields[0]?.before).toBeNull()
   })
 
-  it('cuts long values with a plain word', () => {
+  it('truncates long values and states how much was omitted', () => {
     const [field] = prepareFields([{ path: 'data.x', op: 'add', after: 'y'.repeat(5000) }]).fields
     expect(field?.after?.[0]?.text).toMatch(/4,400 characters more$/)
   })
 
-  it('tells of a redacted value its length and whether it is the same', () => {
+  it('reports the size of a redacted value and whether it changed', () => {
     const line = (fingerprint: string) => `redacted, 14.2 KiB, fingerprint ${fingerprint}\n`
     expect(redactedWords({ before: line('a'), after: line('b') })).toEqual({
       before: '14.2 KiB',
@@ -268,9 +268,9 @@ describe('fields of a change', () => {
   })
 })
 
-describe('entries of a redacted Secret', () => {
+describe('redacted Secret entries', () => {
   const printed = (...entries: string[]) => ['redacted, 1.2 KiB, fingerprint 0f', ...entries, ''].join('\n')
-  it('are told by name: equal, replaced, added, removed', () => {
+  it('classifies each entry as equal, replaced, added or removed', () => {
     const before = printed('a: 1 B, fingerprint 01', 'b: 1 B, fingerprint 02', 'c: 1 B, fingerprint 03')
     const after = printed('a: 1 B, fingerprint 01', 'b: 9 B, fingerprint 99', 'd: 1 B, fingerprint 03')
     expect(prepareEntries({ before, after })?.map(({ name, state }) => [name, state])).toEqual([
@@ -281,7 +281,7 @@ describe('entries of a redacted Secret', () => {
     ])
     expect(prepareEntries({ before: '', after })?.every(({ state }) => state === 'added')).toBe(true)
   })
-  it('are not told where one side has none recorded', () => {
+  it('returns null if one side has no recorded entries', () => {
     expect(prepareEntries({ before: printed(), after: printed('a: 1 B, fingerprint 01') })).toBeNull()
     expect(prepareEntries({ before: '', after: printed() })).toBeNull()
   })

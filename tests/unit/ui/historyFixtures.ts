@@ -2,7 +2,7 @@ import type { Change } from '@/lib/contract'
 
 export const startMs = Date.parse('2026-11-22T13:00:00.000Z')
 
-/** The n-th change: revision n, n seconds after the start. */
+/** Builds a change at revision `n`, `n` seconds after the start. */
 export function changeAt(n: number, given: Partial<Change> = {}): Change {
   return {
     revision: String(n),
@@ -28,6 +28,6 @@ export function changeAt(n: number, given: Partial<Change> = {}): Change {
   }
 }
 
-/** Newest first, as the API answers. */
+/** Builds the changes of a revision range, newest first, as the API returns them. */
 export const changesDown = (from: number, to: number): Change[] =>
   Array.from({ length: from - to + 1 }, (_, i) => changeAt(from - i))

@@ -20,7 +20,7 @@ import { changeAt, changesDown, startMs } from './historyFixtures'
 
 const filtersOf = (search: string) => parseFilters(new URLSearchParams(search))
 
-describe('filters in the address', () => {
+describe('history filters in the URL', () => {
   it.each([
     ['', { significance: ['spec', 'metadata'] }],
     ['resource=deployments,pods&namespace=shop', { resource: ['deployments', 'pods'], namespace: ['shop'] }],
@@ -31,18 +31,18 @@ describe('filters in the address', () => {
     ['keyBase64=gIA', { keyBase64: 'gIA' }],
     ['q=%20checkout%20', { q: 'checkout' }],
     ['name=web&manager=helm', { name: 'web', manager: ['helm'] }],
-  ])('%s asks for what it says', (search, expected) => {
+  ])('converts "%s" to request parameters', (search, expected) => {
     expect(requestParams(filtersOf(search))).toMatchObject(expected)
   })
 
-  it('keeps commas and percent signs inside a value of a list', () => {
+  it('preserves commas and percent signs in list values', () => {
     const items = ['a,b', '50%', 'plain', '%2C']
     const text = joinList(items)
     expect(splitList(text ?? '')).toEqual(items)
     expect(joinList([])).toBeNull()
   })
 
-  it('shows one chip a filter, lists joined by or', () => {
+  it('shows one chip per filter and joins list values with "or"', () => {
     expect(activeFilters(filtersOf('namespace=shop,data&prefix=x')).map(({ words, value }) => [words, value])).toEqual([
       ['namespace', 'shop or data'],
       ['prefix', 'x'],
@@ -50,7 +50,7 @@ describe('filters in the address', () => {
   })
 })
 
-describe('the noise rule', () => {
+describe('noise filtering', () => {
   it.each([
     ['', ['spec', 'metadata'], true],
     ['resource=leases', ['spec', 'metadata'], true],
@@ -61,13 +61,13 @@ describe('the noise rule', () => {
     ['keyBase64=gIA', null, false],
     ['significance=heartbeat', ['heartbeat'], false],
     ['significance=spec&q=x', ['spec'], false],
-  ])('with "%s" shows %j', (search, shown, hides) => {
+  ])('maps "%s" to the significances %j', (search, shown, hides) => {
     const filters = filtersOf(search)
     expect(shownSignificances(filters)).toEqual(shown)
     expect(hidesNoise(filters)).toBe(hides)
   })
 
-  it('takes the totals of the cluster only for an unfiltered log', () => {
+  it('uses cluster-wide totals only for an unfiltered log', () => {
     expect(isWhole(filtersOf('noise=1'))).toBe(true)
     expect(isWhole(filtersOf('significance=spec'))).toBe(true)
     for (const narrowed of ['q=x', 'prefix=x', 'name=x', 'resource=x', 'op=create'])
@@ -75,7 +75,7 @@ describe('the noise rule', () => {
   })
 })
 
-describe('the name of a change in the address', () => {
+describe('change ID', () => {
   it.each([
     ['4388', { epoch: null, revision: '4388', ordinal: 0 }],
     ['4388.2', { epoch: null, revision: '4388', ordinal: 2 }],
@@ -83,11 +83,11 @@ describe('the name of a change in the address', () => {
     ['', null],
     ['latest', null],
     ['12.', null],
-  ])('%s', (text, expected) => {
+  ])('parses "%s"', (text, expected) => {
     expect(parseChangeId(text)).toEqual(expected)
   })
 
-  it('names the change it was made from, in any epoch', () => {
+  it('round-trips for any epoch and ordinal', () => {
     for (const given of [{}, { ordinal: 3 }, { epoch: 2 }]) {
       const change = changeAt(9, given)
       const id = parseChangeId(changeIdText(change, 2))
@@ -96,27 +96,27 @@ describe('the name of a change in the address', () => {
   })
 })
 
-describe('joining pages', () => {
+describe('page merging', () => {
   const known = { items: changesDown(20, 1), nextCursor: 'older' }
 
-  it('keeps what was paged in when the head is read again', () => {
+  it('keeps older pages when the newest page is refetched', () => {
     const joined = joinHead(known, { items: changesDown(23, 14), nextCursor: 'head' })
     expect(joined.items.map((item) => item.revision)).toEqual(changesDown(23, 1).map((item) => item.revision))
     expect(joined.nextCursor).toBe('older')
     expect(joined.items[5]).toBe(known.items[2])
   })
 
-  it('starts over where the head does not reach what is known', () => {
+  it('drops the loaded items if the newest page does not overlap them', () => {
     const head = { items: changesDown(50, 41), nextCursor: 'head' }
     expect(joinHead(known, head)).toBe(head)
   })
 
-  it('takes a head that is everything', () => {
+  it('uses only the newest page if it contains the whole log', () => {
     const head = { items: changesDown(3, 1), nextCursor: null }
     expect(joinHead(known, head)).toBe(head)
   })
 
-  it('leaves an older page that no longer fits', () => {
+  it('ignores an older page that was fetched with an outdated cursor', () => {
     const page = { items: changesDown(5, 1), nextCursor: null }
     expect(joinOlder(known, 'another', page)).toBe(known)
     expect(joinOlder({ items: changesDown(9, 6), nextCursor: 'x' }, 'x', page).items).toHaveLength(9)
@@ -145,41 +145,41 @@ const gapAt = (from: number, to: number) => ({
 const kinds = (rows: ReturnType<typeof prepareRows>) =>
   rows.map((row) => (row.kind === 'change' ? row.change.revision : row.kind))
 
-describe('rows of the log', () => {
+describe('change log rows', () => {
   const changes = [changeAt(30), changeAt(20), changeAt(10)]
 
-  it('stands leader changes at their moment', () => {
+  it('interleaves leader changes by time', () => {
     const leaders = [leaderAt(25, '7'), leaderAt(35, '8'), leaderAt(5, '6')]
     const rows = prepareRows({ changes, more: false, leaders, gaps: [], fromMs: 0 })
     expect(kinds(rows)).toEqual(['leader', '30', 'leader', '20', '10', 'leader'])
   })
 
-  it('stands a gap between the change before and the first one after it', () => {
+  it('puts a gap between the changes before and after it', () => {
     const rows = prepareRows({ changes, more: false, leaders: [], gaps: [gapAt(10, 20)], fromMs: 0 })
     expect(kinds(rows)).toEqual(['30', '20', 'gap', '10'])
   })
 
-  it('says nothing of a time that has not been read yet', () => {
+  it('omits leader changes and gaps that are older than the loaded changes', () => {
     const input = { changes, leaders: [leaderAt(5, '6')], gaps: [gapAt(1, 3)], fromMs: 0 }
     expect(kinds(prepareRows({ ...input, more: true }))).toEqual(['30', '20', '10'])
     expect(kinds(prepareRows({ ...input, more: false }))).toEqual(['30', '20', '10', 'leader', 'gap'])
   })
 
-  it('drops what the range has moved past', () => {
+  it('drops changes before the start of the range', () => {
     const rows = prepareRows({ changes, more: false, leaders: [], gaps: [], fromMs: startMs + 15_000 })
     expect(kinds(rows)).toEqual(['30', '20'])
   })
 
-  it('shows a range without changes by its gaps and leader changes', () => {
+  it('shows gaps and leader changes in a range without changes', () => {
     const rows = prepareRows({ changes: [], more: false, leaders: [leaderAt(5, '6')], gaps: [gapAt(1, 3)], fromMs: 0 })
     expect(kinds(rows)).toEqual(['leader', 'gap'])
   })
 })
 
-describe('how many changes', () => {
+describe('change histogram', () => {
   const buckets = { stepMs: 10_000, fromMs: startMs }
 
-  it('counts a delete as a delete, and the rest by significance, in buckets', () => {
+  it('counts deletions separately and other changes by significance, per bucket', () => {
     const census = censusOf(
       [changeAt(21, { op: 'delete' }), changeAt(12, { significance: 'metadata' }), changeAt(11)],
       buckets,
@@ -212,13 +212,13 @@ describe('how many changes', () => {
     expect(totalWords(census)).toBe('3 changes')
   })
 
-  it('says where counting ended', () => {
+  it('marks a partial count and reports where it ends', () => {
     const census = censusOf(changesDown(30, 21), buckets, false)
     expect(totalWords(census)).toBe('10+ changes')
     expect(census.fromMs).toBe(startMs + 21_000)
   })
 
-  it('takes the server’s totals by significance, of those that are shown', () => {
+  it('sums the server’s totals for the significances that are shown', () => {
     const one = (significance: string, value: number) => ({
       labels: { significance },
       points: [[startMs, value] as [number, number], [startMs + 1, null] as [number, null]],
@@ -236,7 +236,7 @@ describe('how many changes', () => {
   })
 })
 
-describe('words for objects', () => {
+describe('object names and summaries', () => {
   it.each([
     [{}, 'Deployment shop/checkout'],
     [{ resource: 'networkpolicies', name: 'deny' }, 'NetworkPolicy shop/deny'],
@@ -244,11 +244,11 @@ describe('words for objects', () => {
     [{ resource: 'nodes', namespace: null, name: 'w1' }, 'Node w1'],
     [{ resource: 'certificates.cert-manager.io', name: 'web' }, 'certificates shop/web'],
     [{ resource: '/app', namespace: null, name: null, key: '/app/a' }, '/app/a'],
-  ])('%j is %s', (given, title) => {
+  ])('formats %j as %s', (given, title) => {
     expect(objectTitle(changeAt(1, given))).toBe(title)
   })
 
-  it('lets what a field became stand out, and loses no letter', () => {
+  it('highlights new values in a summary without losing characters', () => {
     const text = 'replicas 4 → 6, image app: 1.9 → 2.0 and 3 more'
     const parts = summaryParts(text)
     expect(parts.map((part) => part.text).join('')).toBe(text)

@@ -11,7 +11,7 @@ import {
 } from '@/app/_screens/history/object/prepareVersions'
 import { changeAt, startMs } from './historyFixtures'
 
-/** Newest first: spec 10, 4 and 1, metadata 6, the rest status. */
+/** Newest first. Revisions 10, 4 and 1 change the spec, 6 changes metadata, and the rest change the status. */
 const versions = [
   changeAt(10),
   changeAt(8, { significance: 'status' }),
@@ -26,7 +26,7 @@ const revisionsOf = (ends: { from: { revision: string } | null; to: { revision: 
   ends.to?.revision ?? null,
 ]
 
-describe('the two versions compared', () => {
+describe('version pair selection', () => {
   it.each([
     [null, null, ['8', '10']],
     ['4', '6', ['4', '6']],
@@ -34,25 +34,25 @@ describe('the two versions compared', () => {
     ['2', null, ['2', '10']],
     [null, '1', [null, '1']],
     ['8', '2', ['2', '8']],
-  ])('from %s, to %s', (from, to, expected) => {
+  ])('resolves from %s and to %s', (from, to, expected) => {
     expect(revisionsOf(chosenEnds(versions, from, to, 1))).toEqual(expected)
   })
 
-  it('without a choice are the newest configuration change and what was before, however much status came since', () => {
+  it('defaults to the newest configuration change and its predecessor, ignoring later status writes', () => {
     const busy = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'metadata' }), ...versions]
     expect(revisionsOf(chosenEnds(busy, null, null, 1))).toEqual(['8', '10'])
     const onlyStatus = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'status' })]
     expect(revisionsOf(chosenEnds(onlyStatus, null, null, 1))).toEqual(['11', '12'])
   })
 
-  it('are missing while the address names one that was not read yet', () => {
+  it('reports a version in the URL that is not loaded as missing', () => {
     expect(chosenEnds(versions, '0', '4', 1).missing).toBe(true)
     expect(chosenEnds(versions, '2', '4', 1).missing).toBe(false)
     expect(chosenEnds([], null, null, 1)).toEqual({ from: null, to: null, missing: false })
   })
 })
 
-describe('stepping a handle', () => {
+describe('timeline handles', () => {
   const ends = chosenEnds(versions, '4', '8', 1)
   it.each([
     ['to', 'older', false, '6'],
@@ -67,7 +67,7 @@ describe('stepping a handle', () => {
     ['from', 'newest', false, '6'],
     ['to', 'newest', false, '10'],
     ['to', 'oldest', false, '5'],
-  ] as const)('%s %s, configuration only %s: %s', (end, step, specOnly, expected) => {
+  ] as const)('moves %s to %s (configuration only: %s) and selects %s', (end, step, specOnly, expected) => {
     expect(stepVersion(versions, ends, end, step, specOnly)?.revision ?? null).toBe(expected)
   })
 
@@ -77,14 +77,14 @@ describe('stepping a handle', () => {
     expect(stepVersion(versions, close, 'to', 'older', false)).toBeNull()
   })
 
-  it('steps the pair from configuration change to configuration change', () => {
+  it('moves the pair to the next configuration change', () => {
     const older = stepSpec(versions, chosenEnds(versions, null, null, 1), 'older')
     expect(older === null ? null : revisionsOf(older)).toEqual(['2', '4'])
     expect(stepSpec(versions, chosenEnds(versions, null, null, 1), 'newer')).toBeNull()
   })
 })
 
-describe('the life of a key', () => {
+describe('key lifetimes', () => {
   const reborn = [
     changeAt(9),
     changeAt(8, { op: 'create' }),
@@ -92,18 +92,18 @@ describe('the life of a key', () => {
     changeAt(1, { op: 'create' }),
   ]
 
-  it('is one story of the stretches in which it existed', () => {
+  it('returns one interval for each time that the key existed', () => {
     expect(lifeStretches(reborn)).toEqual([
       { fromMs: startMs + 1000, toMs: startMs + 5000 },
       { fromMs: startMs + 8000, toMs: null },
     ])
   })
 
-  it('begins with a deletion where nothing before it is recorded', () => {
+  it('returns an empty interval for a deletion without earlier versions', () => {
     expect(lifeStretches([changeAt(5, { op: 'delete' })])).toEqual([{ fromMs: startMs + 5000, toMs: startMs + 5000 }])
   })
 
-  it('says in the list how long the key was gone', () => {
+  it('lists how long the key did not exist', () => {
     const ends = chosenEnds(reborn, null, null, 1)
     const rows = prepareVersionRows({ versions: reborn, gaps: [], all: false, ends })
     expect(rows.map((row) => (row.kind === 'absent' ? `gone ${row.forMs}` : row.kind))).toEqual([
@@ -116,16 +116,16 @@ describe('the life of a key', () => {
   })
 })
 
-describe('the list of versions', () => {
+describe('version list', () => {
   const ends = chosenEnds(versions, '5', '6', 1)
 
-  it('leaves status out, but not a version that is compared', () => {
+  it('hides status writes unless they are being compared', () => {
     const rows = prepareVersionRows({ versions, gaps: [], all: false, ends })
     expect(rows.map((row) => row.kind === 'version' && row.version.revision)).toEqual(['10', '6', '5', '4', '1'])
     expect(prepareVersionRows({ versions, gaps: [], all: true, ends })).toHaveLength(7)
   })
 
-  it('shows a gap of the record between the versions around it', () => {
+  it('shows a gap between the versions around it', () => {
     const gap = { fromMs: startMs + 6500, toMs: startMs + 7500, reason: 'why' }
     const rows = prepareVersionRows({ versions, gaps: [gap], all: true, ends })
     expect(rows.map((row) => (row.kind === 'version' ? row.version.revision : row.kind)).slice(0, 4)).toEqual([
@@ -137,10 +137,10 @@ describe('the list of versions', () => {
   })
 })
 
-describe('the track', () => {
+describe('version timeline', () => {
   const scale = timeScale({ fromMs: startMs, toMs: startMs + 10_000 })
 
-  it('draws bars for what matters and one hair a pixel for the rest', () => {
+  it('draws bars for significant versions and ticks for status writes', () => {
     const track = prepareTrack(versions, scale, 1000)
     expect(track.bars.map(({ place, shape }) => [place, shape])).toEqual([
       [0.6, 'metadata'],
@@ -152,7 +152,7 @@ describe('the track', () => {
     expect(track.inside).toBe(7)
   })
 
-  it('stays small however many versions fall on it', () => {
+  it('limits the number of bars and ticks to what fits the width', () => {
     const many = Array.from({ length: 50_000 }, (_, i) =>
       changeAt(1, {
         at: new Date(startMs + (i % 10_000)).toISOString(),
@@ -164,21 +164,21 @@ describe('the track', () => {
     expect(track.bars.length).toBeLessThanOrEqual(400)
   })
 
-  it('leaves out what lies outside, and draws life up to the edge', () => {
+  it('omits versions outside the span and extends the lifetime to the edges', () => {
     const narrow = timeScale({ fromMs: startMs + 4500, toMs: startMs + 7000 })
     const track = prepareTrack(versions, narrow, 1000)
     expect(track.inside).toBe(2)
     expect(track.lives).toEqual([{ from: 0, to: 1 }])
   })
 
-  it('takes the version that matters when a status write stands beside it', () => {
+  it('prefers a significant version to a status write next to it', () => {
     const close = [changeAt(5, { significance: 'status' }), changeAt(5, { at: new Date(startMs + 4980).toISOString() })]
     expect(nearestVersion(close, scale, 0.5, 1000)?.significance).toBe('spec')
     expect(nearestVersion(versions, scale, 0.79, 1000)?.revision).toBe('8')
     expect(nearestVersion([], scale, 0.5, 1000)).toBeNull()
   })
 
-  it('shows the range, unless that holds too little to choose two from', () => {
+  it('uses the time range unless it contains fewer than two versions', () => {
     const nowMs = startMs + 60_000
     const range = { fromMs: startMs, toMs: nowMs }
     expect(trackSpan(versions, range, nowMs, null)).toEqual({ span: range, which: 'range' })
@@ -190,7 +190,7 @@ describe('the track', () => {
     expect(span.toMs).toBeGreaterThan(nowMs)
   })
 
-  it('ends with its newest version where nothing has happened for long, so that the story fills the track', () => {
+  it('ends at the newest version of a key that has long been idle', () => {
     const [newest, oldest] = [versions[0], versions.at(-1)]
     const told = Date.parse(newest?.at ?? '') - Date.parse(oldest?.at ?? '')
     const { span } = trackSpan(versions, { fromMs: 0, toMs: 1 }, Date.parse(newest?.at ?? '') + 100 * told, 'all')
@@ -204,15 +204,18 @@ describe('the track', () => {
     [0.02, 0.05, 'right', 'right', true],
     [0.02, 0.9, 'right', 'left', false],
     [null, 0.5, 'left', 'right', false],
-  ] as const)('labels of handles at %s and %s stay inside and apart', (from, to, fromSide, toSide, low) => {
-    const sides = labelSides(from, to, 1000)
-    if (from !== null) expect(sides.from.side).toBe(fromSide)
-    expect(sides.to).toEqual({ side: toSide, low })
-  })
+  ] as const)(
+    'keeps the labels of handles at %s and %s inside the timeline and apart',
+    (from, to, fromSide, toSide, low) => {
+      const sides = labelSides(from, to, 1000)
+      if (from !== null) expect(sides.from.side).toBe(fromSide)
+      expect(sides.to).toEqual({ side: toSide, low })
+    },
+  )
 })
 
-describe('what else changed within a minute', () => {
-  it('lists each key once, at its nearest, in the order of time', () => {
+describe('nearby changes', () => {
+  it('lists the closest change of each key in time order', () => {
     const self = changeAt(30)
     const other = (n: number, key: string) => changeAt(n, { key })
     const { rows, left } = nearbyRows([other(10, 'b'), other(25, 'b'), self, other(31, 'c'), other(50, 'b')], self)

@@ -3,12 +3,12 @@ import { keepAnswer } from '@/app/_client/keepAnswer'
 
 const asked = (by: string, from: string, topic = 'changes') => ({ queryKey: [topic, 'prod', 'activity', { by, from }] })
 
-describe('what stands on screen while a new answer is on its way', () => {
+describe('placeholder data while a query loads', () => {
   it.each([
-    ['the last answer, for another range', asked('manager', '-1h'), 'old'],
-    ['the last answer, for a moment that moves no more', asked('manager', '-1h', 'moment'), 'old'],
-    ['nothing, for another question', asked('namespace', '-15m'), undefined],
-    ['nothing, for another cluster', { queryKey: ['changes', 'test', 'activity', { by: 'manager' }] }, undefined],
+    ['keeps the previous response for another range', asked('manager', '-1h'), 'old'],
+    ['keeps the previous response for a fixed point in time', asked('manager', '-1h', 'moment'), 'old'],
+    ['shows nothing for other parameters', asked('namespace', '-15m'), undefined],
+    ['shows nothing for another cluster', { queryKey: ['changes', 'test', 'activity', { by: 'manager' }] }, undefined],
   ])('%s', (_, next, expected) => {
     expect(keepAnswer(next).placeholderData('old', asked('manager', '-15m'))).toBe(expected)
   })

@@ -13,7 +13,7 @@ const nowMs = new Date(2025, 10, 22, 13, 20, 41).getTime()
 const revision = (text: string): Moment => ({ kind: 'revision', revision: text })
 const time = (ms: number): Moment => ({ kind: 'time', ms })
 
-describe('the moment of the address', () => {
+describe('point in time in the URL', () => {
   it.each([
     ['12001', revision('12001')],
     ['0012', revision('12')],
@@ -24,22 +24,22 @@ describe('the moment of the address', () => {
     ['2025-99-99T00:00', { kind: 'now' }],
     ['-5', { kind: 'now' }],
     ['12345678901234567890', { kind: 'now' }],
-  ] as const)('%s', (text, moment) => {
+  ] as const)('parses %s', (text, moment) => {
     expect(parseMoment(text)).toEqual(moment)
   })
-  it('is written as it is read', () => {
+  it('round-trips every kind of point', () => {
     for (const moment of [revision('12001'), time(nowMs), { kind: 'now' } as const]) {
       expect(parseMoment(momentAt(moment))).toEqual(moment)
     }
   })
-  it('is labelled with all digits, or the local time', () => {
+  it('labels a revision with all digits and a time in the local zone', () => {
     expect(momentLabel(revision('4387783251'), nowMs)).toBe('Revision 4387783251')
     expect(momentLabel(time(nowMs), nowMs)).toBe('13:20:41')
     expect(momentLabel({ kind: 'now' }, nowMs)).toBe('Now')
   })
 })
 
-describe('the moment that somebody types', () => {
+describe('typed point in time', () => {
   it.each([
     ['now', { kind: 'now' }],
     [' Now ', { kind: 'now' }],
@@ -54,7 +54,7 @@ describe('the moment that somebody types', () => {
     ['13:20:41', time(nowMs)],
     ['13:20', time(nowMs - 41_000)],
     ['13:20:40.5', time(nowMs - 500)],
-    // Later than now: yesterday's.
+    // A time of day that is later than now refers to yesterday.
     ['23:00', time(new Date(2025, 10, 21, 23, 0, 0).getTime())],
     ['2025-11-22 12:00', time(new Date(2025, 10, 22, 12, 0, 0).getTime())],
     ['2025-11-22T12:00:00Z', time(Date.UTC(2025, 10, 22, 12))],
@@ -63,12 +63,12 @@ describe('the moment that somebody types', () => {
     ['25:00', null],
     ['12 0', null],
     ['2025-13-45 99:99', null],
-  ] as const)('%s', (typed, moment) => {
+  ] as const)('parses "%s"', (typed, moment) => {
     expect(readMoment(typed, nowMs)).toEqual(moment)
   })
 })
 
-describe('nearestMoment', () => {
+describe('nearest recorded point', () => {
   const nearest = {
     epoch: 2,
     fromRevision: '100',
@@ -81,14 +81,14 @@ describe('nearestMoment', () => {
     ['above the range', revision('300'), revision('200')],
     ['earlier', time(Date.parse(nearest.from) - 1000), time(Date.parse(nearest.from))],
     ['later', time(Date.parse(nearest.to) + 1000), time(Date.parse(nearest.to))],
-  ] as const)('%s: the closer end', (_, moment, expected) => {
+  ] as const)('returns the closer end for a point that is %s', (_, moment, expected) => {
     expect(nearestMoment(moment, nearest, 2)).toEqual(expected)
   })
-  it('reaches an older epoch by its time: revisions are those of the newest', () => {
+  it('identifies a point in an older epoch by time', () => {
     expect(nearestMoment(revision('300'), nearest, 3)).toEqual(time(Date.parse(nearest.to)))
     expect(nearestMoment(revision('300'), { ...nearest, to: null }, 3)).toBeNull()
   })
-  it('names none where nothing is recorded', () => {
+  it('returns null if nothing is recorded', () => {
     expect(nearestMoment(revision('1'), null, 1)).toBeNull()
   })
 })
@@ -100,10 +100,10 @@ describe('gapAt', () => {
     ['10', true],
     ['20', true],
     ['21', false],
-  ])('revision %s', (at, inside) => {
+  ])('checks whether revision %s is in the gap', (at, inside) => {
     expect(gapAt({ gaps: [gap], epoch: 1 }, at) !== null).toBe(inside)
   })
-  it('looks at the gaps of its own epoch only', () => {
+  it('considers only gaps of the current epoch', () => {
     expect(gapAt({ gaps: [gap], epoch: 2 }, '15')).toBeNull()
     expect(gapAt({ gaps: [gap], epoch: 1 }, null)).toBeNull()
   })

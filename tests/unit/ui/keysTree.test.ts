@@ -50,11 +50,11 @@ const names = (rows: readonly TreeRow[]) =>
   rows.map((row) => `${'.'.repeat(row.depth - 1)}${'node' in row ? row.node.label.text : row.kind}`)
 
 describe('flattenTree', () => {
-  it('shows the children of open branches only, named by what stands behind the branch', () => {
+  it('shows only the children of open branches, labelled relative to their parent', () => {
     expect(names(rowsOf([]))).toEqual(['app/', 'lock', 'registry/'])
     expect(names(rowsOf(['/app/']))).toEqual(['app/', '.a', '.b', 'lock', 'registry/'])
   })
-  it('shows that an open branch loads, or failed', () => {
+  it('shows a loading or failed row under an open branch', () => {
     expect(names(rowsOf(['/registry/']))).toEqual(['app/', 'lock', 'registry/', '.loading'])
     expect(names(rowsOf(['/registry/'], { '': root, '/registry/': new Error('gone') }))).toEqual([
       'app/',
@@ -63,12 +63,12 @@ describe('flattenTree', () => {
       '.failed',
     ])
   })
-  it('ends a branch that is not loaded whole with a row that loads more, and counts it as a sibling', () => {
+  it('ends a partly loaded branch with a "more" row that counts as a sibling', () => {
     const rows = rowsOf(['/app/'], { '': root, '/app/': { ...app, nextCursor: 'next' } })
     expect(names(rows)).toEqual(['app/', '.a', '.b', '.more', 'lock', 'registry/'])
     expect(rows[3]).toMatchObject({ branch: '/app/', shown: 2, sorted: false, position: 3, siblings: 3 })
   })
-  it('tells each row its place among its siblings, and its share of its branch', () => {
+  it('gives each row its position among its siblings and its share of the branch', () => {
     const rows = rowsOf(['/app/'])
     expect(rows.map((row) => [row.depth, row.position, row.siblings])).toEqual([
       [1, 1, 3],
@@ -95,16 +95,16 @@ describe('prepareLevel', () => {
     ['bytes', true, ['registry/', 'app/', 'lock']],
     ['keys', true, ['registry/', 'app/', 'lock']],
     ['keys', false, ['lock', 'app/', 'registry/']],
-    // A branch has no revision of its own: it stands behind those that have one.
+    // A branch has no revision, so it sorts after the keys.
     ['revision', true, ['lock', 'app/', 'registry/']],
   ] as const)('sorts by %s, descending %s', (column, descending, expected) => {
     expect(order(column, descending)).toEqual(expected)
   })
-  it('leaves the whole name to be read when the prefix ends within it', () => {
+  it('shows the whole name if the prefix ends in the middle of it', () => {
     const cut = level('/registry/po', [branch('/registry/pods/', 3, 1), leaf('/registry/port', 1)])
     expect(prepareLevel(cut, byName).map((node) => node.label.text)).toEqual(['pods/', 'port'])
   })
-  it('names keys and branches that are not text by their bytes, behind the bytes of their branch', () => {
+  it('labels non-UTF-8 keys and branches with the escaped bytes after their parent', () => {
     const bytes = (text: string) => Buffer.from(text, 'latin1')
     const binary: Level = {
       base: { prefix: '/\ufffd/', prefixBase64: bytes('/\xff/').toString('base64url') },
@@ -128,28 +128,28 @@ describe('prepareLevel', () => {
 
 describe('branchId', () => {
   it.each([{ prefix: '/a/' }, { prefix: 'base64:/' }, { prefix: '', prefixBase64: 'L_8v' }])(
-    'names a branch so that it can be asked for again: %j',
+    'round-trips the branch %j',
     (name) => {
       expect(branchOfId(branchId(name))).toEqual(name)
     },
   )
 })
 
-describe('branchesToAsk', () => {
+describe('branches to fetch', () => {
   it.each([
     [['/registry/', '/registry/pods/'], '/', ['/registry/', '/registry/pods/']],
-    // The branch around it is closed: nobody sees it.
+    // Its parent is closed, so it is not visible.
     [['/registry/pods/'], '/', []],
-    // The page begins inside it: the branches around the page need not be open.
+    // Ancestors at or above the base need not be open.
     [['/registry/pods/'], '/registry/', ['/registry/pods/']],
     [['/', '/registry/'], '/registry/', []],
     [['/app/', 'base64:L_8v'], '/registry/', ['base64:L_8v']],
-  ] as const)('%j under %s', (open, base, expected) => {
+  ] as const)('selects the visible branches of %j under %s', (open, base, expected) => {
     expect(branchesToAsk(open, base)).toEqual(expected)
   })
 })
 
-describe('the tree under the keyboard', () => {
+describe('tree keyboard navigation', () => {
   const rows = rowsOf(['/app/'])
   const at = (name: string) => names(rows).indexOf(name)
   it.each([
@@ -160,7 +160,7 @@ describe('the tree under the keyboard', () => {
     ['lock', 'Home', 'app/'],
     ['app/', 'End', 'registry/'],
     ['app/', 'PageDown', 'registry/'],
-  ])('from %s, %s goes to %s', (from, key, to) => {
+  ])('moves from %s on %s to %s', (from, key, to) => {
     expect(treeAct(rows, at(from), key)).toEqual({ kind: 'move', index: at(to) })
   })
   it.each([
@@ -168,7 +168,7 @@ describe('the tree under the keyboard', () => {
     ['app/', 'ArrowLeft', 'close'],
     ['lock', 'Enter', 'choose'],
     ['registry/', ' ', 'choose'],
-  ])('on %s, %s means %s', (from, key, kind) => {
+  ])('maps the row %s and the key %s to the action %s', (from, key, kind) => {
     expect(treeAct(rows, at(from), key)).toEqual({ kind, row: rows[at(from)] })
   })
   it.each([
@@ -177,13 +177,13 @@ describe('the tree under the keyboard', () => {
     ['lock', 'ArrowLeft'],
     ['registry/', 'End'],
     ['app/', 'Tab'],
-  ])('on %s, %s means nothing', (from, key) => {
+  ])('does nothing on row %s for %s', (from, key) => {
     expect(treeAct(rows, at(from), key)).toBeNull()
   })
-  it('means nothing in an empty tree', () => {
+  it('does nothing in an empty tree', () => {
     for (const key of ['ArrowDown', 'Home', 'Enter', 'ArrowLeft']) expect(treeAct([], 0, key)).toBeNull()
   })
-  it('finds the row that a row stands in', () => {
+  it('finds the parent of a row', () => {
     expect(parentIndex(rows, at('.b'))).toBe(at('app/'))
     expect(parentIndex(rows, at('lock'))).toBeNull()
   })
@@ -191,16 +191,16 @@ describe('the tree under the keyboard', () => {
     ['app/', 'l', 'lock'],
     ['lock', 'a', 'app/'],
     ['app/', 'a', '.a'],
-    // The second letter may stay where the first led.
+    // A second letter may match the row that the first one selected.
     ['lock', 'lo', 'lock'],
     ['app/', 'zz', null],
-  ])('from %s, typing %s finds %s', (from, typed, to) => {
+  ])('moves from %s on typing %s to %s', (from, typed, to) => {
     expect(findTyped(rows, at(from), typed)).toBe(to === null ? null : at(to))
   })
 })
 
-describe('what the screen says first', () => {
-  it('adds keys and branches up', () => {
+describe('initial view of the keys screen', () => {
+  it('totals the keys and bytes of a level', () => {
     expect(levelTotals(root)).toEqual({ keys: 6, valueBytes: 100, more: false })
   })
   it.each([
@@ -210,10 +210,10 @@ describe('what the screen says first', () => {
     [{ ...root, nextCursor: 'more' }, '', 'More than 6 keys, 100 B of values'],
     [level('', []), '', 'No keys'],
     [level('/x', []), '/x', 'No key starts with /x'],
-  ] as const)('%#', (shown, prefix, sentence) => {
+  ] as const)('formats the headline, case %#', (shown, prefix, sentence) => {
     expect(keysSentence(shown, prefix)).toBe(sentence)
   })
-  it('opens few branches from the start, many not', () => {
+  it('opens the root branches only if there are few', () => {
     expect(branchesOpenAtStart(root)).toEqual(['/app/', '/registry/'])
     expect(
       branchesOpenAtStart(

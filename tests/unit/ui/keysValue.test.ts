@@ -19,7 +19,7 @@ import { printJson } from '@/lib/core/printJson'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)
 
-describe('keys as text', () => {
+describe('key display', () => {
   it.each([
     ['/registry/pods/default/web-1', '/registry/pods/default/web-1', false],
     ['Grüße 漢字 🙂', 'Grüße 漢字 🙂', false],
@@ -28,9 +28,9 @@ describe('keys as text', () => {
     ['nul\u0000', 'nul\\x00', true],
     ['turned\u202earound', 'turned\\u{202e}around', true],
     ['zero\u200bwidth', 'zero\\u{200b}width', true],
-    // A backslash beside an escape is doubled: \n as two characters is not \n the line break.
+    // If the text has escapes, backslashes are doubled, so that a literal \n differs from a line break.
     ['\\n\n', '\\\\n\\n', true],
-  ])('%j', (text, shown, escaped) => {
+  ])('displays the text %j', (text, shown, escaped) => {
     expect(showText(text)).toEqual({ text: shown, escaped })
   })
   it.each([
@@ -44,21 +44,21 @@ describe('keys as text', () => {
     [bytes(0x5c, 0xff), '\\\\\\xff', true],
     [bytes(0x5c, 0x6e), '\\n', false],
     [bytes(), '', false],
-  ])('%j', (given, shown, escaped) => {
+  ])('displays the bytes %j', (given, shown, escaped) => {
     expect(showBytes(given)).toEqual({ text: shown, escaped })
   })
-  it('reads both alphabets of base64', () => {
+  it('decodes both base64 alphabets', () => {
     expect(bytesOfBase64('+/8=')).toEqual(bytesOfBase64('-_8'))
   })
-  it('says a lease as etcdctl does', () => {
+  it('formats a lease ID like etcdctl', () => {
     expect(leaseHex('7587883212297968423')).toBe('694d93944a2b9b27')
     expect(leaseHex('255')).toBe('00000000000000ff')
   })
-  it('names a key in a link, whatever is in it', () => {
+  it('encodes any key in a link', () => {
     expect(objectHref('c', { key: '/a b&c' }, {})).toBe('/c/c/history/object?key=%2Fa+b%26c')
     expect(objectHref('c', { keyBase64: '+/8=' }, {})).toBe('/c/c/history/object?keyBase64=%2B%2F8%3D')
   })
-  it('finds the branches around a key', () => {
+  it('finds the ancestor branches of a key', () => {
     expect(branchesOf('/a/b')).toEqual(['/', '/a/'])
     expect(branchesOf('plain')).toEqual([])
     expect(branchOf('/a/b')).toBe('/a/')
@@ -67,7 +67,7 @@ describe('keys as text', () => {
 })
 
 describe('printJson', () => {
-  it('keeps numbers, order and repeated names as they were written', () => {
+  it('preserves numbers, key order and duplicate keys', () => {
     const text = '{"b":12345678901234567890,"a":[],"b":{"x\\"y":[1.0,true,null]},"e":{}}'
     expect(codeText(printJson(text))).toBe(`{
   "b": 12345678901234567890,
@@ -82,20 +82,20 @@ describe('printJson', () => {
   "e": {}
 }`)
   })
-  it('knows names from values', () => {
+  it('distinguishes key tokens from value tokens', () => {
     const kinds = printJson('{"a":"b","c":-1,"d":null}').map((line) => line.tokens.map(([kind]) => kind))
     expect(kinds[1]).toEqual(['key', 'mark', 'string', 'mark'])
     expect(kinds[2]?.[2]).toBe('number')
     expect(kinds[3]?.[2]).toBe('word')
   })
-  it('gives what is there of a text that was cut', () => {
+  it('prints truncated JSON as far as it goes', () => {
     expect(codeText(printJson('{"a":["long te'))).toBe('{\n  "a": [\n    "long te')
     expect(codeText(printJson(''))).toBe('')
   })
 })
 
-describe('lines', () => {
-  it('are cut when too long, and copied as if they were not', () => {
+describe('long lines', () => {
+  it('splits long lines for display but copies them whole', () => {
     const text = `short\n${'x'.repeat(25)}\n`
     const lines = breakLong(textLines(text), 10)
     expect(lines.map((line) => [lineText(line), line.goesOn ?? false])).toEqual([
@@ -107,7 +107,7 @@ describe('lines', () => {
     ])
     expect(codeText(lines)).toBe(text)
   })
-  it('are not cut within a character, and keep what each part is', () => {
+  it('does not split a surrogate pair, and keeps the token kinds', () => {
     const lines = breakLong(
       [
         {
@@ -133,7 +133,7 @@ describe('lines', () => {
 
 describe('hex rows', () => {
   const value = Uint8Array.from({ length: 20 }, (_, i) => i + 60)
-  it('are as xxd prints them', () => {
+  it('matches the xxd format', () => {
     expect(hexRowCount(value)).toBe(2)
     expect(hexRow(value, 0)).toEqual({
       offset: '00000000',
@@ -142,13 +142,13 @@ describe('hex rows', () => {
     })
     expect(hexRow(value, 1)).toEqual({ offset: '00000010', hex: '4c4d 4e4f', ascii: 'LMNO' })
   })
-  it('show only printable ASCII, and nothing of nothing', () => {
+  it('shows only printable ASCII, and no rows for an empty value', () => {
     expect(hexRow(bytes(0, 0x1f, 0x20, 0x7e, 0x7f, 0xff), 0).ascii).toBe('.. ~..')
     expect(hexRowCount(bytes())).toBe(0)
   })
 })
 
-describe('what a value is shown as', () => {
+describe('value tabs', () => {
   const answer = (part: Partial<AnswerOf<'value'>>): AnswerOf<'value'> => ({
     key: '/a',
     modRevision: '2',
@@ -172,22 +172,22 @@ describe('what a value is shown as', () => {
     ['encrypted', 'raw', 'raw'],
     ['json', 'nonsense', 'decoded'],
     ['kubernetes', 'json', 'json'],
-    // As links of earlier versions say it.
+    // Tab names from links of earlier versions.
     ['kubernetes', 'yaml', 'decoded'],
     ['kubernetes', 'text', 'raw'],
     ['json', 'json', 'decoded'],
-  ] as const)('%s, asked for %s: %s', (encoding, wanted, tab) => {
+  ] as const)('resolves the encoding %s and the requested tab %s to %s', (encoding, wanted, tab) => {
     expect(tabOf(encoding, wanted)).toBe(tab)
     expect(tabsOf(encoding)).toContain(tab)
   })
-  it('asks for the stored bytes only where the answer lacks them', () => {
+  it('requests the stored bytes only if the response lacks them', () => {
     const object = answer({ encoding: 'kubernetes', object: {} })
     expect(needsRaw(object, 'decoded')).toBe(false)
     expect(needsRaw(object, 'hex')).toBe(true)
     expect(needsRaw({ ...object, base64: 'azhz' }, 'hex')).toBe(false)
     expect(needsRaw(answer({ text: 'x' }), 'hex')).toBe(false)
   })
-  it('takes bytes from base64, else from the text', () => {
+  it('takes the bytes from base64, or otherwise from the text', () => {
     expect([...rawBytes(answer({ base64: 'AP8=' }))]).toEqual([0, 255])
     expect([...rawBytes(answer({ text: 'ü' }))]).toEqual([0xc3, 0xbc])
     expect(codeText(rawLines(answer({ base64: Buffer.from('k8s\u0000\xff', 'latin1').toString('base64') })))).toBe(
@@ -196,7 +196,7 @@ describe('what a value is shown as', () => {
     expect(rawCopy(answer({ base64: 'AP8=' }))).toEqual({ label: 'Copy base64', text: 'AP8=' })
     expect(rawCopy(answer({ text: 'a' }))).toEqual({ label: 'Copy text', text: 'a' })
   })
-  it('says what is redacted, and what is cut', () => {
+  it('describes redacted and truncated values', () => {
     expect(redactedSentence({ fingerprint: '0123456789abcdef0123', valueBytes: 470 })).toBe(
       'Value redacted, 470 B, fingerprint 0123456789abcdef',
     )

@@ -7,7 +7,7 @@ afterEach(() => void vi.useRealTimers())
 
 type Listener = Parameters<Source['addEventListener']>[1]
 
-/** What the browser would connect to; the test decides what comes of each try. */
+/** A fake EventSource server. The test controls the events of each connection attempt. */
 function fakeServer() {
   const tries: { url: string; isClosed: boolean; tell: (type: string, data?: string, lastEventId?: string) => void }[] =
     []
@@ -30,7 +30,7 @@ function fakeServer() {
       },
     }
   }
-  return { tries, connect, last: () => tries[tries.length - 1] ?? expect.fail('nobody has connected') }
+  return { tries, connect, last: () => tries[tries.length - 1] ?? expect.fail('no client has connected') }
 }
 
 function noted(): StreamEvents & { readonly log: string[] } {
@@ -44,8 +44,8 @@ function noted(): StreamEvents & { readonly log: string[] } {
   }
 }
 
-describe('one connection to the stream', () => {
-  it('begins where the page was made, and goes on behind the last frame after the server has ended it', () => {
+describe('stream connection', () => {
+  it('starts at the position of the page and resumes after the last event', () => {
     const server = fakeServer()
     const events = noted()
     openStream(events, '7', server.connect)
@@ -59,7 +59,7 @@ describe('one connection to the stream', () => {
     expect(events.log).toEqual(['open', 'frame 1:5', 'open'])
   })
 
-  it('comes back after any answer, each try later than the last, up to 10 s', () => {
+  it('reconnects after any error, with backoff up to 10 s', () => {
     const server = fakeServer()
     const events = noted()
     openStream(events, '', server.connect)
@@ -77,7 +77,7 @@ describe('one connection to the stream', () => {
     expect(server.tries).toHaveLength(10)
   })
 
-  it('takes a connection for dead that says nothing for 40 s', () => {
+  it('reconnects after 40 s without an event', () => {
     const server = fakeServer()
     openStream(noted(), '', server.connect)
     server.last().tell('open')
@@ -90,7 +90,7 @@ describe('one connection to the stream', () => {
     expect(server.tries[0]?.isClosed).toBe(true)
   })
 
-  it('does not wait when somebody asks, and asks nothing after its end', () => {
+  it('reconnects immediately on request, and never after it is closed', () => {
     const server = fakeServer()
     const stream = openStream(noted(), '', server.connect)
     for (let i = 0; i < 6; i++) {
@@ -106,7 +106,7 @@ describe('one connection to the stream', () => {
   })
 })
 
-/** Tabs of one browser: what one posts, all others get. */
+/** A fake BroadcastChannel. A message from one tab reaches all the others. */
 function fakeBrowser() {
   const open = new Set<Channel>()
   return (): Channel => {
@@ -122,8 +122,8 @@ function fakeBrowser() {
   }
 }
 
-describe('tabs', () => {
-  it('share one stream, and one of them takes it over when its holder goes', () => {
+describe('stream sharing between tabs', () => {
+  it('shares one stream, and hands it over when the owning tab closes', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
     const tabs = [noted(), noted(), noted()].map((events) => {
@@ -148,7 +148,7 @@ describe('tabs', () => {
     for (const { events } of tabs.slice(1)) expect(events.log.at(-1)).toBe('frame 1:6')
   })
 
-  it('read everything anew where the others have heard of more than the page was made with', () => {
+  it('resyncs a new tab whose page is older than the shared stream', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
     const open = (given: StreamEvents, position: string) => openStream(given, position, server.connect)
@@ -161,7 +161,7 @@ describe('tabs', () => {
     expect(late.log).toContain('resync')
   })
 
-  it('that begin at the same moment end with one stream', () => {
+  it('settles on one stream when several tabs open at once', () => {
     const server = fakeServer()
     const newChannel = fakeBrowser()
     const open = (given: StreamEvents, position: string) => openStream(given, position, server.connect)

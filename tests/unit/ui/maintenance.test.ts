@@ -20,7 +20,7 @@ describe('maintenance procedures', () => {
   const corrupt: Partial<Cluster> = { alarms: [{ memberId: '0', type: 'CORRUPT' }] }
   const disarm = 'etcdctl --endpoints=http://1a,http://1c,http://1b alarm disarm'
 
-  it('back up, compact only recorded revisions, defragment the leader last, then disarm', () => {
+  it('backs up, compacts only recorded revisions, defragments the leader last, then disarms', () => {
     expect(proceduresOf(threeMembers(), { alarms, dbSizeBytes: 2000, storedRevision: '850' })[0]?.commands).toEqual([
       expect.stringContaining('--endpoints=http://1a snapshot save'),
       'etcdctl --endpoints=http://1a --command-timeout=10m compaction --physical 850',
@@ -30,11 +30,11 @@ describe('maintenance procedures', () => {
     ])
   })
 
-  it('only disarm once space is available', () => {
+  it('only disarms the alarm once space is available', () => {
     expect(proceduresOf(threeMembers(), { alarms })[0]?.commands).toEqual([disarm])
   })
 
-  it('do not defragment while a member is down, and offer nothing without quorum', () => {
+  it('does not defragment while a member is down, and offers nothing without quorum', () => {
     expect(proceduresOf([member('a'), member('b'), silent('c')])).toContainEqual({
       title: 'Compact and defragment',
       commands: [],
@@ -42,7 +42,7 @@ describe('maintenance procedures', () => {
     expect(proceduresOf([silent('a'), member('b'), silent('c')])).toEqual([])
   })
 
-  it('replace a diverged member without using it', () => {
+  it('replaces a diverged member without sending commands to it', () => {
     const [first] = proceduresOf([member('a', { agrees: false }), member('b'), member('c')], corrupt)
     expect(first?.title).toBe('Replace etcd-a')
     expect(first?.commands.join(' ')).toMatch(/snapshot save.*member remove 1a.*member add.*promote.*disarm$/)
@@ -52,18 +52,18 @@ describe('maintenance procedures', () => {
   it.each([
     ['http://1c', 'Replace etcd-c'],
     ['http://elsewhere', 'Replace etcd-c if it cannot be restarted'],
-  ])('with another cluster at %s: %s', (endpoint, title) => {
+  ])('titles the procedure for a foreign cluster at %s as "%s"', (endpoint, title) => {
     const foreign = [{ endpoint, clusterId: 'c2' }]
     expect(proceduresOf([member('a'), member('b'), silent('c')], { foreign })[0]?.title).toBe(title)
   })
 
-  it('remove no member when the rest is not a sound majority', () => {
+  it('removes no member unless the others form a healthy majority', () => {
     expect(proceduresOf([member('a', { agrees: false }), member('b'), silent('c')])[0]?.commands).toEqual([])
     const split = proceduresOf([member('a', { agrees: false }), member('b', { agrees: false })])
     expect(split.map(({ title }) => title)).toEqual(['Compare the members'])
   })
 
-  it.each(["it's", 'a b; echo c', '$(echo x)', '--help', '~*'])('pass the name %s as one argument', (name) => {
+  it.each(["it's", 'a b; echo c', '$(echo x)', '--help', '~*'])('passes the name %s as one shell argument', (name) => {
     const [first] = proceduresOf([member('a'), member('b'), { ...silent('c'), name }])
     const add = first?.commands.find((command) => command.includes('member add'))
     const args = execFileSync('sh', ['-c', `printf '%s\\n' ${add}`], { encoding: 'utf8' })

@@ -1,7 +1,7 @@
 import type { Cluster, LeaderChange, Member, MemberState, SeriesAnswer } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/quorum'
 
-/** A healthy three-member cluster led by b, and the parts that a test bends. */
+/** Fixtures for a healthy three-member cluster with b as the leader. Each builder accepts overrides. */
 
 export const NOW_MS = Date.parse('2026-03-10T14:02:00.000Z')
 const ids = { a: '1a', b: '1b', c: '1c' } as const
@@ -37,7 +37,7 @@ export function member(letter: Letter, change: Partial<Member> = {}): Member {
   }
 }
 
-/** As Status answers when the member does not: everything that only it knows is unknown. */
+/** A member that does not respond to Status, so its Raft state, revision and version are unknown. */
 export function silent(letter: Letter, error = 'connection refused at 10.0.0.1:2379.'): Member {
   return member(letter, {
     isLeader: false,
@@ -55,7 +55,7 @@ export function silent(letter: Letter, error = 'connection refused at 10.0.0.1:2
 
 export const threeMembers = (): Member[] => [member('a'), member('b'), member('c')]
 
-/** The quorum as the server counts it: voters only. */
+/** Builds a cluster whose quorum counts only voting members, as the server does. */
 export function clusterOf(members: readonly Member[], change: Partial<Cluster> = {}): Cluster {
   const leader = members.find((one) => one.isLeader)
   return {
@@ -116,7 +116,7 @@ export function leaderChange(change: Partial<LeaderChange> = {}): LeaderChange {
   }
 }
 
-/** A stretch by seconds from the start of the fixture's time, 0 being NOW_MS. */
+/** A member state from `fromS` to `toS`, in seconds relative to NOW_MS. */
 export function stretch(letter: Letter, state: MemberState['state'], fromS: number, toS: number): MemberState {
   const at = (s: number) => new Date(NOW_MS + s * 1000).toISOString()
   return { memberId: ids[letter], name: `etcd-${letter}`, state, term: '118', from: at(fromS), to: at(toS) }

@@ -13,7 +13,7 @@ import { answer, leaderChange, NOW_MS, ofMemberLabels, stretch } from './members
 const at = { at: new Date(NOW_MS).toISOString() }
 const windows = windowsOf(at)
 type Points = readonly (readonly [number, number | null])[]
-/** Seconds from the change. */
+/** Builds points from offsets in seconds relative to the leader change. */
 const points = (...list: readonly (readonly [number, number | null])[]): Points =>
   list.map(([s, v]) => [NOW_MS + s * 1000, v])
 const nothing: Readonly<Record<ComparedMetric, Points>> = {
@@ -26,41 +26,53 @@ const nothing: Readonly<Record<ComparedMetric, Points>> = {
 const row = (metric: ComparedMetric, list: Points) =>
   prepareComparison({ ...nothing, [metric]: list }, windows).find((one) => one.metric === metric)
 
-describe('usual against the two minutes around', () => {
-  it('looks a minute to either side, and half an hour back with room between', () => {
+describe('comparison with the baseline', () => {
+  it('uses one minute on each side of the change, and a 30-minute baseline that ends earlier', () => {
     expect(windows.around).toEqual({ fromMs: NOW_MS - 60_000, toMs: NOW_MS + 60_000 })
     expect(windows.usual).toEqual({ fromMs: NOW_MS - 1_890_000, toMs: NOW_MS - 90_000 })
     expect(windows.whole).toEqual({ fromMs: windows.usual.fromMs, toMs: windows.around.toMs })
   })
 
-  it('compares the median of before with the highest of around, and ignores what lies between', () => {
+  it('compares the baseline median with the maximum around the change, and ignores the margin', () => {
     const list = points([-600, 0.008], [-500, 0.009], [-400, 0.4], [-80, 5], [-30, 0.02], [10, 0.6])
     expect(row('fsync', list)).toMatchObject({ usual: 0.009, around: 0.6, tone: 'critical' })
   })
 
-  it('compares the highest with the highest for pending proposals, whose median is nearly always 0', () => {
+  it('uses the baseline maximum for pending proposals, whose median is usually 0', () => {
     const list = points([-600, 0], [-500, 4], [-400, 0], [-10, 212])
     expect(row('pending', list)).toMatchObject({ usual: 4, around: 212, tone: 'warn' })
   })
 
   it.each([
-    { name: 'nothing measured', list: points([-600, null], [0, null]), usual: null, around: null, tone: undefined },
+    { name: 'missing measurements', list: points([-600, null], [0, null]), usual: null, around: null, tone: undefined },
     {
-      name: 'small values never stand out',
+      name: 'values below the floor',
       list: points([-600, 0.001], [0, 0.009]),
       usual: 0.001,
       around: 0.009,
       tone: undefined,
     },
-    { name: 'high but as usual', list: points([-600, 0.05], [0, 0.06]), usual: 0.05, around: 0.06, tone: undefined },
-    { name: 'twice the usual', list: points([-600, 0.02], [0, 0.04]), usual: 0.02, around: 0.04, tone: 'warn' },
-    { name: 'critical without a usual', list: points([0, 0.7]), usual: null, around: 0.7, tone: 'critical' },
-    { name: 'no usual, not critical: no claim', list: points([0, 0.1]), usual: null, around: 0.1, tone: undefined },
-  ])('$name', ({ list, usual, around, tone }) => {
+    {
+      name: 'high values close to the baseline',
+      list: points([-600, 0.05], [0, 0.06]),
+      usual: 0.05,
+      around: 0.06,
+      tone: undefined,
+    },
+    { name: 'twice the baseline', list: points([-600, 0.02], [0, 0.04]), usual: 0.02, around: 0.04, tone: 'warn' },
+    { name: 'a critical value without a baseline', list: points([0, 0.7]), usual: null, around: 0.7, tone: 'critical' },
+    {
+      name: 'a non-critical value without a baseline',
+      list: points([0, 0.1]),
+      usual: null,
+      around: 0.1,
+      tone: undefined,
+    },
+  ])('handles $name', ({ list, usual, around, tone }) => {
     expect(row('fsync', list)).toMatchObject({ usual, around, tone })
   })
 
-  it('reads the member that was lost, or the worst of all when there was none', () => {
+  it('uses the previous leader’s series, or the maximum of all members if there was none', () => {
     const both = answer([
       { labels: ofMemberLabels('a'), points: [[0, 1]] },
       { labels: ofMemberLabels('b'), points: [[0, 2]] },
@@ -71,7 +83,7 @@ describe('usual against the two minutes around', () => {
   })
 })
 
-describe('what happened nearby', () => {
+describe('events around a leader change', () => {
   const changed: Change = {
     revision: '890',
     ordinal: 0,
@@ -94,7 +106,7 @@ describe('what happened nearby', () => {
     summary: 'data.a changed',
   }
 
-  it('lists configuration, members away and defragmentation in the order of time', () => {
+  it('lists configuration changes, outages and defragmentations in time order', () => {
     const states = [stretch('a', 'leader', -300, -5), stretch('a', 'down', 10, 70), stretch('a', 'follower', 70, 200)]
     const defrag = answer([
       {
@@ -113,7 +125,7 @@ describe('what happened nearby', () => {
     )
   })
 
-  it('does not say that a member is back while it is not', () => {
+  it('does not report a recovery while the member is still down', () => {
     const [away] = prepareNearby({ changes: [], states: [stretch('a', 'down', 0, 30)], defrag: undefined })
     expect(away).toMatchObject({ words: expect.stringMatching(/^stopped responding, still down at/) })
   })
@@ -126,12 +138,12 @@ describe('what happened nearby', () => {
     expect(backAt(40)).toMatchObject([{ words: expect.stringMatching(/recovered between .* \(not observed\)$/) }])
   })
 
-  it('counts stretches of absence that follow each other once', () => {
+  it('merges consecutive down states into one outage', () => {
     const states = [stretch('a', 'down', 0, 30), stretch('a', 'down', 30, 60), stretch('b', 'down', 10, 20)]
     expect(prepareNearby({ changes: [], states, defrag: undefined }).map((one) => one.id)).toHaveLength(2)
   })
 
-  it('keeps a leader change without anything around it empty', () => {
+  it('returns nothing if no event is nearby', () => {
     expect(leaderChange().causes).toEqual([])
     expect(prepareNearby({ changes: [], states: [stretch('a', 'leader', -10, 10)], defrag: answer([]) })).toEqual([])
   })

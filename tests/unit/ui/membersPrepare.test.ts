@@ -18,8 +18,8 @@ import {
   threeMembers,
 } from './membersFixtures'
 
-describe('names', () => {
-  it('orders members by name with numbers by value, whoever leads', () => {
+describe('member names', () => {
+  it('sorts members by name in natural order', () => {
     const named = ['etcd-10', 'etcd-9', 'etcd-1'].map((name, i) => member('a', { id: String(i), name }))
     expect(inOrder(named).map((one) => one.name)).toEqual(['etcd-1', 'etcd-9', 'etcd-10'])
   })
@@ -27,17 +27,21 @@ describe('names', () => {
   it.each([
     { full: ['etcd-eu-1a', 'etcd-eu-1b'], short: ['1a', '1b'], why: 'cut at the last shared separator' },
     { full: ['etcd-1', 'etcd-2'], short: ['etcd-1', 'etcd-2'], why: 'short enough' },
-    { full: ['node-long-1', 'node-long-2'], short: ['node-long-1', 'node-long-2'], why: 'one character tells nothing' },
+    {
+      full: ['node-long-1', 'node-long-2'],
+      short: ['node-long-1', 'node-long-2'],
+      why: 'only one character would remain',
+    },
     { full: ['alphabetical', 'alphanumeric'], short: ['alphabetical', 'alphanumeric'], why: 'no separator' },
-    { full: ['etcd-eu-central-1'], short: ['etcd-eu-central-1'], why: 'alone' },
+    { full: ['etcd-eu-central-1'], short: ['etcd-eu-central-1'], why: 'a single member' },
     { full: ['prod-etcd-x1', 'other-etcd-x2'], short: ['prod-etcd-x1', 'other-etcd-x2'], why: 'nothing shared' },
   ])('shortens $full to $short: $why', ({ full, short }) => {
     expect(shortNames(full)).toEqual(short)
   })
 })
 
-describe('lines of the members', () => {
-  it('takes the worst peer of a member, and leaves a moment empty only when every peer is', () => {
+describe('member chart lines', () => {
+  it('takes the maximum over a member’s peers, and null only if all are null', () => {
     const rtt = answer([
       {
         labels: ofMemberLabels('a', { to: 'etcd-b' }),
@@ -63,14 +67,14 @@ describe('lines of the members', () => {
     ])
   })
 
-  it('keeps a line, with its look, for a member without any measurement', () => {
+  it('keeps a line with its own colour and style for a member without data', () => {
     const [a, b] = memberSeries(answer([]), [member('a'), member('b')])
     expect(a?.points).toEqual([])
     expect(b?.color).not.toBe(a?.color)
     expect(b?.style).not.toBe(a?.style)
   })
 
-  it('never turns missing into zero when it sums', () => {
+  it('does not turn missing values into zero when summing', () => {
     expect(
       summed([
         [
@@ -90,7 +94,7 @@ describe('lines of the members', () => {
     expect(largest([])).toEqual([])
   })
 
-  it('joins measurements within reach, and cuts at longer silence', () => {
+  it('bridges short gaps between samples and keeps longer ones', () => {
     expect(
       bridged(
         [
@@ -118,7 +122,7 @@ describe('lines of the members', () => {
 describe('changes per second', () => {
   const counts = (points: [number, number | null][]) => answer([{ labels: { op: 'update' }, points }], 10_000)
 
-  it('counts the last bucket by the time that has passed, once half of it has', () => {
+  it('divides the last bucket by its elapsed time, once half of it has passed', () => {
     expect(
       ratePerSecond(
         counts([
@@ -158,12 +162,12 @@ describe('changes per second', () => {
   })
 })
 
-describe('stretches that nobody observed', () => {
+describe('unobserved intervals', () => {
   const span = { fromMs: NOW_MS, toMs: NOW_MS + 600_000 }
   const gapsOf = (states: Parameters<typeof unobserved>[0], nowMs = span.toMs) =>
     unobserved(states, span, nowMs).map(({ fromMs, toMs }) => [(fromMs - NOW_MS) / 1000, (toMs - NOW_MS) / 1000])
 
-  it('is a gap only where no member was seen', () => {
+  it('reports a gap only where no member was observed', () => {
     expect(
       gapsOf([stretch('a', 'leader', 0, 200), stretch('b', 'follower', 0, 300), stretch('a', 'leader', 400, 600)]),
     ).toEqual([[300, 400]])
@@ -173,18 +177,18 @@ describe('stretches that nobody observed', () => {
     expect(gapsOf([stretch('a', 'down', -100, 700)])).toEqual([])
   })
 
-  it('has a gap before the first look and after the last one, not beyond now', () => {
+  it('reports gaps before the first poll and after the last, but not beyond now', () => {
     expect(gapsOf([stretch('a', 'leader', 100, 200)], NOW_MS + 400_000)).toEqual([
       [0, 100],
       [200, 400],
     ])
   })
 
-  it('ignores the pause between two looks', () => {
+  it('ignores the pause between two polls', () => {
     expect(gapsOf([stretch('a', 'leader', 0, 100), stretch('a', 'leader', 110, 595)])).toEqual([])
   })
 
-  it('says where etcdscope itself stood still, also for a shorter time', () => {
+  it('attributes a gap to a collector stall, even a short one', () => {
     const states = [stretch('a', 'leader', 0, 100), stretch('a', 'leader', 108, 300), stretch('a', 'leader', 340, 600)]
     const points: [number, number | null][] = [105, 110, 115, 335, 340].map((s) => {
       return [NOW_MS + s * 1000, s === 105 || s === 335 ? null : s < 200 ? 8 : 40]
@@ -196,19 +200,19 @@ describe('stretches that nobody observed', () => {
     ])
   })
 
-  it('does not explain the time before the first look by a moment at the start', () => {
+  it('does not attribute the time before the first poll to a short stall at startup', () => {
     const standstills = standstillsOf(answer([{ labels: {}, points: [[NOW_MS + 100_000, 1.4]] }]))
     expect(unobserved([stretch('a', 'leader', 98, 600)], span, span.toMs, standstills)).toMatchObject([
       { reason: 'members not observed' },
     ])
   })
 
-  it('knows nothing while the answer is on its way', () => {
+  it('reports no gaps while the states are loading', () => {
     expect(unobserved(undefined, span, span.toMs)).toEqual([])
   })
 })
 
-describe('the leaderless time on the lanes', () => {
+describe('leaderless bound on the lanes', () => {
   const lost = leaderChange({ at: new Date(NOW_MS).toISOString(), leaderlessMs: 1840 })
   const states = [
     stretch('a', 'leader', -600, -2),
@@ -218,7 +222,7 @@ describe('the leaderless time on the lanes', () => {
     stretch('c', 'follower', -600, -2),
   ]
 
-  it('stands on every lane whose member was not seen down or without a leader', () => {
+  it('appears on every lane whose member was not observed as down or leaderless', () => {
     const added = withLeaderless(states, [lost]).slice(states.length)
     expect(added.map(({ memberId, state }) => [memberId, state])).toEqual([
       ['1b', 'leaderless-bound'],
@@ -227,24 +231,24 @@ describe('the leaderless time on the lanes', () => {
     expect(added[0]?.from).toBe(new Date(NOW_MS - 1840).toISOString())
   })
 
-  it('is not drawn for one that had left by then', () => {
+  it('omits a member that had already left', () => {
     const left = { ...stretch('c', 'follower', -600, -300), memberId: '1d' }
     const added = withLeaderless([...states, left], [lost]).slice(states.length + 1)
     expect(added.map(({ memberId }) => memberId)).not.toContain(left.memberId)
   })
 
-  it('is not drawn for a planned move, nor when nobody was without a leader', () => {
+  it('omits planned and unclassified changes, and those without leaderless time', () => {
     expect(withLeaderless(states, [{ ...lost, classification: 'planned' }])).toBe(states)
     expect(withLeaderless(states, [{ ...lost, classification: 'unknown' }])).toBe(states)
     expect(withLeaderless(states, [{ ...lost, leaderlessMs: 0 }])).toBe(states)
   })
 
-  it('is not drawn over a stretch in which nobody watched', () => {
+  it('omits a bound that spans an unobserved interval', () => {
     expect(withLeaderless(states, [{ ...lost, leaderlessMs: 36_400 }])).toBe(states)
   })
 })
 
-describe('the rows of the table', () => {
+describe('members table rows', () => {
   const none = { fsync: undefined, commit: undefined, roundTrip: undefined }
 
   it('measures raft lag against the newest index of all members', () => {
@@ -258,7 +262,7 @@ describe('the rows of the table', () => {
     expect(rows.map((row) => row.role)).toEqual(['follower', 'leader', 'down'])
   })
 
-  it('gives the leader, and nobody else, its since', () => {
+  it('sets `since` only for the leader', () => {
     const members = threeMembers()
     const rows = prepareMembers(clusterOf(members), members, none, '2026-03-10T13:21:00.000Z')
     expect(rows.map((row) => row.since !== null)).toEqual([false, true, false])
@@ -282,19 +286,19 @@ describe('the rows of the table', () => {
     expect(b).toMatchObject({ fsyncSeconds: null, alarms: [] })
   })
 
-  it('does not pass off an old measurement of a silent member as now', () => {
+  it('does not show an old measurement of an unreachable member as current', () => {
     const members = [member('a'), member('b'), silent('c')]
     const fsync = answer([{ labels: ofMemberLabels('c'), points: [[0, 0.004]] }])
     expect(prepareMembers(clusterOf(members), members, { ...none, fsync }, null)[2]?.fsyncSeconds).toBeNull()
   })
 
-  it('calls no role and no failure of a member at which no collector looks', () => {
+  it('reports the role as unknown while no collector is running', () => {
     const members = [silent('a'), silent('b')]
     const rows = prepareMembers(clusterOf(members, { state: 'stopped' }), members, none, null)
     expect(rows.map((row) => row.role)).toEqual(['unknown', 'unknown'])
   })
 
-  it('knows the alarms of the whole cluster on each member, and none only where they can be seen', () => {
+  it('shows cluster-wide alarms on every member, and null if alarms cannot be read', () => {
     const alarmsOf = (change: Partial<Cluster>) => {
       const members = [member('a'), member('b')]
       return prepareMembers(clusterOf(members, change), members, none, null).map((row) => row.alarms)
@@ -309,7 +313,7 @@ describe('the rows of the table', () => {
     expect(versionTroubles([running])).toMatchObject([{ losing: [], fixedIn: '3.5.33', fixedCount: 2 }])
   })
 
-  it('names the bugs of each version that runs: half patched there are several', () => {
+  it('lists the bugs of each running version during an upgrade', () => {
     const bug = (fixedIn: string, losesData = false) => {
       return { fixedIn, title: `fixed in ${fixedIn}`, meaning: '', since: null, losesData }
     }
@@ -328,7 +332,7 @@ describe('the rows of the table', () => {
   })
 })
 
-describe('the round trip matrix', () => {
+describe('round trip matrix', () => {
   const members = threeMembers()
   const rtt = answer([
     {
@@ -344,13 +348,13 @@ describe('the round trip matrix', () => {
   ])
   const cell = (row: number, column: number) => prepareMatrix(rtt, members)[row]?.cells[column]
 
-  it('shows the worst of the window, by row to column', () => {
+  it('shows the maximum in the window, from row to column', () => {
     expect(cell(0, 1)).toMatchObject({ seconds: 0.03, self: false, shade: 3 })
   })
-  it('finds a peer that is known by its id only, and warns where etcd does', () => {
+  it('matches a peer by ID, and warns at etcd’s threshold', () => {
     expect(cell(1, 0)).toMatchObject({ seconds: 0.2, tone: 'warn' })
   })
-  it('leaves unmeasured ways and the diagonal without a value', () => {
+  it('leaves unmeasured pairs and the diagonal empty', () => {
     expect(cell(2, 0)).toMatchObject({ seconds: null, self: false })
     expect(cell(2, 2)).toMatchObject({ seconds: null, self: true })
   })

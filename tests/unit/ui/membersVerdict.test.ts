@@ -6,9 +6,9 @@ import { clusterOf, type Letter, leaderChange, member, NOW_MS, silent, threeMemb
 const verdict = (members: readonly Member[], cluster: Partial<Cluster> = {}, changes: readonly LeaderChange[] = []) =>
   prepareVerdict({ cluster: clusterOf(members, cluster), members, changes, rangeWords: '6 h', nowMs: NOW_MS })
 
-/** Cannot be asked alone; the others say that it is there. */
+/** A member that cannot be polled directly, but that the other members report as healthy. */
 const hidden = (letter: Letter) => ({ ...silent(letter), healthy: true, observed: false })
-/** Answers Status, but no read goes through. */
+/** A member that responds to Status but cannot serve reads. */
 const stuck = (letter: 'a' | 'b' | 'c') =>
   member(letter, { isLeader: false, healthy: false, error: 'It answers, but knows no leader' })
 const alone = [member('b')]
@@ -42,7 +42,7 @@ const cases: readonly Case[] = [
     sentence: 'No quorum: 1 of 3 members responding, 2 needed',
   },
   {
-    name: 'quorum answers, reads do not go through',
+    name: 'a majority responds, but reads fail',
     members: [member('b'), stuck('a'), stuck('c')],
     tone: 'critical',
     sentence: 'No quorum: 1 of 3 members healthy, 2 needed',
@@ -60,13 +60,13 @@ const cases: readonly Case[] = [
     sentence: 'Not reachable: no member responds',
   },
   {
-    name: 'two members that cannot be asked alone, and are there as far as the first says',
+    name: 'two members that cannot be polled but are reported as healthy',
     members: [member('b'), hidden('a'), hidden('c')],
     tone: 'ok',
     sentence: '3 of 3 members healthy, tolerates 1 failure',
   },
   {
-    name: 'healthy members that do not tell this user who leads',
+    name: 'healthy members whose leader this etcd user cannot read',
     members: threeMembers(),
     cluster: { leader: null, dbSizeBytes: null },
     tone: 'ok',
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
   },
   { name: 'a single member', members: alone, tone: 'ok', sentence: '1 of 1 member healthy, tolerates 0 failures' },
   {
-    name: 'one member is alone',
+    name: 'one member has diverged',
     members: [member('a'), member('b'), member('c', { agrees: false })],
     cluster: { alarms: [{ memberId: '0', type: 'CORRUPT' }] },
     tone: 'critical',
@@ -107,7 +107,7 @@ const cases: readonly Case[] = [
     sentence: 'NOSPACE alarm: space is available, but etcd rejects writes until you disarm the alarm',
   },
   {
-    name: 'CORRUPT before NOSPACE',
+    name: 'CORRUPT takes precedence over NOSPACE',
     members: threeMembers(),
     cluster: {
       alarms: [
@@ -119,7 +119,7 @@ const cases: readonly Case[] = [
     sentence: 'CORRUPT alarm: etcd rejects writes because members have different data',
   },
   {
-    name: 'a lost quorum before an alarm',
+    name: 'a lost quorum takes precedence over an alarm',
     members: [stuck('a'), silent('b'), silent('c')],
     cluster: { alarms: [{ memberId: '1a', type: 'NOSPACE' }] },
     tone: 'critical',
@@ -141,7 +141,7 @@ const cases: readonly Case[] = [
     sentence: 'NOSPACE alarm: etcd rejects writes, and its history has never been compacted',
   },
   {
-    name: 'a member without evidence',
+    name: 'a member with unknown health',
     members: [member('a'), member('b'), { ...silent('c'), observed: false }],
     tone: 'warn',
     sentence: '2 of 3 members healthy, 1 unknown, may not tolerate a failure',
@@ -178,12 +178,12 @@ const cases: readonly Case[] = [
   },
 ]
 
-describe('the verdict on the members', () => {
-  it.each(cases)('$name', ({ members, cluster, tone, sentence }) => {
+describe('members summary', () => {
+  it.each(cases)('summarizes the case: $name', ({ members, cluster, tone, sentence }) => {
     expect(verdict(members, cluster)).toMatchObject({ tone, sentence })
   })
 
-  it('never calls members unhealthy while no collector looks at them', () => {
+  it('does not report members as unhealthy while no collector is running', () => {
     const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
     const found = verdict(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
     expect(found).toMatchObject({ tone: 'critical', sentence: 'Not recorded: No collector has reported for 40 s' })
@@ -191,7 +191,7 @@ describe('the verdict on the members', () => {
     expect(found.leader).toBeNull()
   })
 
-  it('says who leads, since when, and in which term', () => {
+  it('names the leader, its start time and the term', () => {
     expect(verdict(threeMembers()).leader).toMatchObject({ name: 'etcd-b' })
     expect(verdict(threeMembers()).leader?.words).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
   })
@@ -200,19 +200,19 @@ describe('the verdict on the members', () => {
     const leader = { memberId: '1b', name: 'etcd-b', since: null }
     const words = (changes: readonly LeaderChange[]) => verdict(threeMembers(), { leader }, changes).leader?.words
 
-    it('takes the beginning from the recorded change to this term', () => {
+    it('takes the start time from the recorded change to this term', () => {
       expect(words([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
     })
     it.each([
       { name: 'no change recorded', changes: [] },
       { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
       { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
-    ])('does not invent a beginning: $name', ({ changes }) => {
+    ])('reports no start time for $name', ({ changes }) => {
       expect(words(changes)).toBe('since before the collector started, term 118')
     })
   })
 
-  it('names each member in trouble with its sentence and when it last responded', () => {
+  it('lists each unhealthy member with its error and when it last responded', () => {
     const { notes } = verdict([member('a'), member('b'), silent('c')])
     expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
   })
@@ -223,7 +223,7 @@ describe('the verdict on the members', () => {
   })
 })
 
-describe('counting leader changes', () => {
+describe('leader change counts', () => {
   const planned = leaderChange({ planned: true, classification: 'planned' })
   const lost = leaderChange()
   it.each([
@@ -231,7 +231,7 @@ describe('counting leader changes', () => {
     { changes: [lost], words: '1 unplanned change in 6 h' },
     { changes: [planned, planned], words: '2 planned changes in 6 h' },
     { changes: [lost, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
-  ])('$words', ({ changes, words }) => {
+  ])('formats "$words"', ({ changes, words }) => {
     expect(changeWords(changes, '6 h')).toBe(words)
   })
 })

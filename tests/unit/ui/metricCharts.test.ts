@@ -25,14 +25,14 @@ const options = {
   widthPx: 100,
 } as const
 
-describe('the points of a chart', () => {
-  it('keep missing values, and mark a value without neighbours', () => {
+describe('chart points', () => {
+  it('keeps missing values and marks isolated points', () => {
     const [line] = prepareLines([series([1, 2, null, 408, null])], options).lines
     expect(line.points.map(({ y }) => y)).toEqual([1, 2, null, 408, null])
     expect(line.isolated).toEqual([{ x: 0.3, y: 408 }])
   })
 
-  it('are not broken by the sample times of another series', () => {
+  it('does not break a line at the sample times of another series', () => {
     const { lines } = prepareLines([series([1, 2]), series([3, 4], 5)], options)
     expect(lines.flatMap(({ isolated }) => isolated)).toEqual([])
   })
@@ -41,49 +41,52 @@ describe('the points of a chart', () => {
     ['bytes', 3 * 2 ** 20, 'MiB', 3],
     ['seconds', 0.25, 'ms', 250],
     ['ratio', 0.5, '%', 50],
-  ])('are in a readable unit of %s', (unit, value, printed, high) => {
+  ])('scales %s to a readable unit', (unit, value, printed, high) => {
     expect(prepareLines([series([value])], { ...options, unit })).toMatchObject({ unit: printed, high })
   })
 
-  it('ignore values far outside the range', () => {
+  it('ignores values far outside the range', () => {
     expect(prepareLines([series([999, 5, 1, 2], -25)], options).high).toBe(2)
   })
 
-  it('draw zero at the bottom of a logarithmic axis', () => {
+  it('draws zero at the bottom of a logarithmic axis', () => {
     expect(prepareLines([series([0, 4])], { ...options, log: true }).lines[0].points[0].y).toBe(4)
   })
 
-  it('hold a step until the next one, and end at a gap', () => {
+  it('holds a step until the next one and stops at a gap', () => {
     const gaps = [{ fromMs: 40, toMs: 60, reason: '' }]
     const { points } = prepareLines([series([1, 3])], { ...options, kind: 'step', gaps, endMs: 80 }).lines[0]
     expect(points.map(({ x, y }) => `${x}:${y}`).join(' ')).toBe('0:1 0.1:1 0.1:3 0.4:3 0.4:null 0.6:3 0.8:3 0.8:null')
   })
 
-  it('show no current value for a series that has stopped', () => {
+  it('shows no current value for a series that has stopped', () => {
     const stopped = (nulls: number) => ({
       points: [7, ...Array(nulls).fill(null)].map((value, index) => [index * 5_000, value]),
     })
     expect([2, 9].map((nulls) => readingOf(stopped(nulls), null, []))).toEqual([7, null])
   })
 
-  it('include the step in which recording started', () => {
+  it('includes the step in which recording started', () => {
     const gaps = [{ fromMs: 0, toMs: 95, reason: '', kind: 'before' }]
     expect(prepareLines([series([5], 90)], { ...options, gaps }).lines[0].isolated).toEqual([{ x: 0.9, y: 5 }])
   })
 
-  it('are read at the sample nearest to the cursor', () => {
+  it('reads the sample nearest to the cursor', () => {
     const readings = [-5, 4, 6, 19, 35, 99].map((ms) => readingOf(series([1, 2, null, 4]), ms, []))
     expect(readings).toEqual([null, 1, 2, null, 4, null])
   })
 })
 
-describe('the Metrics tab', () => {
-  it.each(metricPanels.filter(({ query }) => query !== null))('$id is a known metric and a valid rule', ({ query }) => {
-    expect(metricCatalogue.has(query.metric)).toBe(true)
-    const { measure } = newRuleFrom({ get: (name) => query[name] ?? null })
-    expect(alertMeasure.parse(measure)).toMatchObject({ metric: query.metric, agg: query.agg })
-    expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
-  })
+describe('Metrics tab', () => {
+  it.each(metricPanels.filter(({ query }) => query !== null))(
+    'has a known metric and a valid alert rule for $id',
+    ({ query }) => {
+      expect(metricCatalogue.has(query.metric)).toBe(true)
+      const { measure } = newRuleFrom({ get: (name) => query[name] ?? null })
+      expect(alertMeasure.parse(measure)).toMatchObject({ metric: query.metric, agg: query.agg })
+      expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
+    },
+  )
 
   it('counts a leader change for 24 hours', () => {
     const points = electionsPerDay([5, DAY_MS + 20], { fromMs: DAY_MS, toMs: DAY_MS + 100 })
@@ -97,15 +100,15 @@ describe('the Metrics tab', () => {
   })
 })
 
-describe('the overview', () => {
-  it('takes the revision rate that most members agree on', () => {
+describe('overview charts', () => {
+  it('uses the median revision rate of the members', () => {
     expect(median([[[0, 900]], [[0, 10]], [[0, 11]], [[5, null]]])).toEqual([
       [0, 11],
       [5, null],
     ])
   })
 
-  it('adds up replicas, and lets no surplus hide a shortage', () => {
+  it('sums replicas without letting a surplus hide a shortage', () => {
     const lane = (kind: string, ...steps: (number | null)[][]) => ({
       kind,
       replicas: steps.map(([atMs, desired, available]) => ({ atMs, desired, available })),
@@ -128,7 +131,7 @@ describe('the overview', () => {
     })
   })
 
-  it('keeps a short dip, and the value after it, when it has too many points', () => {
+  it('keeps a short dip and the value after it when downsampling', () => {
     const moves = Array.from({ length: 5_000 }, (_, index) => [index * 10, index % 2 === 0 ? 1 : -1])
     const points = steppedPoints([[0, 100], ...moves, [60_000, -50], [60_001, 50]], { fromMs: 0, toMs: 1e6 }, Math.min)
     expect(points.length).toBeLessThanOrEqual(2_000)
@@ -136,11 +139,11 @@ describe('the overview', () => {
   })
 })
 
-describe('time', () => {
+describe('time ranges and zones', () => {
   afterEach(() => setTimeZone('local'))
   const iso = (ms: number) => new Date(ms).toISOString()
 
-  it('an automatic range is at least two thirds data', () => {
+  it('fills at least two thirds of an automatic range with data', () => {
     const cluster = { state: 'live', firstTime: iso(0), since: '', epochs: [{ startedAt: iso(DAY_MS) }] }
     for (let ageMs = 60_000; ageMs < DAY_MS; ageMs *= 1.07) {
       const lengthMs = durationMs(usualRange(cluster, DAY_MS + ageMs, 'members').duration)
@@ -149,7 +152,7 @@ describe('time', () => {
     }
   })
 
-  it('the time before the first connection is not a gap', () => {
+  it('does not treat the time before the first connection as a gap', () => {
     const gaps = [
       { fromMs: 0, toMs: 101_000 },
       { fromMs: 200_000, toMs: 300_000 },
@@ -157,7 +160,7 @@ describe('time', () => {
     expect(withStart(gaps, iso(100_000)).map(({ kind }) => kind)).toEqual(['before', undefined])
   })
 
-  it('zooming out widens the zoom, ends it, and then widens the range', () => {
+  it('zooms out by widening the zoom, then clearing it, then widening the range', () => {
     const state = { range: { kind: 'relative', duration: '1h' }, axis: 'time', pausedAtMs: null }
     const out = (zoom) => zoomedOut({ ...state, zoom }, 3_600_000)
     expect(out({ fromMs: 3_000_000, toMs: 3_600_000 })).toEqual({ zoom: { fromMs: 2_400_000, toMs: 3_600_000 } })
@@ -165,7 +168,7 @@ describe('time', () => {
     expect(out(null)).toEqual({ range: { kind: 'relative', duration: '6h' } })
   })
 
-  it('times are shown and read in the chosen zone', () => {
+  it('formats and parses times in the selected zone', () => {
     const ms = Date.UTC(2026, 10, 22, 23, 30, 5)
     expect(readDateTimeField(dateTimeField(ms))).toBe(ms)
     setTimeZone('utc')

@@ -18,7 +18,7 @@ const use = (name: string, pod: string, more: Partial<PodConfigItem> = {}): PodC
   ...more,
 })
 
-it('old configuration is told by object, the one with the most Pods first', () => {
+it('groups outdated configuration by object, with the most Pods first', () => {
   const configs = groupUses([
     use('flags', 'web-1', { way: 'volume' }),
     use('checkout', 'web-2', { revisionAtStart: '101' }),

@@ -73,14 +73,14 @@ const loss = (agoMs: number, planned = false): LeaderChange => ({
   causes: [],
 })
 
-describe('health in words', () => {
+describe('cluster health', () => {
   it.each<[string, Partial<Cluster>, string, string, string]>([
-    ['all well', {}, 'ok', '3 of 3 members healthy', 'tolerates 1 failure'],
-    ['one member of one', { quorum: quorum(1, 1) }, 'ok', '1 of 1 member healthy', 'tolerates 0 failures'],
+    ['all healthy', {}, 'ok', '3 of 3 members healthy', 'tolerates 1 failure'],
+    ['a single member', { quorum: quorum(1, 1) }, 'ok', '1 of 1 member healthy', 'tolerates 0 failures'],
     ['one down', { quorum: quorum(2) }, 'warn', '2 of 3 members healthy', 'tolerates 0 failures'],
     ['quorum lost', { quorum: quorum(1) }, 'critical', 'No quorum', '1 of 3 members responding, 2 needed'],
     [
-      'nobody answers',
+      'no member responds',
       { quorum: quorum(0), error: 'connection refused' },
       'critical',
       'Not reachable',
@@ -102,14 +102,14 @@ describe('health in words', () => {
       'the source is the apiserver',
     ],
     [
-      'apiserver that does not answer',
+      'unreachable apiserver',
       { source: 'apiserver', state: 'reconnecting', error: 'The apiserver refuses', quorum: quorum(0, 0) },
       'critical',
       'Not recorded',
       'The apiserver refuses',
     ],
     [
-      'apiserver that may not be read whole',
+      'apiserver with a forbidden resource',
       { source: 'apiserver', error: 'Not recorded: secrets (not permitted)', quorum: quorum(0, 0) },
       'unknown',
       'Members not visible',
@@ -123,12 +123,12 @@ describe('health in words', () => {
       'wrong CA',
     ],
     ['just started', { state: 'backfilling', quorum: quorum(0, 0) }, 'unknown', 'Members not seen yet', 'connecting'],
-  ])('%s', (_, facts, tone, words, detail) => {
+  ])('describes the case: %s', (_, facts, tone, words, detail) => {
     expect(clusterHealth(cluster(facts))).toEqual({ tone, words, detail })
   })
 })
 
-describe('the verdict over all clusters', () => {
+describe('overview headline', () => {
   const quiet: ClusterFacts = { leaderChanges: [], workloads: null, alerts: [] }
   const verdict = (clusters: readonly Cluster[], leaderChanges: readonly LeaderChange[] = []) =>
     overviewVerdict(clusters, (name) => (name === 'prod' ? { ...quiet, leaderChanges } : quiet), now)
@@ -136,10 +136,10 @@ describe('the verdict over all clusters', () => {
   it.each<[string, readonly Cluster[], readonly LeaderChange[], string, string, string]>([
     ['none watched', [], [], 'unknown', 'No cluster is watched', ''],
     ['an archive only', [cluster({ state: 'archived' })], [], 'unknown', 'No cluster is watched', ''],
-    ['one, well', [cluster()], [], 'ok', '3 of 3 members healthy, tolerates 1 failure', ''],
-    ['two, well', [cluster(), cluster({ name: 'b' })], [], 'ok', 'All 2 clusters are healthy', ''],
+    ['one healthy cluster', [cluster()], [], 'ok', '3 of 3 members healthy, tolerates 1 failure', ''],
+    ['two healthy clusters', [cluster(), cluster({ name: 'b' })], [], 'ok', 'All 2 clusters are healthy', ''],
     [
-      'a planned move is no worry',
+      'a planned leader change',
       [cluster()],
       [loss(60_000, true)],
       'ok',
@@ -147,7 +147,7 @@ describe('the verdict over all clusters', () => {
       '',
     ],
     [
-      'an old loss is no worry',
+      'an old unplanned leader change',
       [cluster()],
       [loss(2 * 3_600_000)],
       'ok',
@@ -171,7 +171,7 @@ describe('the verdict over all clusters', () => {
       'prod has no leader.',
     ],
     [
-      'out of reach',
+      'an unreachable cluster',
       [cluster(), cluster({ name: 'lab', quorum: quorum(0), state: 'reconnecting' })],
       [],
       'critical',
@@ -198,7 +198,7 @@ describe('the verdict over all clusters', () => {
       'prod needs attention',
       'prod reaches its quota in about 9 days (1 GiB of 2 GiB used).',
     ],
-  ])('%s', (_, clusters, losses, tone, sentence, reasons) => {
+  ])('summarizes the case: %s', (_, clusters, losses, tone, sentence, reasons) => {
     expect(verdict(clusters, losses)).toEqual({ tone, sentence, reasons })
   })
 
@@ -209,18 +209,18 @@ describe('the verdict over all clusters', () => {
     ['a critical alert', { alerts: fires('warning', 'critical') }, 'critical', 'prod has 1 critical alert.'],
     ['warnings', { alerts: fires('warning', 'info', 'warning') }, 'warn', 'prod has 2 warnings.'],
     [
-      'both',
+      'failed workloads and an alert',
       { workloads: { healthCounts }, alerts: fires('critical') },
       'critical',
       'prod has 7 failed workloads and 1 critical alert.',
     ],
-    ['what only informs', { alerts: fires('info') }, 'ok', ''],
-    ['workloads not read yet', { workloads: undefined }, 'unknown', ''],
-  ])('is as bad as %s', (_, facts, tone, reasons) => {
+    ['an info alert', { alerts: fires('info') }, 'ok', ''],
+    ['workloads that are still loading', { workloads: undefined }, 'unknown', ''],
+  ])('reflects %s', (_, facts, tone, reasons) => {
     expect(overviewVerdict([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
   })
 
-  it('an unplanned loss of the last hour is named with its time', () => {
+  it('mentions an unplanned leader change in the last hour with its time', () => {
     expect(verdict([cluster()], [loss(60_000)]).reasons).toMatch(/^prod had an unplanned leader change at \d\d:\d\d\.$/)
   })
 })
@@ -252,12 +252,12 @@ it.each<[string, Partial<Cluster>, string, string]>([
     'space is available: disarm the alarm',
   ],
   ['switched off', { quotaBytes: null, noQuota: true }, 'neutral', 'no quota'],
-  ['not told', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
-])('quota: %s', (_, facts, tone, words) => {
+  ['not reported', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
+])('describes the quota: %s', (_, facts, tone, words) => {
   expect(quotaWords(cluster(facts), now)).toEqual({ tone, words })
 })
 
-it('the record says how complete and how far behind', () => {
+it('describes backfill progress, completeness and lag', () => {
   const reading = (
     read: number,
     total: number | null,
@@ -272,10 +272,10 @@ it('the record says how complete and how far behind', () => {
   expect(recordWords(cluster({ state: 'reconnecting', error: 'refused' }), [])).toBe('refused')
 })
 
-describe('gaps of a span', () => {
+describe('gaps in a time span', () => {
   const span = { fromMs: now - 3_600_000, toMs: now }
 
-  it('reach from the last revision before to the first after', () => {
+  it('extends a gap from the last revision before it to the first after it', () => {
     const gap = {
       epoch: 1,
       fromRevision: '5',
@@ -290,7 +290,7 @@ describe('gaps of a span', () => {
     ])
   })
 
-  it('leave out what etcd had compacted before the record began', () => {
+  it('omits revisions that etcd compacted before recording started', () => {
     const gap = {
       epoch: 1,
       fromRevision: '1',
@@ -306,7 +306,7 @@ describe('gaps of a span', () => {
     ])
   })
 
-  it('include the time before the record and the time since it stopped', () => {
+  it('includes the time before recording started and since it stopped', () => {
     const gaps = recordGaps(
       cluster({ firstTime: iso(now - 600_000), state: 'reconnecting', error: 'refused', since: iso(now - 5000) }),
       span,
@@ -325,8 +325,8 @@ const _answer = (unit: string, stepMs: number, series: Record<string, [number, n
   series: Object.entries(series).map(([label, points]) => ({ labels: { significance: label }, points })),
 })
 
-describe('rates', () => {
-  it('now is the newest complete bucket, unless that is old', () => {
+describe('current write rate', () => {
+  it('uses the newest complete bucket unless it is stale', () => {
     const points = [
       [0, 1],
       [1000, 2],
@@ -337,7 +337,7 @@ describe('rates', () => {
   })
 })
 
-it('what controllers derive is not what changed lately', () => {
+it('excludes derived objects and leased keys from recent changes', () => {
   const change = (resource: string | null, atMs: number, leaseId: string | null = null) =>
     ({ resource, at: iso(atMs), revision: '1', key: `/${resource}`, leaseId }) as Change
   const shown = latelyChanged(
@@ -364,8 +364,8 @@ it('what controllers derive is not what changed lately', () => {
   ])
 })
 
-describe('the frame', () => {
-  it('every place leads back to itself', () => {
+describe('application layout', () => {
+  it('resolves the path of every section back to that section', () => {
     for (const place of places) {
       const found = findScreen(placePath(place, 'prod-1'))
       expect([found?.cluster, placeOf(found)]).toEqual(['prod-1', place])
@@ -373,7 +373,7 @@ describe('the frame', () => {
   })
 
   it.each<[string, readonly Cluster[], string | null, string, string]>([
-    ['one', [cluster()], null, 'Recording', '0.2 s behind'],
+    ['one cluster', [cluster()], null, 'Recording', '0.2 s behind'],
     [
       'back-filling',
       [cluster({ state: 'backfilling', revision: '5098' })],
@@ -382,28 +382,28 @@ describe('the frame', () => {
       '5,000 revisions to go',
     ],
     [
-      'some',
+      'one of two clusters disconnected',
       [cluster(), cluster({ name: 'lab', state: 'reconnecting' })],
       null,
       'Recording 1 of 2',
       'lab not recorded',
     ],
     [
-      'chosen',
+      'the selected cluster',
       [cluster(), cluster({ name: 'lab', state: 'stopped', error: 'disk full' })],
       'lab',
       'Not recording',
       'disk full',
     ],
     [
-      'an archive beside',
+      'a live cluster and an archive',
       [cluster(), cluster({ name: 'old', state: 'archived' })],
       null,
       'Recording 1 cluster',
       'at most 0.2 s behind',
     ],
     ['an archive', [cluster({ name: 'old', state: 'archived' })], 'old', 'Archived', 'up to revision 98'],
-  ])('the recorder: %s', (_, clusters, chosen, title, detail) => {
+  ])('shows the recording status for %s', (_, clusters, chosen, title, detail) => {
     expect(recorderWords(clusters, chosen)).toMatchObject({ title, detail })
   })
 })

@@ -4,7 +4,7 @@ import { findPages } from '@/app/_ui/frame/pageIndex'
 const found = (text: string, who: Parameters<typeof findPages>[0]['who'] = null) =>
   findPages({ text, who, clusters: ['prod', 'staging'], cluster: 'prod' }).map(({ title, href }) => `${title} ${href}`)
 
-describe('the palette finds of the product itself', () => {
+describe('command palette page search', () => {
   it.each([
     ['mem', 'Members /c/prod/members'],
     ['retention', 'Retention /c/prod/settings'],
@@ -12,11 +12,11 @@ describe('the palette finds of the product itself', () => {
     ['mute', 'Silences /c/prod/alerts/silences'],
     ['missing', 'Integrity /c/prod/record'],
     ['stag', 'staging /c/staging/overview'],
-  ])('"%s": %s', (text, page) => {
+  ])('matches "%s" to %s', (text, page) => {
     expect(found(text)).toContain(page)
   })
 
-  it('nothing that whoever looks may not see', () => {
+  it('hides pages that the user may not see', () => {
     expect(found('people')).toHaveLength(1)
     expect(found('people', { role: 'viewer', clusters: null, namespaces: null })).toEqual([])
   })

@@ -17,31 +17,55 @@ const whole: VerifyAnswer = {
 }
 const bad = { epoch: 1, revision: '40', toRevision: '40', key: '/a', reason: 'its value differs' }
 
-describe('the outcome of a check', () => {
+describe('verification outcome', () => {
   it.each<[string, Partial<VerifyAnswer>, boolean, string, string]>([
-    ['fits', {}, false, 'ok', 'The history is intact: 12,001 changes and 11,630 values match the hash chain'],
-    ['holds the head', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
-    ['lost the head', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],
-    ['a row', { ok: false, firstBad: bad }, false, 'critical', 'Revision 40 of epoch 1, /a: its value differs'],
     [
-      'a stretch',
+      'an intact chain',
+      {},
+      false,
+      'ok',
+      'The history is intact: 12,001 changes and 11,630 values match the hash chain',
+    ],
+    [
+      'a chain that contains the saved head',
+      { chain: { ...whole.chain, holdsHead: true } },
+      true,
+      'ok',
+      'is in the chain',
+    ],
+    [
+      'a chain without the saved head',
+      { ok: false, chain: { ...whole.chain, holdsHead: false } },
+      true,
+      'critical',
+      'was rebuilt',
+    ],
+    [
+      'a modified revision',
+      { ok: false, firstBad: bad },
+      false,
+      'critical',
+      'Revision 40 of epoch 1, /a: its value differs',
+    ],
+    [
+      'a modified range',
       { ok: false, firstBad: { ...bad, toRevision: '50', key: undefined } },
       false,
       'critical',
       'Between revisions 40 and 50 of epoch 1: its value differs',
     ],
-  ])('%s', (_, part, asked, tone, words) => {
+  ])('describes %s', (_, part, asked, tone, words) => {
     const told = proofSentence({ ...whole, ...part }, asked)
     expect(told.tone).toBe(tone)
     expect(told.sentence).toContain(words)
   })
 
-  it('a head has 64 hexadecimal digits', () => {
+  it('accepts only 64 hexadecimal digits as a head hash', () => {
     expect([head, head.slice(1), `${head.slice(1)}g`, ''].map(isHead)).toEqual([true, false, false, false])
   })
 })
 
-describe('a proof to keep', () => {
+describe('verification report', () => {
   const range = {
     from: '2026-02-23T00:00:00.000Z',
     to: '2026-03-01T12:00:00.000Z',
@@ -51,7 +75,7 @@ describe('a proof to keep', () => {
   }
   const lost = { from: '2026-02-24T10:00:00.000Z', to: '2026-02-24T10:05:00.000Z', reason: 'compacted' }
 
-  it('says what was asked, what was found, and how to check it again', () => {
+  it('states the range, the result and how to verify it again', () => {
     const text = proofText({ ...whole, range }, 'prod', '')
     expect(text).toContain('Record of the etcd cluster prod')
     expect(text).toContain('Nothing is missing: every change of this time is recorded.')
@@ -59,7 +83,7 @@ describe('a proof to keep', () => {
     expect(text).toContain(`etcdscope verify --head=${head}`)
   })
 
-  it('names each stretch that is not recorded, and claims nothing', () => {
+  it('lists each missing interval and does not claim completeness', () => {
     const text = proofText({ ...whole, range: { ...range, missing: [lost] } }, 'prod', '')
     expect(text).toContain('One interval of this time is not recorded.')
     expect(text).toContain(`not recorded: ${lost.from} to ${lost.to}: compacted`)
@@ -70,12 +94,12 @@ describe('a proof to keep', () => {
     ['a Wednesday', 25, 23],
     ['a Monday', 23, 23],
     ['a Sunday', 22, 16],
-  ])('begins on Monday, asked on %s', (_, day, monday) => {
+  ])('starts the week on Monday when today is %s', (_, day, monday) => {
     expect(startOfSpan('monday', new Date(2026, 1, day, 15).getTime())).toEqual(new Date(2026, 1, monday))
   })
 })
 
-describe('what is recorded', () => {
+describe('coverage', () => {
   const gap = {
     epoch: 1,
     fromRevision: '5',
@@ -92,12 +116,12 @@ describe('what is recorded', () => {
     [[{ epoch: 1, fromRevision: '2', toRevision: '4' }], [gap], 'warn'],
     [[{ epoch: 1, fromRevision: '10', toRevision: '12' }], [{ ...gap, fromRevision: '1' }], 'ok'],
     [[{ epoch: 1, fromRevision: '2', toRevision: '4' }], [{ ...gap, epoch: 2, fromRevision: '1' }], 'warn'],
-  ])('%j with gaps %j is %s', (coverage, gaps, tone) => {
+  ])('rates %j with gaps %j as %s', (coverage, gaps, tone) => {
     const epochs = [1, 2].map((epoch) => ({ epoch, startedAt: gap.at, reason: null }))
     expect(recordSentence({ coverage, gaps, epochs }).tone).toBe(tone)
   })
 
-  it('is one line an epoch, newest first, from the first to the last revision as numbers', () => {
+  it('lists epochs newest first and compares their revisions numerically', () => {
     const coverage = [
       { epoch: 1, fromRevision: '2', toRevision: '9' },
       { epoch: 1, fromRevision: '15', toRevision: '100' },

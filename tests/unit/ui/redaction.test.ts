@@ -14,18 +14,18 @@ const rule = (given: Partial<RedactionRuleItem>): RedactionRuleItem => ({
   ...given,
 })
 
-describe('a rule of redaction in words', () => {
+describe('redaction rule descriptions', () => {
   it.each([
     [{ resources: ['tokens.example.io'] }, 'whole values of tokens.example.io'],
     [{ resources: ['a', 'b', 'c', 'd', 'e'], path: 'spec.password' }, 'spec.password of a, b, c and 2 more'],
     [{ keyPrefix: 'app/' }, 'whole values of keys that begin with app/ or /app/'],
     [{ keyPrefix: '' }, 'whole values of every key'],
     [{}, 'nothing yet'],
-  ])('%j', (given, words) => {
+  ])('describes %j', (given, words) => {
     expect(meaningOf(rule(given))).toBe(words)
   })
 
-  it('what was stored in clear before is told with what can be done', () => {
+  it('warns about versions stored in clear text and suggests a purge', () => {
     const answer = (...inClear: number[]) => ({
       credentialConfigMaps: false,
       rules: inClear.map((count) => rule({ inClear: count })),

@@ -18,7 +18,7 @@ const query = (key: readonly unknown[], more: Partial<WatchedQuery> = {}): Watch
   ...more,
 })
 
-describe('which queries a frame refreshes', () => {
+describe('refresh on a change event', () => {
   const list = query(['changes', 'a', 'list'])
   const otherCluster = query(['changes', 'b', 'list'])
   const clusters = query(['state', '*', 'clusters'], { topics: ['leader'] })
@@ -26,35 +26,35 @@ describe('which queries a frame refreshes', () => {
   const all = [list, otherCluster, clusters, moment]
 
   it.each([
-    ['its topic and cluster', frame('changes', 'a'), [list]],
-    ['a further topic, of any cluster', frame('leader', 'b'), [clusters]],
-    ['the state of any cluster', frame('state', 'b'), [clusters]],
-    ['nothing of another topic', frame('metrics', 'a'), []],
-  ])('%s', (_, changed, expected) => {
+    ['queries with the same topic and cluster', frame('changes', 'a'), [list]],
+    ['all-cluster queries that subscribe to an extra topic', frame('leader', 'b'), [clusters]],
+    ['all-cluster queries when the state of any cluster changes', frame('state', 'b'), [clusters]],
+    ['nothing for an unrelated topic', frame('metrics', 'a'), []],
+  ])('refreshes %s', (_, changed, expected) => {
     expect(planRefresh([changed], all, 1000).now).toEqual(expected)
   })
 })
 
-describe('a costly query', () => {
+describe('throttled query', () => {
   const heavy = query(['changes', 'a', 'activity'], { everyMs: 1000, updatedAtMs: 5000 })
 
-  it('runs at once when it is old enough', () => {
+  it('runs immediately once its interval has passed', () => {
     expect(planRefresh([frame('changes', 'a')], [heavy], 6000)).toEqual({ now: [heavy], laterMs: null, waiting: [] })
   })
 
-  it('waits for the rest of its time, and the frame waits with it', () => {
+  it('waits for the rest of its interval and keeps the event pending', () => {
     const changed = frame('changes', 'a')
     expect(planRefresh([changed], [heavy], 5400)).toEqual({ now: [], laterMs: 600, waiting: [changed] })
   })
 
-  it('under way is not cancelled: the frame waits for its end', () => {
+  it('keeps the event pending while a fetch is in flight', () => {
     const changed = frame('changes', 'a')
     const plan = planRefresh([changed], [query(['changes', 'a', 'list'], { fetching: true })], 5400)
     expect(plan.now).toEqual([])
     expect(plan.waiting).toEqual([changed])
   })
 
-  it('waits longer for what happens all the time, and not for what matters', () => {
+  it('applies a longer interval only to the topic that is throttled', () => {
     const lanes = query(['members', 'a', 'states'], {
       topics: ['metrics'],
       seldom: { metrics: 60_000 },
@@ -66,12 +66,12 @@ describe('a costly query', () => {
     expect(planRefresh([metrics, leader], [lanes], 10_000)).toEqual({ now: [lanes], laterMs: null, waiting: [] })
   })
 
-  it('does not hold up a cheap one', () => {
+  it('does not delay an unthrottled query', () => {
     const cheap = query(['changes', 'a', 'list'])
     expect(planRefresh([frame('changes', 'a')], [heavy, cheap], 5400).now).toEqual([cheap])
   })
 
-  it('is asked once for a frame, and so are those that share it', () => {
+  it('skips queries that were requested after the event', () => {
     const changed = frame('changes', 'a', '1', 7)
     const asked = { askedOrder: 8 }
     const cheap = query(['changes', 'a', 'list'], asked)
@@ -80,12 +80,12 @@ describe('a costly query', () => {
       laterMs: null,
       waiting: [],
     })
-    // Its request had begun before the frame came: the answer may lack it.
+    // This request started before the event arrived, so its response may not include the change.
     expect(planRefresh([changed], [{ ...cheap, askedOrder: 6 }], 5400).now).toHaveLength(1)
   })
 })
 
-it('the newest frame of a topic and cluster stands for all before it', () => {
+it('keeps only the newest event per topic and cluster', () => {
   const merged = mergeFrames([frame('changes', 'a', '1'), frame('leader', 'a'), frame('changes', 'a', '2')])
   expect(merged).toEqual([frame('changes', 'a', '2'), frame('leader', 'a')])
 })

@@ -15,8 +15,8 @@ const client = {
 }
 const watch = { ...client, verb: 'watch', requests: 90, failed: 80 }
 
-describe('what the page of requests says of clients', () => {
-  it('names who lists everything most often', () => {
+describe('client summaries on the requests screen', () => {
+  it('names the client with the most cluster-wide lists', () => {
     const few = { ...client, tool: 'deploy-bot 2.0', requests: 3 }
     const named = { ...client, tool: 'kubectl v1.36.4', everywhere: false, requests: 9_999 }
     expect(readerSentence([few, named, client])).toBe(
@@ -25,7 +25,7 @@ describe('what the page of requests says of clients', () => {
     expect(readerSentence([named])).toBe('No client listed a whole resource in this range')
   })
 
-  it('names the client whose watches break, and nobody for a few', () => {
+  it('names the client with the most failed watches, unless there are only a few', () => {
     expect(brokenWatchWords([client, { ...watch, failed: 12 }, watch])).toBe(
       '80 times a watch of pods by pod-exporter 0.3.1 was restarted within a minute.',
     )

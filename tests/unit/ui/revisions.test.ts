@@ -50,7 +50,7 @@ describe('prepareActivity', () => {
     9,
   )
 
-  it('stacks the largest first, other last and grey', () => {
+  it('stacks the largest series first, and "other" last in grey', () => {
     const series = prepareActivity(counted, 'resource', 60_000)
     expect(series.map((one) => [one.name, one.color])).toEqual([
       ['leases', 'var(--chart-1)'],
@@ -60,7 +60,7 @@ describe('prepareActivity', () => {
     ])
   })
 
-  it('makes rates of counts, keeps missing missing, and gives no rate to the bucket that still fills', () => {
+  it('converts counts to rates, and leaves missing and incomplete buckets null', () => {
     const pods = prepareActivity(counted, 'resource', 25_000).find((one) => one.id === 'pods')
     expect(pods?.points).toEqual([
       [0, 1],
@@ -69,7 +69,7 @@ describe('prepareActivity', () => {
     ])
   })
 
-  it('says how many of how many are shown', () => {
+  it('reports how many series are shown', () => {
     expect(shownWords(prepareActivity(counted, 'resource', 60_000), counted)).toBe('3 of 9 shown, the rest as other')
     expect(shownWords([], undefined)).toBe('all 0 shown')
   })
@@ -86,32 +86,32 @@ const row = (label: string, changes: number, meaningless: number) => ({
 
 describe('hotLoops', () => {
   it.each([
-    ['a key rewritten without meaning', row('/registry/configmaps/a/b', 100, 100), 1],
-    ['one that means something now and then', row('/registry/configmaps/a/b', 100, 89), 0],
-    ['too few to be a loop', row('/registry/configmaps/a/b', 19, 19), 0],
-    ['a lease renews by design', row('/registry/leases/kube-node-lease/n1', 500, 500), 0],
-    ['endpoints follow Pods by design', row('/registry/services/endpoints/shop/web', 500, 500), 0],
-  ])('%s', (_, one, expected) => {
+    ['a key that is only rewritten', row('/registry/configmaps/a/b', 100, 100), 1],
+    ['a key with occasional meaningful changes', row('/registry/configmaps/a/b', 100, 89), 0],
+    ['a key with too few rewrites', row('/registry/configmaps/a/b', 19, 19), 0],
+    ['a Lease, which is renewed by design', row('/registry/leases/kube-node-lease/n1', 500, 500), 0],
+    ['Endpoints, which track Pods by design', row('/registry/services/endpoints/shop/web', 500, 500), 0],
+  ])('classifies %s', (_, one, expected) => {
     expect(hotLoops([one], 60_000).length).toBe(expected)
   })
 
-  it('says how often', () => {
+  it('reports the interval between rewrites', () => {
     expect(hotLoops([row('/x', 60, 60)], 60_000)[0]?.everyMs).toBe(1_000)
   })
 })
 
-describe('revisionsVerdict', () => {
+describe('revisions summary', () => {
   const by = (spec: number, heartbeat: number) =>
     answer([
       { labels: { significance: 'spec' }, points: [[0, spec]] },
       { labels: { significance: 'heartbeat' }, points: [[0, heartbeat]] },
     ])
 
-  it('waits for both answers', () => {
+  it('returns null until both responses have loaded', () => {
     expect(revisionsVerdict({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
   })
 
-  it('says rate, share of configuration and loops', () => {
+  it('reports the rate, the share of configuration changes and hot loops', () => {
     const verdict = revisionsVerdict({
       changes: by(10, 90),
       bytes: by(1024, 1024),
@@ -124,7 +124,7 @@ describe('revisionsVerdict', () => {
     )
   })
 
-  it('does not divide nothing', () => {
+  it('handles a range without writes', () => {
     expect(revisionsVerdict({ changes: by(0, 0), bytes: by(0, 0), loops: [], spanMs: 1000 })?.sentence).toBe(
       'Nothing was written in this range',
     )

@@ -27,30 +27,30 @@ const answer = (given: Partial<RetentionAnswer> = {}): RetentionAnswer => ({
   ...given,
 })
 
-describe('the settings of retention', () => {
+describe('retention settings', () => {
   it.each([
     [keepAll, 'Everything is kept; the database uses 20 MiB'],
     [suggested, 'Kept: heartbeats 7 days, events 30 days, status 90 days, the rest forever; the database uses 20 MiB'],
     [{ ...keepAll, maxDatabaseBytes: 2 ** 30 }, 'The database is limited by size; the database uses 20 MiB'],
-  ])('say in one sentence what is kept', (policy, sentence) => {
+  ])('summarizes what the policy keeps', (policy, sentence) => {
     expect(retentionSentence(answer({ policy }))).toEqual({ tone: 'ok', sentence })
   })
 
-  it('say before all that something could not be done', () => {
+  it('warns if the last run had a problem', () => {
     const time = '2026-01-01T00:00:00.000Z'
     const counts = { removedChanges: 0, removedKeys: 0, freedBytes: 0 }
     const lastRun = { startedAt: time, endedAt: time, ...counts, problem: 'why' }
     expect(retentionSentence(answer({ policy: suggested, lastRun })).tone).toBe('warn')
   })
 
-  it('offer what is set, also when nobody would offer it', () => {
+  it('offers the current value even if it is not a standard option', () => {
     expect(ageOptions(7 * dayMs)).toEqual(ageOptions(null))
     expect(ageOptions(5 * dayMs)[0]).toEqual({ value: String(5 * dayMs), label: '5 days' })
     expect(ageWords(90_000_000)).toBe('25 hours')
     expect(sizeOptions(3 * 2 ** 30)[0]?.label).toBe('3 GiB')
   })
 
-  it('offer only what the server takes', () => {
+  it('offers only values that the server accepts', () => {
     for (const { value } of ageOptions(null)) {
       const set = { ...keepAll, statusMs: limitOf(value) }
       expect(retentionPolicy.safeParse(set).success).toBe(true)
@@ -68,11 +68,11 @@ describe('the settings of retention', () => {
     [0, 0, 'Nothing would be removed now.'],
     [1, 200, '1 change, about 200 B, would be removed.'],
     [312_000, 25_270_682, '312,000 changes, about 24.1 MiB, would be removed.'],
-  ])('tell what a policy would free: %i changes', (changes, bytes, sentence) => {
+  ])('describes a preview of %i changes', (changes, bytes, sentence) => {
     expect(previewSentence({ classes: [], changes, bytes, note: null })).toBe(sentence)
   })
 
-  it('tell from when on a class is whole by its newest horizon', () => {
+  it('uses the newest horizon as the time since which a class is complete', () => {
     const horizon = (epoch: number, at: string) => ({ epoch, class: 'status' as const, revision: '9', at })
     const horizons = [horizon(1, '2026-01-01T00:00:00.000Z'), horizon(2, '2026-02-01T00:00:00.000Z')]
     expect(wholeSince(horizons, 'status')).toBe('2026-02-01T00:00:00.000Z')

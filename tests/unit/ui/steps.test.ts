@@ -19,7 +19,7 @@ describe('prepareSteps', () => {
     readonly (readonly (readonly [number, number, number])[])[],
   ])[] = [
     [
-      'a value holds until the next step and the last until the end',
+      'holds a value until the next step, and the last one until the end',
       [
         [0, 3],
         [400, 5],
@@ -33,7 +33,7 @@ describe('prepareSteps', () => {
       ],
     ],
     [
-      'what held before the span starts at its edge',
+      'starts an earlier value at the edge of the span',
       [
         [-500, 3],
         [200, 4],
@@ -46,10 +46,10 @@ describe('prepareSteps', () => {
         ],
       ],
     ],
-    ['nothing is drawn before the first step', [[300, 2]], {}, [[[30, 100, 2]]]],
-    ['nothing is drawn after the end of what is known', [[0, 2]], { endMs: 600 }, [[[0, 60, 2]]]],
+    ['draws nothing before the first step', [[300, 2]], {}, [[[30, 100, 2]]]],
+    ['draws nothing after the end time', [[0, 2]], { endMs: 600 }, [[[0, 60, 2]]]],
     [
-      'a value that is not known breaks the line',
+      'breaks the line at an unknown value',
       [
         [0, 2],
         [300, null],
@@ -59,7 +59,7 @@ describe('prepareSteps', () => {
       [[[0, 30, 2]], [[50, 100, 2]]],
     ],
     [
-      'the line stops at a gap and goes on after it with what was read there',
+      'stops at a gap and continues with the new value',
       [
         [0, 2],
         [500, 4],
@@ -68,13 +68,13 @@ describe('prepareSteps', () => {
       [[[0, 30, 2]], [[50, 100, 4]]],
     ],
     [
-      'what did not change during a gap goes on after it',
+      'continues an unchanged value after a gap',
       [[0, 2]],
       { gaps: [{ fromMs: 300, toMs: 500, reason: 'away' }] },
       [[[0, 30, 2]], [[50, 100, 2]]],
     ],
     [
-      'a step inside a gap shows only after it',
+      'shows a step inside a gap only after the gap',
       [
         [0, 2],
         [400, 7],
@@ -83,7 +83,7 @@ describe('prepareSteps', () => {
       [[[0, 30, 2]], [[50, 100, 7]]],
     ],
     [
-      'steps outside the span are left out',
+      'omits steps outside the span',
       [
         [0, 1],
         [2000, 5],
@@ -92,7 +92,7 @@ describe('prepareSteps', () => {
       [[[0, 100, 1]]],
     ],
     [
-      'the same value again is one stretch',
+      'merges repeated values into one segment',
       [
         [0, 1],
         [100, 1],
@@ -101,13 +101,13 @@ describe('prepareSteps', () => {
       {},
       [[[0, 100, 1]]],
     ],
-    ['no steps, no line', [], {}, []],
+    ['draws no line without steps', [], {}, []],
   ]
   it.each(cases)('%s', (_, points, more, wanted) => {
     expect(plain(steps(points, more))).toEqual(wanted)
   })
 
-  it('keeps the lowest and the highest of what falls on one pixel', () => {
+  it('keeps the minimum and maximum of the steps in one pixel', () => {
     const [run] = steps([
       [0, 5],
       [101, 9],
@@ -123,7 +123,7 @@ describe('prepareSteps', () => {
     ])
   })
 
-  it('draws ten thousand steps as a few places a pixel, without losing an extreme', () => {
+  it('reduces 10,000 steps to at most two segments per pixel without losing an extreme', () => {
     const random = seededRandom(7)
     const points = Array.from({ length: 10_000 }, (_, i) => [i / 10, Math.floor(random() * 50)] as const)
     const runs = prepareSteps(points, { scale, widthPx: 800, endMs: 1000 })
@@ -131,7 +131,7 @@ describe('prepareSteps', () => {
     expect(stretches.length).toBeLessThanOrEqual(2 * 800)
     expect(Math.max(...stretches.map(({ high }) => high))).toBe(Math.max(...points.map(([, value]) => value)))
     expect(Math.min(...stretches.map(({ low }) => low))).toBe(Math.min(...points.map(([, value]) => value)))
-    // Whatever the pixel, what is drawn there covers what held there.
+    // At every pixel, the drawn range must include the actual value.
     for (const [ms, value] of points) {
       const px = (ms / 1000) * 800
       const at = stretches.filter(({ fromPx, toPx }) => fromPx <= px + 1e-9 && px <= toPx + 1e-9)
@@ -139,7 +139,7 @@ describe('prepareSteps', () => {
     }
   })
 
-  it('is exact again when zoomed in', () => {
+  it('draws exact steps when zoomed in', () => {
     const points = Array.from({ length: 10_000 }, (_, i) => [i / 10, i % 3] as const)
     const near = timeScale({ fromMs: 500, toMs: 501 })
     const [run] = prepareSteps(points, { scale: near, widthPx: 100, endMs: 1000 })
@@ -149,7 +149,7 @@ describe('prepareSteps', () => {
 })
 
 describe('stepPaths', () => {
-  it('moves only level and upright, and closes the area on its base', () => {
+  it('draws only horizontal and vertical lines, and closes the area at its base', () => {
     const { line, area } = stepPaths(
       steps([
         [0, 3],
@@ -162,7 +162,7 @@ describe('stepPaths', () => {
     expect(area).toBe(`${line}V50H0Z`)
   })
 
-  it('is empty for no runs', () => {
+  it('returns empty paths for no runs', () => {
     expect(stepPaths([], (value) => value, 10)).toEqual({ line: '', area: '' })
   })
 })
@@ -175,7 +175,7 @@ describe('joinBands', () => {
     label: tone,
   })
 
-  it('joins what cannot be told apart, and only within one tone', () => {
+  it('merges bands that are too close to distinguish, if they have the same tone', () => {
     expect(joinBands([band(0, 100), band(110, 200), band(205, 300, 'critical'), band(500, 600)], scale, 100)).toEqual([
       band(0, 200),
       band(205, 300, 'critical'),
@@ -183,11 +183,11 @@ describe('joinBands', () => {
     ])
   })
 
-  it('leaves out what lies outside', () => {
+  it('omits bands outside the span', () => {
     expect(joinBands([band(-50, -10), band(2000, 3000)], scale, 100)).toEqual([])
   })
 
-  it('makes of thousands no more than the plot has places for', () => {
+  it('reduces thousands of bands to as many as the plot can show', () => {
     const many = Array.from({ length: 5000 }, (_, i) => band(i / 5, i / 5 + 0.1))
     expect(joinBands(many, scale, 600).length).toBeLessThanOrEqual(300)
   })

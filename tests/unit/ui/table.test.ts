@@ -1,45 +1,45 @@
 import { describe, expect, it } from 'vitest'
 import { compareValues, holdBack, holdPlaces, parseSort, sortText, toCsv } from '@/app/_ui/table'
 
-describe('order', () => {
-  it('numbers in names count as numbers', () => {
+describe('table sorting', () => {
+  it('sorts numbers in names numerically', () => {
     expect(['m10', 'm9', 'm1'].sort((a, b) => compareValues(a, b, false))).toEqual(['m1', 'm9', 'm10'])
   })
 
-  it('int64 keep their order beyond 2^53', () => {
+  it('orders int64 values beyond 2^53 correctly', () => {
     expect(compareValues(9007199254740993n, 9007199254740992n, false)).toBe(1)
   })
 
-  it('unknown stands last in both directions', () => {
+  it('sorts null last in both directions', () => {
     for (const descending of [false, true]) {
       expect([null, 1, 2].sort((a, b) => compareValues(a, b, descending)).at(-1)).toBeNull()
     }
   })
 
-  it('is read from and written to the link; columns that do not exist are ignored', () => {
+  it('parses and formats the sort parameter, and ignores unknown columns', () => {
     expect(parseSort('-bytes', ['bytes'])).toEqual({ column: 'bytes', descending: true })
     expect(parseSort('size', ['bytes'])).toBeNull()
     expect(sortText({ column: 'bytes', descending: true })).toBe('-bytes')
   })
 })
 
-describe('rows that came while somebody points at the table', () => {
+describe('new rows while the pointer is over the table', () => {
   const key = (row: string) => row
 
-  it('wait above the first one shown', () => {
+  it('holds back rows above the first visible one', () => {
     expect(holdBack(['e', 'd', 'c', 'b'], key, 'c')).toEqual({ shown: ['c', 'b'], waiting: 2 })
   })
 
-  it('show at once when nothing is held', () => {
+  it('shows all rows if none is held', () => {
     expect(holdBack(['e', 'd'], key, null)).toEqual({ shown: ['e', 'd'], waiting: 0 })
   })
 
-  it('show when the held row is no longer there: it is another view', () => {
+  it('shows all rows if the held row no longer exists', () => {
     expect(holdBack(['x', 'y'], key, 'c')).toEqual({ shown: ['x', 'y'], waiting: 0 })
   })
 })
 
-describe('rows that change their place while somebody points at the table', () => {
+describe('reordered rows while the pointer is over the table', () => {
   interface Row {
     readonly id: string
     readonly rank: number
@@ -54,23 +54,23 @@ describe('rows that change their place while somebody points at the table', () =
       held,
     )
 
-  it('stay where they are, with their newest content', () => {
+  it('keeps their positions but updates their content', () => {
     const held = [row('a'), row('b')]
     expect(hold([row('b'), row('a', 0, 'new')], held)).toEqual({ shown: [row('a', 0, 'new'), row('b')], waiting: 0 })
   })
 
-  it('count what waits: new rows, rows deleted, rows of another rank by now', () => {
+  it('counts new, deleted and re-ranked rows as pending', () => {
     const held = [row('a'), row('b'), row('c', 1)]
     const now = [row('c', 0), row('new'), row('a')]
     expect(hold(now, held)).toEqual({ shown: [row('a'), row('b'), row('c', 0)], waiting: 3 })
   })
 
-  it('show at once when nothing is held', () => {
+  it('shows all rows if none is held', () => {
     expect(hold([row('x')], null)).toEqual({ shown: [row('x')], waiting: 0 })
   })
 })
 
-it('CSV quotes what needs it and defuses formulas', () => {
+it('quotes CSV fields where needed and neutralizes formulas', () => {
   const csv = toCsv(['a,b', 'say "x"', '=1+1', '-5'], [{ head: 'v', text: (row) => row }])
   expect(csv.split('\r\n')).toEqual(['v', '"a,b"', '"say ""x"""', "'=1+1", '-5'])
 })

@@ -34,12 +34,12 @@ const states: readonly (readonly [string, UrlState])[] = [
   ],
 ]
 
-describe('the codec of a link', () => {
-  it.each(states)('reads "%s"', (text, state) => {
+describe('URL state', () => {
+  it.each(states)('parses "%s"', (text, state) => {
     expect(parseUrlState(new URLSearchParams(text))).toEqual(state)
   })
 
-  it.each(states)('writes back what it read from "%s"', (text, state) => {
+  it.each(states)('round-trips "%s"', (text, state) => {
     const written = withParams(new URLSearchParams(), urlStateParams(state))
     expect([...written].sort()).toEqual([...new URLSearchParams(text)].sort())
   })
@@ -56,30 +56,30 @@ describe('the codec of a link', () => {
     expect(parseUrlState(new URLSearchParams(text))).toEqual(states[0]?.[1])
   })
 
-  it('keeps the parameters of others and their order', () => {
+  it('keeps unrelated parameters and their order', () => {
     const next = withParams(new URLSearchParams('q=a&range=1h&only=x'), { range: '6h', q: null })
     expect(next.toString()).toBe('range=6h&only=x')
   })
 })
 
-describe('spans', () => {
+describe('time span resolution', () => {
   const base: RangeState = {
     ...parseUrlState(new URLSearchParams('range=1h')),
     range: { kind: 'relative', duration: '1h' },
   }
 
-  it('follow the clock while live', () => {
+  it('follows the clock while live', () => {
     expect(isFollowing(base)).toBe(true)
     expect(resolveSpans(base, to)).toEqual({ outer: { fromMs: from, toMs: to }, page: { fromMs: from, toMs: to } })
   })
 
-  it('stand still while paused', () => {
+  it('stays fixed while paused', () => {
     const paused = { ...base, pausedAtMs: to }
     expect(isFollowing(paused)).toBe(false)
     expect(resolveSpans(paused, to + 60_000).outer).toEqual({ fromMs: from, toMs: to })
   })
 
-  it('show the zoom within the outer range', () => {
+  it('shows the zoom within the outer range', () => {
     const zoom = { fromMs: from + 1000, toMs: from + 2000 }
     expect(resolveSpans({ ...base, zoom }, to)).toEqual({ outer: { fromMs: from, toMs: to }, page: zoom })
   })
@@ -95,7 +95,7 @@ it.each([
   ['-5m', null],
   ['1y', 365 * 86_400_000],
   ['1M', null],
-])('durationMs(%s) is %s', (text, ms) => {
+])('parses the duration %s as %s', (text, ms) => {
   expect(durationMs(text)).toBe(ms)
 })
 
@@ -103,26 +103,26 @@ it.each([
   ['1h', 'Last hour'],
   ['6h', 'Last 6 hours'],
   ['7d', 'Last 7 days'],
-])('%s reads "%s"', (duration, label) => {
+])('labels %s as "%s"', (duration, label) => {
   expect(durationLabel(duration)).toBe(label)
 })
 
-describe('without a range in the address', () => {
+describe('default time range', () => {
   const record = (firstTime: string | null, state: 'live' | 'archived' = 'live') => ({
     state,
     firstTime,
     since: '2026-03-01T12:00:00Z',
   })
   it.each([
-    ['six hours of an old record', record('2026-01-01T00:00:00Z'), { kind: 'relative', duration: '6h' }],
-    ['all of a young one', record('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '45m' }],
-    ['six hours of one that has not begun', record(null), { kind: 'relative', duration: '6h' }],
+    ['six hours of a long history', record('2026-01-01T00:00:00Z'), { kind: 'relative', duration: '6h' }],
+    ['all of a short history', record('2026-03-01T12:20:00Z'), { kind: 'relative', duration: '45m' }],
+    ['six hours if nothing is recorded yet', record(null), { kind: 'relative', duration: '6h' }],
     [
-      'all of an archive, with room at its ends',
+      'all of an archive, with padding at both ends',
       record('2026-03-01T10:00:00Z', 'archived'),
       { kind: 'absolute', fromMs: at('2026-03-01T09:54:00Z'), toMs: at('2026-03-01T12:06:00Z') },
     ],
-  ])('a screen opens on %s', (_, cluster, range) => {
+  ])('covers %s', (_, cluster, range) => {
     expect(usualRange(cluster, to)).toEqual(range)
   })
 })

@@ -39,19 +39,19 @@ const step = (minutes: number, change: Partial<WorkloadAnswer['timeline'][number
   ...change,
 })
 
-describe('the sentence over a workload', () => {
+describe('workload headline', () => {
   const verdict = (change: Partial<WorkloadAnswer>, live = true) =>
     workloadVerdict({ answer: answer(change), endMs: END_MS, live, nowMs: END_MS })
 
   it.each([
     [
-      'what it is, since when, why, and what is usual',
+      'a slow rollout with its reason and usual duration',
       unwell('checkout', 'Progressing', { healthMessage: 'Available: 4/6' }),
       'warn',
       'Progressing for 12 min: LessAvailable, Available: 4/6',
       '4 of 6 available. Usually converges in 48 s.',
     ],
-    ['all well', item('checkout'), 'ok', 'Healthy for 1 h: 6 of 6 available', 'Usually converges in 48 s.'],
+    ['a healthy workload', item('checkout'), 'ok', 'Healthy for 1 h: 6 of 6 available', 'Usually converges in 48 s.'],
     [
       'a kind without replicas',
       item('orders', { desired: null, current: null, ready: null, available: null, usualConvergeMs: null }),
@@ -59,34 +59,34 @@ describe('the sentence over a workload', () => {
       'Healthy for 1 h',
       '',
     ],
-  ] as const)('%s', (_, current, tone, sentence, reasons) => {
+  ] as const)('describes %s', (_, current, tone, sentence, reasons) => {
     expect(verdict({ current })).toEqual({ tone, sentence, reasons })
   })
 
-  it('of the past says as of when', () => {
+  it('states the time for a past state', () => {
     expect(verdict({ current: item('a') }, false).reasons).toMatch(/^As it was at \d\d:\d\d:\d\d\. /)
   })
 
-  it('of one that is deleted says when', () => {
+  it('states when a workload was deleted', () => {
     expect(verdict({ current: null, deletedAt: ago(0) }).sentence).toMatch(/^Deleted at/)
     expect(verdict({ current: null, deletedAt: null }).sentence).toBe('It did not exist at this time')
   })
 })
 
-describe('the lines of a workload', () => {
-  it('leave out a figure that the kind does not have', () => {
+describe('workload chart', () => {
+  it('omits counts that the kind does not have', () => {
     const timeline = [step(10, { updated: null }), step(5, { updated: null })]
     expect(replicaSeries(answer({ timeline })).map(({ id }) => id)).toEqual(['desired', 'ready', 'available'])
   })
 
-  it('give the solid line to what tells most, whichever the kind has', () => {
+  it('draws the most informative count of the kind as the solid line', () => {
     const styles = (change: Parameters<typeof step>[1]) =>
       replicaSeries(answer({ timeline: [step(10, change)] })).map(({ id, style }) => `${id} ${style}`)
     expect(styles({ updated: null })).toEqual(['desired dashed', 'ready dashed', 'available solid'])
     expect(styles({ updated: null, available: null })).toEqual(['desired dashed', 'ready solid'])
   })
 
-  it('end where it was deleted', () => {
+  it('ends the lines at the deletion', () => {
     const deletedAt = ago(MINUTE_MS)
     const [desired] = replicaSeries(answer({ timeline: [step(10)], deletedAt }))
     expect(desired?.points).toEqual([
@@ -95,7 +95,7 @@ describe('the lines of a workload', () => {
     ])
   })
 
-  it('are washed while it had not converged, in its own word when it failed', () => {
+  it('shades unconverged intervals and labels degraded ones', () => {
     const timeline = [step(10), step(8, { health: 'Progressing' }), step(4, { health: 'Degraded' }), step(2)]
     expect(statusBands(timeline, END_MS).map(({ tone, label }) => [tone, label])).toEqual([
       ['info', 'not converged'],
@@ -103,13 +103,13 @@ describe('the lines of a workload', () => {
     ])
   })
 
-  it('are not washed where it was not there, or that is not recorded', () => {
+  it('does not shade intervals in which the workload was deleted or not recorded', () => {
     const gone = { status: 'Terminating' as const, health: 'Unknown', reason: 'Deleted' }
     const timeline = [step(8, gone), step(4, { status: 'Unknown', health: 'Unknown', reason: 'NotRecorded' }), step(2)]
     expect(statusBands(timeline, END_MS)).toEqual([])
   })
 
-  it('carry a mark for each rollout that leads to it', () => {
+  it('has a mark for each rollout that identifies its generation', () => {
     const [mark] = rolloutMarks([rollout('42', { outcome: 'converged', convergedMs: 48_000 })])
     expect(mark?.label).toMatch(/generation 42.*image 2\.32\.0, converged in 48 s/)
     expect(mark === undefined ? null : generationOf(mark)).toBe('42')
@@ -117,7 +117,7 @@ describe('the lines of a workload', () => {
   })
 })
 
-describe('the lanes of pods', () => {
+describe('pod lanes', () => {
   const scale = timeScale({ fromMs: END_MS - 10 * MINUTE_MS, toMs: END_MS })
   const lanes = (pods: Parameters<typeof preparePodLanes>[0]['pods'], widthPx = 600) =>
     preparePodLanes({ pods, of: 'checkout', scale, widthPx, endMs: END_MS })
@@ -134,7 +134,7 @@ describe('the lanes of pods', () => {
     reason,
   })
 
-  it('show those that live first, then those deleted, the last to go first', () => {
+  it('lists existing pods first, then deleted ones with the most recent first', () => {
     const pods = [
       pod('gone-early', { to: ago(8 * MINUTE_MS) }),
       pod('young', { from: ago(MINUTE_MS) }),
@@ -144,7 +144,7 @@ describe('the lanes of pods', () => {
     expect(podsInOrder(pods).map(({ name }) => name)).toEqual(['old', 'young', 'gone-late', 'gone-early'])
   })
 
-  it('are cut at the edges of the range and reach to its end', () => {
+  it('clips phases to the range and extends the current one to its end', () => {
     const [lane] = lanes([pod('checkout-a', { stretches: [stretch(20, 5, 'pending'), stretch(5, null, 'ready')] })])
     expect(lane?.segments.map(({ from, to, phase }) => [from, to, phase])).toEqual([
       [0, 0.5, 'pending'],
@@ -153,7 +153,7 @@ describe('the lanes of pods', () => {
     expect(lane?.shortName).toBe('a')
   })
 
-  it('show on one pixel the worst that happened on it', () => {
+  it('shows the worst of several phases in one pixel', () => {
     const blinks = [
       stretch(5, 4.999, 'ready'),
       stretch(4.999, 4.998, 'waiting', 'OOMKilled'),
@@ -172,20 +172,20 @@ describe('the lanes of pods', () => {
       '1 restart',
       'critical',
     ],
-    ['not yet there', pod('a', { stretches: [stretch(5, null, 'pending')] }), 'pending', 'warn'],
+    ['still pending', pod('a', { stretches: [stretch(5, null, 'pending')] }), 'pending', 'warn'],
     [
-      'ended badly',
+      'in the failed phase',
       pod('a', { stretches: [{ ...stretch(5, null, 'waiting', 'Error'), phase: 'failed' }] }),
       'failed',
       'critical',
     ],
     ['gone', pod('a', { to: ago(0) }), 'gone', 'gone'],
     ['without any phase', pod('a', { stretches: [] }), 'unknown', 'warn'],
-  ] as const)('end with what the pod is: %s', (_, one, end, endTone) => {
+  ] as const)('labels the end of the lane for a pod that is %s', (_, one, end, endTone) => {
     expect(lanes([one])[0]).toMatchObject({ end, endTone })
   })
 
-  it('name in their key only the phases that occur, in the order of a life', () => {
+  it('lists only the phases that occur in the legend, in lifecycle order', () => {
     expect(phasesOf([pod('a', { stretches: [stretch(5, 4, 'waiting'), stretch(4, null, 'ready')] })])).toEqual([
       'ready',
       'waiting',
@@ -193,18 +193,18 @@ describe('the lanes of pods', () => {
   })
 })
 
-describe('a rollout against earlier ones', () => {
+describe('rollout duration', () => {
   const done = (convergedMs: number, ratio: number) => rollout('9', { outcome: 'converged', convergedMs, ratio })
 
   it.each([
-    ['ended by converging', done(52_000, 1.1), 52_000],
+    ['converged', done(52_000, 1.1), 52_000],
     [
-      'ended otherwise',
+      'ended without converging',
       rollout('9', { startedAt: ago(5 * MINUTE_MS), endedAt: ago(3 * MINUTE_MS), outcome: 'failed' }),
       2 * MINUTE_MS,
     ],
     ['still running', rollout('9', { startedAt: ago(4 * MINUTE_MS) }), 4 * MINUTE_MS],
-  ] as const)('takes its time up to its end: %s', (_, one, wanted) => {
+  ] as const)('measures a rollout that is %s', (_, one, wanted) => {
     expect(tookMs(one, END_MS)).toBe(wanted)
   })
 
@@ -214,11 +214,11 @@ describe('a rollout against earlier ones', () => {
     [done(20_000, 0.4), 'faster than the usual 48 s'],
     [rollout('9', { ratio: null, usualMs: null }), null],
     [rollout('9', { ratio: 0.5, outcome: 'superseded' }), 'usually 48 s'],
-  ] as const)('is compared in words', (one, words) => {
+  ] as const)('describes the duration relative to the usual one', (one, words) => {
     expect(compareWords(one)).toBe(words)
   })
 
-  it('marks the usual time on its bar, and says when the bar is too short', () => {
+  it('marks the usual duration on the bar and flags an overflow', () => {
     expect(rolloutBar(done(48_000, 1), 0, END_MS)).toEqual({ share: 0.4, usual: 0.4, over: false, tone: 'neutral' })
     expect(rolloutBar(done(480_000, 10), 0, END_MS)).toEqual({ share: 1, usual: 0.4, over: true, tone: 'warn' })
     expect(rolloutBar(rollout('1', { usualMs: null, startedAt: ago(1000) }), 2000, END_MS)).toMatchObject({
@@ -227,7 +227,7 @@ describe('a rollout against earlier ones', () => {
     })
   })
 
-  it('is counted among all that had converged', () => {
+  it('summarizes all converged rollouts', () => {
     const words = (count: number, p50Ms: number | null) => convergedWords({ count, p50Ms, p90Ms: p50Ms, p99Ms: p50Ms })
     expect([words(0, null), words(1, 1850), words(6, 4000)]).toEqual([
       'no pod template has converged yet',
@@ -236,13 +236,13 @@ describe('a rollout against earlier ones', () => {
     ])
   })
 
-  it('warns while it runs longer than usual', () => {
+  it('warns while a rollout runs longer than usual', () => {
     expect(rolloutTone(rollout('9', { startedAt: ago(30_000) }), END_MS)).toBe('progress')
     expect(rolloutTone(rollout('9', { startedAt: ago(300_000) }), END_MS)).toBe('warn')
     expect(rolloutTone(rollout('9', { outcome: 'failed' }), END_MS)).toBe('critical')
   })
 
-  it('tells what failed on the way', () => {
+  it('summarizes the failures of a rollout', () => {
     const failure = (reason: string) => ({ at: ago(0), revision: '1', object: 'Pod a', reason, message: null })
     const words = (...reasons: string[]) => failureWords({ failures: reasons.map(failure) })
     expect(words()).toBeNull()
@@ -252,8 +252,8 @@ describe('a rollout against earlier ones', () => {
   })
 })
 
-describe('what failed on the way', () => {
-  it('is told once a reason, with all that it happened to', () => {
+describe('rollout failures', () => {
+  it('groups failures by reason and message, with the affected objects', () => {
     const failure = (object: string, reason: string, seconds: number, message: string | null = null) => ({
       at: ago(seconds * 1000),
       revision: '1',
@@ -276,7 +276,7 @@ describe('what failed on the way', () => {
   })
 })
 
-describe('the endpoints of a Service', () => {
+describe('Service endpoints', () => {
   const service: WorkloadService = {
     namespace: 'shop',
     name: 'checkout',
@@ -286,13 +286,13 @@ describe('the endpoints of a Service', () => {
     emptied: [{ at: ago(MINUTE_MS), revision: '2', key: 'k', until: null, cause: null }],
   }
 
-  it('that are not ready have a line only when there are any', () => {
+  it('draws a "not ready" line only if there are unready endpoints', () => {
     expect(endpointSeries(service).map(({ name }) => name)).toEqual(['ready'])
     const some = [...service.steps, { t: END_MS, revision: '2', ready: 2, notReady: 1 }]
     expect(endpointSeries({ ...service, steps: some }).map(({ name }) => name)).toEqual(['ready', 'not ready'])
   })
 
-  it('are washed while none is ready, up to the end while that lasts', () => {
+  it('shades the time without a ready endpoint, up to the end if it continues', () => {
     expect(emptyBands(service, END_MS)).toMatchObject([{ fromMs: END_MS - MINUTE_MS, toMs: END_MS, tone: 'critical' }])
   })
 })
@@ -318,7 +318,7 @@ describe('ownership', () => {
   const shape = (rows: ReturnType<typeof tree>) =>
     rows.map(({ depth, name, node }) => `${depth} ${name}${node === null ? '' : ` on ${node.name}`}`)
 
-  it('is a tree: owners above, what it owns below, a pod with its node', () => {
+  it('lists owners above and dependents below, and a pod with its node', () => {
     const rows = tree([
       object('App', 'shop', root, { relation: 'owner' }),
       object('Team', 'payments', '/App/shop', { relation: 'owner' }),
@@ -339,7 +339,7 @@ describe('ownership', () => {
     ])
   })
 
-  it('hides what is gone with all that hangs on it', () => {
+  it('hides deleted objects and their descendants', () => {
     const rows = tree([
       object('ReplicaSet', 'new', root),
       object('Pod', 'new-a', '/ReplicaSet/new'),
@@ -349,7 +349,7 @@ describe('ownership', () => {
     expect(shape(withoutGone(rows))).toEqual(['0 checkout', '1 new', '2 new-a'])
   })
 
-  it('ends where what was stored owns itself', () => {
+  it('terminates on cyclic owner references', () => {
     const rows = tree([
       object('A', 'a', root),
       object('B', 'b', '/A/a'),

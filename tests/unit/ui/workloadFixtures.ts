@@ -1,6 +1,6 @@
 import type { Rollout, WorkloadAnswer, WorkloadHealth, WorkloadItem, WorkloadPod } from '@/lib/contract'
 
-/** A Deployment with one rollout that does not end, and the parts that a test bends. */
+/** Fixtures for a Deployment with one unfinished rollout. Each builder accepts overrides. */
 
 export const END_MS = Date.parse('2026-03-10T14:02:00.000Z')
 export const MINUTE_MS = 60_000

@@ -25,7 +25,7 @@ function listOf(items: readonly WorkloadItem[]): WorkloadList {
   }
 }
 
-describe('the sentence over the list', () => {
+describe('workload list headline', () => {
   const verdict = (items: readonly WorkloadItem[], more: Partial<Parameters<typeof listVerdict>[0]> = {}) =>
     listVerdict({ list: listOf(items), endMs: END_MS, when: '', filtered: false, ...more })
   const failed = unwell('indexer', 'Degraded', { healthSince: ago(139 * MINUTE_MS) })
@@ -34,56 +34,56 @@ describe('the sentence over the list', () => {
   const calm = item('catalog', { insights: [insight] })
 
   it.each([
-    ['all well', [item('a'), item('b')], 'ok', 'All 2 workloads are converged', ''],
-    ['one alone', [item('a')], 'ok', 'The one workload is converged', ''],
+    ['reports that all workloads are converged', [item('a'), item('b')], 'ok', 'All 2 workloads are converged', ''],
+    ['uses the singular for one workload', [item('a')], 'ok', 'The one workload is converged', ''],
     [
-      'insights are told apart from the status',
+      'reports findings separately from health',
       [item('a'), calm],
       'ok',
       'All 2 workloads are converged',
       '1 has findings.',
     ],
     [
-      'within its usual time it is under way, not wrong',
+      'treats a rollout within its usual duration as in progress',
       [young, item('a')],
       'progress',
       '1 of 2 workloads is not converged',
       'shop/cart Progressing for 20 s.',
     ],
     [
-      'longer than usual it warns, and says what is usual',
+      'warns about an overdue rollout and gives the usual duration',
       [slow, item('a')],
       'warn',
       '1 of 2 workloads is not converged',
       'shop/checkout Progressing for 12 min, usually 48 s.',
     ],
     [
-      'the worst stands first',
+      'names the worst workload first',
       [young, slow, failed, calm],
       'critical',
       '3 of 4 workloads are not converged',
       'shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s; shop/cart Progressing for 20 s. 1 other has findings.',
     ],
     [
-      'of many the worst are named',
+      'names only the three worst workloads',
       [failed, slow, young, unwell('z', 'Degraded')],
       'critical',
       '4 of 4 workloads are not converged',
       'shop/z Degraded for 12 min; shop/indexer Degraded for 2 h; shop/checkout Progressing for 12 min, usually 48 s. 1 more.',
     ],
     [
-      'an unknown health is not green',
+      'does not treat unknown health as healthy',
       [item('a'), unwell('z', 'Unknown')],
       'unknown',
       '1 of 2 workloads converged',
       '1 Unknown.',
     ],
-    ['none at all is neither good nor bad', [], 'unknown', 'No workloads', ''],
+    ['uses the unknown tone for an empty list', [], 'unknown', 'No workloads', ''],
   ] as const)('%s', (_, items, tone, sentence, reasons) => {
     expect(verdict(items)).toEqual({ tone, sentence, reasons })
   })
 
-  it('says first what several of them share', () => {
+  it('starts with a warning that several workloads share', () => {
     const away: Insight = { kind: 'PodsImage', severity: 'warning', message: 'app:1', objects: [] }
     const on = (name: string) => unwell(name, 'Progressing', { insights: [away], healthSince: ago(20_000) })
     expect(verdict([on('a'), on('b'), item('c', { insights: [away] })]).reasons).toBe(
@@ -100,13 +100,13 @@ describe('the sentence over the list', () => {
     expect(reasons).toMatch(/^Node n1 is not ready, which affects shop\/a, shop\/b\. /)
   })
 
-  it('speaks of the past in the past, with its moment', () => {
+  it('uses the past tense and the time for a past state', () => {
     expect(verdict([slow, item('a')], { when: 'at 14:02:00' }).sentence).toBe(
       '1 of 2 workloads was not converged at 14:02:00',
     )
   })
 
-  it('says that filters narrow what it counts', () => {
+  it('states that filters limit the counts', () => {
     expect(verdict([item('a'), item('b')], { filtered: true }).sentence).toBe(
       'All 2 workloads that match are converged',
     )
@@ -114,10 +114,10 @@ describe('the sentence over the list', () => {
   })
 })
 
-describe('the rows', () => {
+describe('workload list rows', () => {
   const rows = prepareListRows([item('a'), unwell('b', 'Degraded'), item('c', { insights: [insight] }), item('d')])
 
-  it('stand in groups: not converged, then with an insight, then the rest', () => {
+  it('groups unconverged workloads first, then those with findings, then the rest', () => {
     expect(rows.map((row) => (row.kind === 'group' ? `${row.group} ${row.count}` : row.item.name))).toEqual([
       'notCurrent 1',
       'b',
@@ -129,21 +129,21 @@ describe('the rows', () => {
     ])
   })
 
-  it('keep their groups under any sort', () => {
+  it('keeps the groups under any sort order', () => {
     const shuffled = [...rows].reverse().sort((a, b) => rowRank(a) - rowRank(b))
     expect(shuffled.map((row) => row.group)).toEqual(rows.map((row) => row.group))
     expect(shuffled.filter((row) => row.kind === 'group').map((row) => shuffled.indexOf(row))).toEqual([0, 2, 4])
   })
 
-  it('of one group need no head', () => {
+  it('omits the header if there is only one group', () => {
     expect(prepareListRows([item('a')]).map((row) => row.kind)).toEqual(['workload'])
   })
 })
 
-describe('the filters in the address', () => {
+describe('workload filters in the URL', () => {
   const parse = (text: string) => parseFilters(new URLSearchParams(text))
 
-  it('become what the interface takes', () => {
+  it('converts them to request parameters', () => {
     expect(
       requestParams(parse('kind=Deployment,Job&namespace=-kube-system&status=Failed&insight=true&q=%20pay%20')),
     ).toEqual({
@@ -156,7 +156,7 @@ describe('the filters in the address', () => {
     expect(requestParams(parse(''))).toEqual({})
   })
 
-  it('leave out what nobody can mean', () => {
+  it('ignores invalid values', () => {
     expect(parse('status=Broken,Failed&insight=yes').lists.status).toEqual(['Failed'])
     expect(parse('insight=yes').insight).toBe(false)
   })
@@ -168,11 +168,11 @@ describe('the filters in the address', () => {
     ['insight=true', 'insight'],
     ['status=Failed', null],
     ['status=notCurrent&insight=true', null],
-  ] as const)('%s is the view %s', (text, view) => {
+  ] as const)('maps "%s" to the view %s', (text, view) => {
     expect(viewOf(parse(text))).toBe(view)
   })
 
-  it('stand as chips, but not what the views already say', () => {
+  it('shows chips only for filters that the view switch does not show', () => {
     expect(activeFilters(parse('kind=Job&namespace=-kube-system&health=Degraded,Progressing'))).toEqual([
       { filter: 'kind', value: 'Job' },
       { filter: 'namespace', value: 'not kube-system' },
@@ -180,7 +180,7 @@ describe('the filters in the address', () => {
     expect(activeFilters(parse('status=Failed,Unknown'))).toEqual([{ filter: 'status', value: 'Failed, Unknown' }])
   })
 
-  it('narrow what is counted by kind, namespace and text only', () => {
+  it('limits the counts only by kind, namespace and text', () => {
     expect(['status=Failed', 'insight=true', 'kind=Job', 'q=x'].map((text) => narrows(parse(text)))).toEqual([
       false,
       false,
@@ -190,20 +190,24 @@ describe('the filters in the address', () => {
   })
 })
 
-describe('figures', () => {
+describe('replica progress', () => {
   const base = { kind: 'Deployment', desired: 6, current: 6, ready: 4, available: 3 }
   it.each([
-    ['available where the kind has it', base, '3 of 6 available'],
-    ['ready where it has no available', { ...base, available: null }, '4 of 6 ready'],
-    ['a Job by what succeeded', { ...base, kind: 'Job', desired: 5, available: 2 }, '2 of 5 succeeded'],
-    ['unknown is not zero', { ...base, kind: 'Job', available: null }, 'unknown of 6 succeeded'],
-    ['without a wish, what there is', { ...base, desired: null }, '3 available'],
-    ['nothing where nothing is counted', { ...base, desired: null, current: null, ready: null, available: null }, null],
+    ['uses the available count if the kind has one', base, '3 of 6 available'],
+    ['falls back to the ready count', { ...base, available: null }, '4 of 6 ready'],
+    ['uses the succeeded count for a Job', { ...base, kind: 'Job', desired: 5, available: 2 }, '2 of 5 succeeded'],
+    ['does not show an unknown count as zero', { ...base, kind: 'Job', available: null }, 'unknown of 6 succeeded'],
+    ['shows only the actual count without a desired one', { ...base, desired: null }, '3 available'],
+    [
+      'returns null if the kind has no counts',
+      { ...base, desired: null, current: null, ready: null, available: null },
+      null,
+    ],
   ] as const)('%s', (_, figures, words) => {
     expect(reachedWords(figures)).toBe(words)
   })
 
-  it('are short only when fewer are known to be there than wanted', () => {
+  it('is below target only if both counts are known and the actual one is lower', () => {
     const short = (available: number | null, desired: number | null) => {
       const figure = reached({ ...base, ready: null, current: null, available, desired })
       return figure !== null && isShort(figure)
@@ -218,7 +222,7 @@ describe('figures', () => {
   })
 })
 
-describe('the tone of a status', () => {
+describe('health tone', () => {
   it.each([
     ['Healthy', 60, 'ok'],
     ['Degraded', 60, 'critical'],
@@ -226,19 +230,19 @@ describe('the tone of a status', () => {
     ['Unknown', 60, 'unknown'],
     ['Progressing', 60, 'progress'],
     ['Progressing', 97, 'warn'],
-  ] as const)('%s for %d s is %s', (health, seconds, tone) => {
+  ] as const)('maps %s for %d s to %s', (health, seconds, tone) => {
     expect(healthTone({ health, healthSince: ago(seconds * 1000), usualConvergeMs: 48_000 }, END_MS)).toBe(tone)
   })
 
-  it('without an earlier rollout is measured by the usual deadline of ten minutes', () => {
+  it('uses a ten-minute deadline if there is no earlier rollout', () => {
     const of = (minutes: number) =>
       healthTone({ health: 'Progressing', healthSince: ago(minutes * MINUTE_MS), usualConvergeMs: null }, END_MS)
     expect([of(9), of(11)]).toEqual(['progress', 'warn'])
   })
 })
 
-describe('washes where it was not converged', () => {
-  it('run from step to step, joined while they are of one tone, up to the end', () => {
+describe('unhealthy intervals', () => {
+  it('merges consecutive steps of the same tone and extends the last to the end', () => {
     const washes = statusWashes(
       [
         { ms: 0, status: 'Healthy' },
@@ -257,12 +261,12 @@ describe('washes where it was not converged', () => {
     ])
   })
 
-  it('are not guessed where no steps were asked for', () => {
+  it('returns null if no steps were requested', () => {
     expect(itemLines({ steps: null }, END_MS)).toBeNull()
   })
 })
 
-describe('summaries', () => {
+describe('workload summaries', () => {
   it.each([
     [{ count: 0, p50Ms: null, p90Ms: null, p99Ms: null }, 'No pod template converged in this range'],
     [{ count: 1, p50Ms: 31_000, p90Ms: 31_000, p99Ms: 31_000 }, '1 pod template converged, in 31 s'],
@@ -271,13 +275,13 @@ describe('summaries', () => {
       { count: 41, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 181_000 },
       '41 pod templates converged, median 48 s, p90 1 min 12 s',
     ],
-  ] as const)('of times: %o', (converge, words) => {
+  ] as const)('describes the convergence times %o', (converge, words) => {
     expect(convergeWords(converge)).toBe(words)
   })
 
   const none = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
 
-  it('of outcomes name the worst first and leave out what did not happen', () => {
+  it('lists the worst outcome first and omits zero counts', () => {
     expect(outcomeParts({ ...none, converged: 4, failed: 1 }).map(({ words }) => words)).toEqual([
       '1 failed',
       '4 converged',
@@ -294,12 +298,12 @@ describe('summaries', () => {
       '2 of 2 not converged',
       '1 Degraded, 1 Progressing',
     ],
-  ] as const)('of a cluster in the overview', (list, tone, words, detail) => {
+  ] as const)('summarizes the workloads of a cluster for the overview', (list, tone, words, detail) => {
     expect(workloadWords(list)).toEqual({ tone, words, detail })
   })
 })
 
-describe('the address of a workload', () => {
+describe('workload URL', () => {
   it('names a custom resource with its group, and a cluster-scoped one with a dash', () => {
     expect(workloadName({ kind: 'Database', group: 'db.acme.example', namespace: 'data', name: 'orders' }).kind).toBe(
       'Database.db.acme.example',
