@@ -3,7 +3,7 @@ import { checked } from '../_http/routeOf'
 
 export const dynamic = 'force-dynamic'
 
-/** Whatever no other route answers. */
+/** The fallback for paths that no other route matches. */
 export const { GET, POST, PUT, PATCH, DELETE } = checked('unknown', async () => {
   throw new ScopeError('NOT_FOUND', 'No such API path. See /api/v1/openapi.json for the available paths.')
 })

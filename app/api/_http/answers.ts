@@ -21,7 +21,7 @@ export function problemAnswer(problem: Problem, headers: Record<string, string> 
   })
 }
 
-/** Any error as an answer. What is ours to mend goes to the log, without what the client sent or the record holds. */
+/** Converts any error to a problem response. Internal errors are logged, without request data or recorded values. */
 export function errorAnswer(error: unknown, endpoint: string): Response {
   const problem = problemOf(error)
   if (problem.status >= 500 && problem.code === 'INTERNAL' && !isLeave(error)) logFault(error, endpoint)
@@ -34,12 +34,14 @@ function headersOf({ status }: Problem, error: unknown): Record<string, string> 
   return seconds === null ? {} : { 'retry-after': String(seconds) }
 }
 
-/** The client cancelled the request, as a rule preview does on every edit. Next.js has its own name for that error. */
+/** The client cancelled the request, as a rule preview does on every edit. Next.js calls that ResponseAborted. */
 function isLeave(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
-/** Messages of parsers quote their input, so only our own messages are logged; the frames say where. */
+/**
+ * Parser messages can quote their input, so only the message of a ScopeError is logged, along with the stack frames.
+ */
 function logFault(error: unknown, endpoint: string): void {
   const own = error instanceof ScopeError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error

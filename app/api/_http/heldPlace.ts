@@ -1,9 +1,9 @@
 /**
- * Calls `leave` when the answer has been taken whole, or nobody takes it any more: an export reads the record for as
- * long as it is downloaded.
+ * Calls `release` when the response body is fully sent, fails or is cancelled. An export keeps its concurrency slot
+ * until then, because it reads the database during the entire download.
  */
 export function heldUntilSent(response: Response, request: Request, leave: () => void): Response {
-  // Nobody reads the body then; Next does not even cancel it for a client that has gone.
+  // The body is never read in these cases, and Next.js does not cancel it even if the client has disconnected.
   if (response.body === null || request.method === 'HEAD') leave()
   if (response.body === null) return response
   request.signal.addEventListener('abort', leave, { once: true })

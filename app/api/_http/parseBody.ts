@@ -2,25 +2,27 @@ import type { z } from 'zod'
 import { decodeText } from '@/lib/core/decodeText'
 import { ScopeError } from '@/lib/core/errors'
 
-/** A rule, a channel or a policy is a few kilobytes; more is a mistake or an attack. */
+/** A rule, channel or policy is a few kilobytes. A much larger body is a mistake or an attack. */
 const bodyBytesLimit = 1024 * 1024
 
-/** An expression of a rule has twelve levels; nested without end a body would break the checking itself. */
+/** Rule expressions have at most twelve levels. Unbounded nesting would overflow the stack during validation. */
 const depthLimit = 64
 
-/** The JSON body, checked. Rejects with BAD_REQUEST naming the field at fault, as `thresholds.0.value`. */
+/**
+ * Parses and validates the JSON body. Rejects with a BAD_REQUEST that names the field, such as `thresholds.0.value`.
+ */
 export async function parseBody<B extends z.ZodType>(schema: B, request: Request): Promise<z.output<B>> {
   const parsed = schema.safeParse(jsonOf(await readText(request)))
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const path = issue?.path.map(String) ?? []
-  // An unknown field is named by itself, not by the object that it stands in.
+  // Report the unknown field itself instead of the object that contains it.
   if (issue?.code === 'unrecognized_keys') path.push(issue.keys[0] ?? '')
   const field = path.join('.') || 'body'
   throw badBody(`${field} is invalid: ${issue?.message ?? 'not valid'}`, field)
 }
 
-/** Rejects with BAD_REQUEST when it is larger, or no text. */
+/** Rejects with BAD_REQUEST if the body exceeds the limit or is not text. */
 export async function readText(request: Request, bytesLimit = bodyBytesLimit): Promise<string> {
   const chunks: Uint8Array[] = []
   let size = 0
@@ -41,12 +43,12 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    // The parser's own sentence quotes what was sent, which may be a secret.
+    // The parser's error message quotes the body, which can contain a secret.
     throw badBody('The request body is not valid JSON.')
   }
 }
 
-/** Of objects and lists, outside of texts. */
+/** Returns the nesting depth of JSON objects and arrays, ignoring brackets in strings. */
 function depthOf(text: string): number {
   let [depth, deepest, quoted] = [0, 0, false]
   for (let at = 0; at < text.length; at++) {

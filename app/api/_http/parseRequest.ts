@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { ScopeError } from '@/lib/core/errors'
 
-/** Query parameters, checked. Rejects with BAD_REQUEST naming the first one at fault; unknown ones are mistakes too, but for a loose schema. */
+/** Throws a BAD_REQUEST that names the first invalid query parameter. Only a loose schema accepts unknown ones. */
 export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchParams): z.output<Q> {
   const known = Object.keys(schema.shape)
   const takesAny = schema.def.catchall !== undefined
@@ -20,7 +20,7 @@ export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchPa
   throw badParameter(name, `${name} is invalid: ${issue?.message ?? 'not valid'}`)
 }
 
-/** Path parameters: a name that cannot be is a name that does not exist. */
+/** An invalid path parameter cannot identify anything, so it results in NOT_FOUND. */
 export function parsePath<P extends z.ZodObject>(schema: P, params: Record<string, unknown>): z.output<P> {
   const parsed = schema.safeParse(params)
   if (parsed.success) return parsed.data

@@ -1,17 +1,17 @@
 import type { Export } from '@/lib/query/changes/export'
 
-/** Pieces are joined to about this much, so that small ones do not each cost a write. */
+/** Small pieces are joined into chunks of about this size, to reduce the number of writes. */
 const chunkBytes = 64 * 1024
 
 /**
- * A body that makes its pieces as fast as the client takes them and no faster. A failure cuts the transfer off, which
- * a client sees: a download never ends early as if it were whole.
+ * Streams the pieces with backpressure. An error aborts the transfer, so that a client cannot mistake a partial
+ * download for a complete one.
  */
 function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder()
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
-      // The record is read without waiting for anything: other requests get their turn here.
+      // Database reads may not yield to the event loop, so let other requests run between chunks.
       await new Promise(setImmediate)
       const parts: Uint8Array[] = []
       for (let size = 0; size < chunkBytes; ) {

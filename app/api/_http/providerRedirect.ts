@@ -1,11 +1,11 @@
 import { withBasePath } from '@/lib/core/basePath'
 import { ScopeError } from '@/lib/core/errors'
 
-/** Answers a browser that signs in elsewhere: on to where the headers say, or back to the sign-in page with the reason. */
+/** Runs one step of single sign-on. Redirects to the step's location, or to the sign-in page if the step fails. */
 export async function providerRedirect(step: () => Promise<Headers>): Promise<Response> {
   const headers = await step().catch((error: unknown) => {
     if (!(error instanceof Error && 'code' in error)) throw error
-    // Only the kind goes into the address: what a stranger's link says must not be shown as ours.
+    // The URL contains only the kind of failure, so that a crafted link cannot make the page show arbitrary text.
     return new Headers({ location: withBasePath(`/sign-in?failed=${kindOf(error.code)}`) })
   })
   headers.set('cache-control', 'no-store')

@@ -18,13 +18,13 @@ type Methods = Record<Method, Handler>
 
 const readDeadlineMs = 60_000
 
-/** One endpoint of the contract and how it is answered. */
+/** An endpoint of the contract and its handler. */
 interface Answered {
   readonly name: EndpointName
   readonly handler: Handler
 }
 
-/** A route of one GET whose answer is JSON: parse, ask, answer. */
+/** Creates a route with one GET endpoint that returns JSON. */
 export function routeOf<N extends EndpointName>(
   name: N,
   query: (scope: WriteScope, input: InputOf<N>) => Promise<AnswerOf<N>>,
@@ -32,7 +32,7 @@ export function routeOf<N extends EndpointName>(
   return routesOf({ GET: on(name, query) })
 }
 
-/** A route of one GET that makes its answer itself, with the same checks before it and the same errors. */
+/** Like `routeOf`, but the handler builds the response itself. */
 export function rawRouteOf<N extends EndpointName>(
   name: N,
   answer: (serving: Served, input: InputOf<N>, request: Request) => Promise<Response>,
@@ -40,7 +40,7 @@ export function rawRouteOf<N extends EndpointName>(
   return routesOf({ GET: onRaw(name, answer) })
 }
 
-/** An endpoint whose answer is JSON, for `routesOf`. */
+/** Creates the handler of a JSON endpoint, for `routesOf`. */
 export function on<N extends EndpointName>(
   name: N,
   query: (scope: WriteScope, input: InputOf<N>) => Promise<AnswerOf<N>>,
@@ -48,13 +48,13 @@ export function on<N extends EndpointName>(
   return onRaw(name, async (provided, input, request) => {
     const run = () => query(scopeOf(provided, request.signal), input)
     if (request.method !== 'GET' || provided.cancellable === undefined) return jsonAnswer(await run())
-    // Endpoints with a concurrency limit are long by design, such as a verification.
+    // Endpoints with a concurrency limit, such as verification, are slow by design and have no deadline.
     const { place }: Pick<Endpoint, 'path' | 'place'> = endpoints[name]
     return jsonAnswer(await provided.cancellable(request.signal, place === undefined ? readDeadlineMs : null, run))
   })
 }
 
-/** An endpoint that makes its answer itself, for `routesOf`. */
+/** Like `on`, but the handler builds the response itself. */
 export function onRaw<N extends EndpointName>(
   name: N,
   answer: (serving: Served, input: InputOf<N>, request: Request) => Promise<Response>,
@@ -85,7 +85,7 @@ interface Parsed {
   readonly body?: z.ZodType | undefined
 }
 
-/** The one place where rights are checked: no handler is reached, and nothing parsed, without it. */
+/** The only place that checks endpoint permissions. It runs before any parsing and before the handler. */
 async function servedFor(endpoint: Rights & { path: string }, request: Request): Promise<Served> {
   const provided = serving()
   const { access } = provided
@@ -97,19 +97,22 @@ async function servedFor(endpoint: Rights & { path: string }, request: Request):
   })
 }
 
-/** By whom limits count: a person, otherwise an address, which our server has written into the header. */
+/**
+ * Returns the key for rate and concurrency limits: the user, or else the client address that the server put in the
+ * header.
+ */
 function keyOf({ via, name }: Caller, request: Request): string {
   return name === null ? (request.headers.get('x-forwarded-for') ?? '') : `${via} ${name}`
 }
 
-/** A route of several methods; the others are refused with those that there are. */
+/** Creates a route with several methods. Other methods are rejected with a list of the allowed ones. */
 export function routesOf(answered: Partial<Record<Method, Answered>>): Methods {
   return methodsOf(
     Object.fromEntries(Object.entries(answered).map(([method, { name, handler }]) => [method, guarded(name, handler)])),
   )
 }
 
-/** One GET that needs no database and is open to anyone. */
+/** Creates a route with one public GET endpoint that needs no database. */
 export function checked(name: EndpointName | 'unknown', handler: Handler): Methods {
   if (name !== 'unknown' && endpoints[name].needs !== 'anyone') throw new TypeError(`${name} is not a public endpoint`)
   return methodsOf({ GET: guarded(name, handler) })
@@ -122,7 +125,7 @@ function methodsOf(handlers: Partial<Methods>): Methods {
   return { GET: refuse, POST: refuse, PUT: refuse, PATCH: refuse, DELETE: refuse, ...handlers }
 }
 
-/** Own host only, nothing written for another origin's page, every error a problem, every answer counted. */
+/** Adds the host and origin checks, error handling, tracing and request counting to a handler. */
 function guarded(name: string, handler: Handler): Handler {
   return async (request, context) => {
     const response = await traced(`query ${name}`, {}, async (span) => {
@@ -137,7 +140,7 @@ function guarded(name: string, handler: Handler): Handler {
 
 async function answer(name: string, handler: Handler, ...input: Parameters<Handler>): Promise<Response> {
   try {
-    // The server has checked it too, before Next saw the request; a handler does not rely on who runs it.
+    // The server already checked the host before Next.js, but handlers must not depend on which server runs them.
     const names = servingIfProvided()?.names ?? loopbackNames
     if (!names.isOwnHost(input[0].headers.get('host'))) return problemAnswer(requestProblem('FOREIGN_HOST'))
     checkWrite(input[0].method, input[0].headers, names)

@@ -4,13 +4,12 @@ import type { OwnNames } from '@/lib/http/ownNames'
 const reading = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /**
- * Against requests that a stranger's page makes in the visitor's browser. What changes something must come from our
- * own pages or from no page at all:
+ * Protects against cross-site request forgery. A write must come from the web UI or from a client that is not a
+ * browser.
  *
- * - A browser names the page in `Origin` (each POST, PUT and DELETE) or says how far away it is in `Sec-Fetch-Site`;
- *   neither can be set by a page. Scripts send neither and pass.
- * - A body must say `application/json`, which no form can send and which another origin may send only after a
- *   preflight that is never answered.
+ * - Browsers send `Origin` or `Sec-Fetch-Site`, which a page cannot set. Scripts send neither and are allowed.
+ * - A body must be `application/json`. Forms cannot send that type, and other origins need a CORS preflight, which is
+ * never granted.
  */
 export function checkWrite(method: string, headers: Headers, names: OwnNames): void {
   if (reading.has(method)) return

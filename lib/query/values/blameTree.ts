@@ -66,7 +66,7 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
 function lineBlames<Origin>(text: string): LineBlame<Origin>[] {
   return textLines(text)
     .slice(0, lineLimit)
-    .map((line, place) => ({ text: line, origin: null, place }))
+    .map((line, place): LineBlame<Origin> => ({ text: line, origin: null, place }))
 }
 
 /**

@@ -49,7 +49,7 @@ async function* objectsOf(
   cluster: ClusterRef,
   { epoch, revision }: { epoch: number; revision: bigint },
   uses: ReadonlyMap<string, Use>,
-): AsyncGenerator<[place: string, row: ValueRow | null]> {
+): AsyncGenerator<[prefix: string, row: ValueRow | null]> {
   const all = { from: new Uint8Array(0), to: new Uint8Array(0) }
   let place = ''
   let looked = 0

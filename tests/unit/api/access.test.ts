@@ -9,7 +9,7 @@ import { accessSettings, noChannels, openToAll } from '../../support/fakeOperato
 import { openTemporaryStore, scenario } from './recordedStore'
 import { ask } from './routes'
 
-/** Every endpoint, asked by everybody that there is: made from the contract, so that no route can be left out. */
+/** Calls every endpoint as every kind of caller. The endpoints come from the contract, so none can be missed. */
 
 const all = { clusters: null, namespaces: null }
 const grants = {
@@ -116,7 +116,7 @@ const event = {
   stageTimestamp: '2026-12-17T19:27:14.679303Z',
 }
 
-/** What an endpoint needs to get as far as looking for its cluster. */
+/** The input that each endpoint needs to pass validation and reach its cluster lookup. */
 const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; body?: unknown }>> = {
   series: { query: { metric: 'up' } },
   search: { query: { q: 'web' } },
@@ -137,7 +137,7 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
 
 async function asked(name: EndpointName, who: string, cluster = 'prod') {
   const headers = headersOf.get(who)
-  if (headers === undefined) throw new Error(`nobody is called ${who}`)
+  if (headers === undefined) throw new Error(`unknown caller: ${who}`)
   const leave = new AbortController()
   const { query, body } = inputs[name] ?? {}
   const response = await ask(name, query ?? {}, { cluster, headers, body, signal: leave.signal })
@@ -147,8 +147,8 @@ async function asked(name: EndpointName, who: string, cluster = 'prod') {
   return { status: response.status, text, headers: response.headers }
 }
 
-describe('who is not known', () => {
-  it.each(names)('gets of %s what is open to anyone, and nothing else', async (name) => {
+describe('an unauthenticated caller', () => {
+  it.each(names)('can call %s only if it is public', async (name) => {
     for (const who of unknown) {
       const { status, text, headers } = await asked(name, who)
       if (endpoints[name].needs === 'anyone') expect([200, 400, 404, 503], `${who}: ${text}`).toContain(status)
@@ -160,7 +160,7 @@ describe('who is not known', () => {
     }
   })
 
-  it('is told what is wrong with a token', async () => {
+  it('gets the reason why a token is invalid', async () => {
     expect((await asked('health', 'expired')).text).toContain('expired on')
     expect((await asked('health', 'forged')).text).toContain('not valid')
   })
@@ -169,25 +169,25 @@ describe('who is not known', () => {
 const order = ['anyone', 'viewer', 'editor', 'sender', 'admin']
 
 describe('a role', () => {
-  it.each(names)('decides whether %s may be asked', async (name) => {
+  it.each(names)('determines access to %s', async (name) => {
     for (const who of ['viewer', 'editor', 'admin'] as const) {
       const { status, text } = await asked(name, who)
       const isEnough = order.indexOf(who) >= order.indexOf(endpoints[name].needs)
-      // Past the check it may still miss a body or what it names.
+      // An authorized request can still fail because its body or target is missing.
       if (isEnough) expect([200, 400, 404, 503], `${who}: ${text}`).toContain(status)
       else expect({ who, status }).toEqual({ who, status: 403 })
     }
   })
 })
 
-describe('a token for sending', () => {
-  it.each(names)('asks %s only where it sends, or anyone may', async (name) => {
+describe('a sender token', () => {
+  it.each(names)('can call %s only if it is public or for senders', async (name) => {
     const { status } = await asked(name, 'sender')
     if (['anyone', 'sender'].includes(endpoints[name].needs)) expect([200, 400, 404, 503]).toContain(status)
     else expect(status).toBe(403)
   })
 
-  it('brings requests into the record, which others read', async () => {
+  it('stores audit events that other users can read', async () => {
     expect((await asked('sendAuditEvents', 'sender')).status).toBe(200)
     const headers = headersOf.get('viewer') ?? {}
     const answer = await ask('requests', { kind: 'refused', from: '2026-12-17', to: '2026-12-18' }, { headers })
@@ -196,29 +196,32 @@ describe('a token for sending', () => {
     expect(nothing.status).toBe(400)
   })
 
-  it('is no right of a person', async () => {
+  it('has a role that cannot be assigned to a user', async () => {
     const body = { name: 'ann', role: 'sender' }
     expect((await ask('createUser', {}, { headers: headersOf.get('admin') ?? {}, body })).status).toBe(400)
   })
 })
 
-describe('who is limited to another cluster', () => {
+describe('a caller limited to another cluster', () => {
   const who: Known = 'admin of another cluster'
-  it.each(names.filter(isOfCluster))('gets of %s what a cluster that does not exist gets', async (name) => {
-    const [theirs, ghost] = [await asked(name, who, 'prod'), await asked(name, who, 'ghost')]
-    const isNeverAllowed = endpoints[name].limited === 'never'
-    expect(theirs.status).toBe(isNeverAllowed ? 403 : 404)
-    expect(theirs.text.replaceAll('prod', 'ghost')).toBe(ghost.text)
-    expect(isNeverAllowed ? [403] : [200, 404]).toContain((await asked(name, who, 'other')).status)
-  })
+  it.each(names.filter(isOfCluster))(
+    'gets the same response from %s as for a cluster that does not exist',
+    async (name) => {
+      const [theirs, ghost] = [await asked(name, who, 'prod'), await asked(name, who, 'ghost')]
+      const isNeverAllowed = endpoints[name].limited === 'never'
+      expect(theirs.status).toBe(isNeverAllowed ? 403 : 404)
+      expect(theirs.text.replaceAll('prod', 'ghost')).toBe(ghost.text)
+      expect(isNeverAllowed ? [403] : [200, 404]).toContain((await asked(name, who, 'other')).status)
+    },
+  )
 
-  it.each(names.filter((name) => !isOfCluster(name)))('sees nothing of others in %s', async (name) => {
+  it.each(names.filter((name) => !isOfCluster(name)))('sees no data of other clusters in %s', async (name) => {
     const { status, text } = await asked(name, who)
     if (endpoints[name].limited === 'refused') expect(status).toBe(403)
     else expect(text).not.toMatch(/prod(?!uc)/)
   })
 
-  it('hears of no others on the stream', async () => {
+  it('cannot subscribe to the stream of another cluster', async () => {
     expect((await ask('stream', { cluster: 'prod' }, { headers: headersOf.get(who) ?? {} })).status).toBe(404)
   })
 })
@@ -234,7 +237,7 @@ describe('an editor of one cluster', () => {
     endsAt: '2h',
   })
 
-  it('writes rules and silences for it alone, and touches none of others', async () => {
+  it('can write rules and silences only for that cluster', async () => {
     who.headers = headersOf.get('admin of another cluster') ?? {}
     expect(await send('createAlertRule', rule(['other']))).toBe(200)
     for (const clusters of [[], ['other', 'prod'], ['prod']]) {
@@ -249,15 +252,15 @@ describe('an editor of one cluster', () => {
   })
 })
 
-describe('who is limited to a namespace', () => {
-  it.each(names)('is refused %s where it cannot be told apart', async (name) => {
+describe('a caller limited to a namespace', () => {
+  it.each(names)('is denied %s unless it can be filtered by namespace', async (name) => {
     const { status, text } = await asked(name, 'admin of one namespace')
     if (endpoints[name].limited === 'filtered') expect([200, 400, 404, 503], text).toContain(status)
     else expect(status).toBe(403)
   })
 })
 
-it('a stream ends without another frame once who listens may no longer', async () => {
+it('ends a stream without another frame once its token is revoked', async () => {
   const admin = headersOf.get('admin') ?? {}
   const leaving = await (
     await ask('createToken', {}, { headers: admin, body: { ...grants.viewer, name: 'leaving' } })
@@ -271,7 +274,7 @@ it('a stream ends without another frame once who listens may no longer', async (
   expect(await reader?.read()).toEqual({ done: true, value: undefined })
 })
 
-it('every method of every route is an endpoint with its rights, or refused', async () => {
+it('returns 405 for every method that is not an endpoint in the contract', async () => {
   const known = new Set(names.map((name) => `${methodOf(name)} ${pathOf(name)}`))
   for (const name of names) {
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const) {

@@ -15,7 +15,7 @@ import { noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore } from './recordedStore'
 import { ask } from './routes'
 
-/** Rules and alerts over HTTP, on a real database. */
+/** Tests the alert and rule endpoints against a real database. */
 
 const nowMs = Date.now()
 const undo: (() => Promise<void> | void)[] = []
@@ -111,7 +111,7 @@ const ruleOf = (given: Record<string, unknown> = {}) => ({
   ...given,
 })
 
-/** Asks and holds the answer against its schema. */
+/** Sends a request and validates the response against its schema. */
 async function answer<T>(name: EndpointName, query = {}, options: Parameters<typeof ask>[2] = {}): Promise<T> {
   const response = await ask(name, query, options)
   const body: unknown = await response.json()
@@ -128,7 +128,7 @@ async function refused(name: EndpointName, options: Parameters<typeof ask>[2]) {
 type Page<T> = { items: T[]; nextCursor: string | null }
 
 describe('GET /alerts', () => {
-  it('lists what is pending, fires or fired, newest first, not what never fired', async () => {
+  it('lists pending, firing and resolved alerts newest first, and omits cancelled ones', async () => {
     const { items } = await answer<Page<Alert>>('alerts')
     expect(items.map(({ id, state }) => [id, state])).toEqual([
       ['two', 'pending'],
@@ -143,12 +143,12 @@ describe('GET /alerts', () => {
     [{ severity: 'warning' }, ['two']],
     [{ rule: 'other' }, []],
     [{ cluster: 'prod', state: 'resolved' }, ['old']],
-  ])('answers %j', async (query, ids) => {
+  ])('filters by %j', async (query, ids) => {
     const { items } = await answer<Page<Alert>>('alerts', query)
     expect(items.map(({ id }) => id)).toEqual(ids)
   })
 
-  it('pages without losing or repeating any', async () => {
+  it('paginates without losing or repeating alerts', async () => {
     const ids: string[] = []
     for (let cursor: string | null = ''; cursor !== null; ) {
       const page: Page<Alert> = await answer('alerts', { limit: '1', ...(cursor === '' ? {} : { cursor }) })
@@ -163,14 +163,14 @@ describe('GET /alerts', () => {
     [{ cursor: 'forged' }, 400, 'cursor'],
     [{ cluster: 'nowhere' }, 404, 'cluster'],
     [{ colour: 'red' }, 400, 'colour'],
-  ])('refuses %j and names what is wrong', async (query, status, parameter) => {
+  ])('rejects %j and names the parameter', async (query, status, parameter) => {
     const response = await ask('alerts', query)
     expect([response.status, (await response.json()).parameter]).toEqual([status, parameter])
   })
 })
 
-describe('acknowledging', () => {
-  it('is shown with author and note, stands in the history, and changes nothing else', async () => {
+describe('acknowledging an alert', () => {
+  it('records the author and note in the alert and its history, and keeps its state', async () => {
     const options = { params: { id: 'one' }, body: { note: 'looking', by: 'ada' } }
     const acked = await answer<Alert>('acknowledgeAlert', {}, options)
     expect(acked).toMatchObject({ id: 'one', state: 'firing', acknowledged: { by: 'ada', note: 'looking' } })
@@ -186,13 +186,13 @@ describe('acknowledging', () => {
     [{ id: 'one' }, { by: '' }, [400, 'BAD_REQUEST', 'by']],
     [{ id: 'one' }, { notes: 'x' }, [400, 'BAD_REQUEST', 'notes']],
     [{ id: 'one' }, { note: 'x'.repeat(3_000) }, [400, 'BAD_REQUEST', 'note']],
-  ])('%j with a wrong body or of no alert is refused', async (params, body, expected) => {
+  ])('rejects an invalid body or an unknown alert for %j', async (params, body, expected) => {
     expect(await refused('acknowledgeAlert', { params, body })).toEqual(expected)
   })
 })
 
-describe('rules over HTTP', () => {
-  it('are created, read by id or name, changed and deleted', async () => {
+describe('the alert rule endpoints', () => {
+  it('create, update and delete a rule, and read it by ID or name', async () => {
     const made = await answer<AlertRule>('createAlertRule', {}, { body: ruleOf() })
     expect(made).toMatchObject({ name: 'Mine', source: 'database', readOnly: false, modified: false, enabled: true })
     const byName = await answer<AlertRule>('alertRule', {}, { params: { id: 'Mine' } })
@@ -208,13 +208,13 @@ describe('rules over HTTP', () => {
     ['no name', { name: '' }, 'name'],
     ['a name with a line break', { name: 'a\nb' }, 'name'],
     ['no threshold', { thresholds: [] }, 'thresholds'],
-    ['a threshold that is no number', { thresholds: [{ severity: 'info', value: 'high' }] }, 'thresholds.0.value'],
-    ['a severity that there is not', { thresholds: [{ severity: 'bad', value: 1 }] }, 'thresholds.0.severity'],
-    ['a negative hold', { thresholds: [{ severity: 'info', value: 1, forMs: -1 }] }, 'thresholds.0.forMs'],
-    ['a comparison that there is not', { comparison: '=>' }, 'comparison'],
-    ['a state that there is not', { measure: { kind: 'state', state: 'mood' } }, 'measure.state'],
+    ['a threshold that is not a number', { thresholds: [{ severity: 'info', value: 'high' }] }, 'thresholds.0.value'],
+    ['an unknown severity', { thresholds: [{ severity: 'bad', value: 1 }] }, 'thresholds.0.severity'],
+    ['a negative pending period', { thresholds: [{ severity: 'info', value: 1, forMs: -1 }] }, 'thresholds.0.forMs'],
+    ['an unknown comparison', { comparison: '=>' }, 'comparison'],
+    ['an unknown state', { measure: { kind: 'state', state: 'mood' } }, 'measure.state'],
     ['an empty window', { measure: { kind: 'metric', metric: 'up', agg: 'avg', windowMs: 0 } }, 'measure.windowMs'],
-    ['a metric name that is none', { measure: { kind: 'metric', metric: 'a b', agg: 'last' } }, 'measure.metric'],
+    ['an invalid metric name', { measure: { kind: 'metric', metric: 'a b', agg: 'last' } }, 'measure.metric'],
     ['an unknown field', { severity: 'info' }, 'severity'],
     ['an unknown metric', { measure: { kind: 'metric', metric: 'no_such_metric', agg: 'last' } }, 'measure.metric'],
     ['an unknown cluster', { clusters: ['prod', 'nowhere'] }, 'clusters.1'],
@@ -228,26 +228,26 @@ describe('rules over HTTP', () => {
       },
       'thresholds.1.value',
     ],
-    ['a text with a place that there is not', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
-    ['a run-book that is a script', { runbookUrl: 'javascript:alert(1)' }, 'runbookUrl'],
-  ])('%s is refused, names the field and stores nothing', async (_what, given, field) => {
+    ['an unknown placeholder', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
+    ['a javascript: runbook URL', { runbookUrl: 'javascript:alert(1)' }, 'runbookUrl'],
+  ])('reject %s, name the field and store nothing', async (_what, given, field) => {
     const body = ruleOf({ name: 'Wrong', ...given })
     expect(await refused('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', field])
     expect(await refused('alertRule', { params: { id: 'Wrong' } })).toEqual([404, 'NOT_FOUND', 'id'])
   })
 
-  it('NaN cannot even be written', async () => {
+  it('reject a body that contains NaN', async () => {
     const body = JSON.stringify(ruleOf()).replace('"value":0', '"value":NaN')
     expect(await refused('createAlertRule', { body })).toEqual([400, 'BAD_REQUEST', 'body'])
   })
 
-  it('of a name that is taken are refused, whoever has it', async () => {
+  it('reject a name that a built-in or configured rule uses', async () => {
     for (const name of ['FromFile', builtInRules[0]?.name ?? 'FromFile']) {
       expect(await refused('createAlertRule', { body: ruleOf({ name }) })).toEqual([400, 'BAD_REQUEST', 'name'])
     }
   })
 
-  it('that are built in are edited under their name, and deleting the edit brings the original back', async () => {
+  it('edit a built-in rule without renaming it, and restore it on delete', async () => {
     const original = await answer<AlertRule>('alertRule', {}, { params: { id: 'etcdNoLeader' } })
     expect(original).toMatchObject({ source: 'builtin', modified: false, updatedAt: null })
     const options = { params: { id: original.id } }
@@ -264,7 +264,7 @@ describe('rules over HTTP', () => {
     expect(await answer('alertRule', {}, options)).toEqual(original)
   })
 
-  it('of the settings file are shown with their fault and cannot be changed or deleted', async () => {
+  it('list a configured rule with its error, and deny changes to it', async () => {
     const { items } = await answer<Page<AlertRule>>('alertRules')
     expect(items.find(({ name }) => name === 'FromFile')).toMatchObject({
       source: 'settings',
@@ -278,7 +278,7 @@ describe('rules over HTTP', () => {
   })
 })
 
-describe('backtests over HTTP', () => {
+describe('the backtest endpoint', () => {
   const question = { rule: 'SourceUp', cluster: 'prod', from: String(nowMs - 600_000), to: String(nowMs) }
 
   beforeAll(async () => {
@@ -296,7 +296,7 @@ describe('backtests over HTTP', () => {
     thresholds: [{ severity: 'warning', value: 0, forMs: 60_000 }],
   })
 
-  it('tell when a whole rule would have fired, with the hold, and when it would have resolved', async () => {
+  it('reports when a draft rule would have fired, after its pending period, and resolved', async () => {
     const body = { ...question, rule: upRule, intervalMs: 10_000 }
     const { firings } = await answer<BacktestAnswer>('backtestAlertRule', {}, { body })
     const seconds = (time: string | null | undefined) => (Date.parse(time ?? '') - (nowMs - 600_000)) / 1000
@@ -307,7 +307,7 @@ describe('backtests over HTTP', () => {
     expect(seconds(firings[0]?.to)).toBeLessThanOrEqual(310)
   })
 
-  it('take a rule in force by its name', async () => {
+  it('accepts the name of an existing rule', async () => {
     const { evaluations } = await answer<BacktestAnswer>(
       'backtestAlertRule',
       {},
@@ -317,16 +317,16 @@ describe('backtests over HTTP', () => {
   })
 
   it.each<[string, Record<string, unknown>, [number, string, string]]>([
-    ['no such rule', { rule: 'Nothing' }, [404, 'NOT_FOUND', 'rule']],
-    ['no such cluster', { rule: upRule, cluster: 'nowhere' }, [404, 'NOT_FOUND', 'cluster']],
+    ['an unknown rule', { rule: 'Nothing' }, [404, 'NOT_FOUND', 'rule']],
+    ['an unknown cluster', { rule: upRule, cluster: 'nowhere' }, [404, 'NOT_FOUND', 'cluster']],
     ['a range that ends before it begins', { rule: upRule, from: 'now', to: '-1h' }, [400, 'BAD_REQUEST', 'from']],
     ['too many evaluations', { rule: upRule, from: '-30d', intervalMs: 1_000 }, [400, 'BAD_REQUEST', 'intervalMs']],
-    ['no interval', { rule: upRule, intervalMs: 0 }, [400, 'BAD_REQUEST', 'intervalMs']],
-  ])('%s is refused and named', async (_what, given, expected) => {
+    ['an interval of zero', { rule: upRule, intervalMs: 0 }, [400, 'BAD_REQUEST', 'intervalMs']],
+  ])('rejects %s and names the field', async (_what, given, expected) => {
     expect(await refused('backtestAlertRule', { body: { ...question, ...given } })).toEqual(expected)
   })
 
-  it('end when the client goes away', async () => {
+  it('stops when the client disconnects', async () => {
     const gone = AbortSignal.abort()
     const body = { ...question, rule: upRule, from: '-7d', intervalMs: 10_000 }
     expect((await ask('backtestAlertRule', {}, { body, signal: gone })).status).toBe(500)
@@ -334,7 +334,7 @@ describe('backtests over HTTP', () => {
 })
 
 describe('ALERTS on /metrics', () => {
-  it('has each open alert once, in the form in which Prometheus writes its own', async () => {
+  it('lists each active alert once, in the same form as Prometheus', async () => {
     const text = await (await ask('exposition')).text()
     const lines = text.split('\n').filter((line) => line.startsWith('ALERTS'))
     expect(lines).toEqual([
@@ -345,12 +345,12 @@ describe('ALERTS on /metrics', () => {
   })
 })
 
-describe('rules as code', () => {
+describe('rule import and export', () => {
   const send = (body: object) => answer<Record<string, string[]>>('importAlertRules', {}, { body })
   const code = async () => (await ask('alertRuleCode')).text()
   const yamlOf = (...rules: object[]) => JSON.stringify({ alerts: { rules } })
 
-  it('come out as the settings file has them, and go in again without a change', async () => {
+  it('round-trips rules in the configuration file format', async () => {
     const mine = ruleOf({ name: 'AsCode', labels: { team: '{{ value }}' } })
     expect(await send({ yaml: yamlOf(mine), check: true })).toMatchObject({ created: ['AsCode'] })
     expect(await code()).not.toContain('AsCode')
@@ -366,19 +366,19 @@ describe('rules as code', () => {
   })
 
   it.each([
-    ['no YAML', '{a: ['],
+    ['invalid YAML', '{a: ['],
     ['no list of rules', 'rules: []'],
-    ['a rule that is wrong', yamlOf(ruleOf({ name: 'Good' }), { name: 'Bad' })],
-    ['a metric that nobody knows', yamlOf(ruleOf({ measure: { kind: 'metric', metric: 'etcd_none', agg: 'last' } }))],
-    ['a rule of the settings file', yamlOf(ruleOf({ name: 'FromFile' }))],
-  ])('change nothing with %s', async (_what, yaml) => {
+    ['an invalid rule', yamlOf(ruleOf({ name: 'Good' }), { name: 'Bad' })],
+    ['an unknown metric', yamlOf(ruleOf({ measure: { kind: 'metric', metric: 'etcd_none', agg: 'last' } }))],
+    ['a rule from the configuration file', yamlOf(ruleOf({ name: 'FromFile' }))],
+  ])('changes nothing if the input has %s', async (_what, yaml) => {
     const before = await code()
     expect(await refused('importAlertRules', { body: { yaml } })).toEqual([400, 'BAD_REQUEST', expect.anything()])
     expect(await code()).toBe(before)
   })
 })
 
-it('the dashboard for Grafana has a panel or an annotation for each family on /metrics', async () => {
+it('includes a Grafana panel or annotation for each metric family on /metrics', async () => {
   const names = [...(await (await ask('exposition')).text()).matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name)
   const { panels, annotations } = await (await ask('grafanaDashboard')).json()
   const shown = [

@@ -5,7 +5,7 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
 import { ask } from './routes'
 
-/** Questions about several clusters at once, from a real database to the answer. */
+/** Tests the multi-cluster endpoints against a real database. */
 
 const undo: (() => Promise<void> | void)[] = []
 const labels = {
@@ -32,7 +32,7 @@ const secret = (revision: number, content: string) =>
     valueBytes: 100,
   })
 
-/** The same shop in each; what differs is named in the tests. */
+/** Each cluster has the same application, with a few differences that the tests check. */
 function shopOf(cluster: Name): ChangeInput[] {
   const uid = `uid-${cluster}`
   const image = cluster === 'us' ? 'web:2' : 'web:1'
@@ -64,13 +64,13 @@ function shopOf(cluster: Name): ChangeInput[] {
       ),
       at('pods', `web-${cluster}`),
     ),
-    // The second half is of metadata and the rest: only the first says what the Secret holds.
+    // Only the first half of a fingerprint covers the Secret's data. The second half covers its metadata.
     secret(4, `${cluster === 'us' ? 'password' : 'geheimni'}${cluster.padEnd(8)}`),
     put(5, `/registry/leases/shop/${cluster}`, '{}', { ...at('leases', cluster), significance: 'heartbeat' }),
     ...(cluster === 'eu-2'
       ? [put(6, '/registry/configmaps/shop/trial', object('ConfigMap', 'trial', uid), at('configmaps', 'trial'))]
       : []),
-    // Some changes of several clusters were seen in the very same millisecond.
+    // Some changes in different clusters share the same millisecond.
     ...Array.from({ length: 40 }, (_, n) =>
       put(10 + n, `app/${cluster}/${n}`, `v${n}`, {
         atMs: startMs + 20_000 + Math.floor(n / (names.indexOf(cluster) + 1)) * 50,
@@ -122,10 +122,10 @@ async function answerOf(name: Parameters<typeof ask>[0], query: Record<string, s
   return answer
 }
 
-describe('the changes of all clusters', () => {
+describe('the change list of all clusters', () => {
   const idOf = (item: { cluster: string; revision: string }) => `${item.cluster} ${item.revision}`
 
-  it.each([1, 7, 100])('are whole, once each and newest first, in pages of %i', async (limit) => {
+  it.each([1, 7, 100])('returns each change once, newest first, in pages of %i', async (limit) => {
     const found: { cluster: string; revision: string; at: string }[] = []
     let cursor: string | null = ''
     while (cursor !== null) {
@@ -156,32 +156,32 @@ describe('the changes of all clusters', () => {
     [{ label: 'region' }, ['eu-1', 'eu-2', 'us']],
     [{ cluster: 'us,eu-2' }, ['eu-2', 'us']],
     [{ label: 'region=moon' }, []],
-  ])('narrow by %o', async (query, clusters) => {
+  ])('filters by %o', async (query, clusters) => {
     const { items } = await answerOf('allChanges', { resource: 'deployments', ...query })
     expect(items.map(({ cluster }: { cluster: string }) => cluster).toSorted()).toEqual(clusters)
   })
 
-  it('leave out resources with a minus, also beside keys that are of none', async () => {
+  it('excludes resources that start with a minus, and keeps keys without a resource', async () => {
     const { items } = await answerOf('allChanges', { resource: '-pods,-secret,-leases', q: 'shop', cluster: 'us' })
     expect(items.map(({ resource }: { resource: string }) => resource)).toEqual(['deployments', 'configmaps'])
     const plain = await answerOf('allChanges', { resource: '-pods', prefix: 'app/', cluster: 'us', limit: '3' })
     expect(plain.items).toHaveLength(3)
   })
 
-  it('refuse a cluster that is not there, by name', async () => {
+  it('returns 404 for an unknown cluster', async () => {
     const response = await ask('allChanges', { cluster: 'us,mars' })
     expect([response.status, (await response.json()).parameter]).toEqual([404, 'cluster'])
   })
 })
 
-it('a search finds what each cluster has, and names only those that have it', async () => {
+it('searches all clusters and lists only those with matches', async () => {
   const { items } = await answerOf('searchClusters', { q: 'trial' })
   expect(items).toMatchObject([{ cluster: 'eu-2', objects: [{ name: 'trial' }], workloads: [] }])
   const everywhere = await answerOf('searchClusters', { q: 'flags' })
   expect(everywhere.items.map(({ cluster }: { cluster: string }) => cluster)).toEqual(names)
 })
 
-it('the overview tells of each cluster how much was written, noise apart', async () => {
+it("reports each cluster's write rate and noise count in the overview", async () => {
   const { items } = await answerOf('overview', { from: '-1h', step: '10m' })
   expect(items).toMatchObject(
     names.map((cluster) => ({ cluster, leaderChanges: [], workloads: { total: 0 }, written: { noise: 1 } })),
@@ -194,7 +194,7 @@ it('the overview tells of each cluster how much was written, noise apart', async
   expect(Math.round(sum)).toBe(shopOf('eu-1').length)
 })
 
-it('the record of each cluster costs so much a day, by resource', async () => {
+it("estimates each cluster's daily storage growth by resource", async () => {
   const { items } = await answerOf('recordCosts', { from: '-1h', cluster: 'us' })
   const [cost] = items
   const changes = shopOf('us').length
@@ -203,18 +203,18 @@ it('the record of each cluster costs so much a day, by resource', async () => {
   expect(cost.resources[0]).toMatchObject({ resource: '' })
   const sum = cost.resources.reduce((all: number, one: { bytesPerDay: number }) => all + one.bytesPerDay, 0)
   expect(Math.abs(sum / cost.bytesPerDay - 1)).toBeLessThan(0.01)
-  // A small value of one letter or two with its row, its places in the indexes and its head.
+  // The values are only a few bytes, so this is mostly the overhead of the row, its indexes and its header.
   expect(cost.bytesPerDay / cost.changesPerDay).toBeGreaterThan(80)
   expect(cost.bytesPerDay / cost.changesPerDay).toBeLessThan(250)
 })
 
-describe('two clusters compared', () => {
+describe('comparing two clusters', () => {
   const compared = async (query: Record<string, string>) => {
     const { items, nextCursor } = await answerOf('compare', { prefix: '/registry/', from: 'now', ...query }, 'eu-1')
     return { nextCursor, items: items.map(({ op, key }: { op: string; key: string }) => `${op} ${key.slice(10)}`) }
   }
 
-  it('differ in what people wrote: not in uids, times, owned objects or Secrets of the same content', async () => {
+  it('ignores UIDs, timestamps, owned objects and Secrets with equal data', async () => {
     expect(await compared({ with: 'eu-2' })).toEqual({ nextCursor: null, items: ['create configmaps/shop/trial'] })
     expect(await compared({ with: 'us' })).toEqual({
       nextCursor: null,
@@ -222,14 +222,14 @@ describe('two clusters compared', () => {
     })
   })
 
-  it('go on where a page ended', async () => {
+  it('continues from a page cursor', async () => {
     const first = await compared({ with: 'us', limit: '1' })
     expect(first.items).toEqual(['update deployments/shop/web'])
     const rest = await compared({ with: 'us', limit: '5', cursor: first.nextCursor })
     expect(rest).toEqual({ nextCursor: null, items: ['update secrets/shop/db'] })
   })
 
-  it('show one key field by field', async () => {
+  it('shows the field differences of one key', async () => {
     const key = '/registry/deployments/shop/web'
     const { changes } = await answerOf('diff', { key, from: 'now', with: 'us' }, 'eu-1')
     expect(changes).toEqual([

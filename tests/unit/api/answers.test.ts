@@ -7,7 +7,7 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, scenario, startMs } from './recordedStore'
 import { ask } from './routes'
 
-/** The whole way from a real database to the JSON, each answer held against its own schema. */
+/** Tests endpoints against a real database, and validates each response against its schema. */
 
 let writer: RecordWriter
 let prod: ClusterRef
@@ -81,7 +81,7 @@ afterAll(async () => {
   for (const step of undo) await step()
 })
 
-/** The answer, checked against the endpoint's schema, with nothing in it that the schema does not know. */
+/** Sends a request and checks that the response matches the endpoint's schema, with no extra fields. */
 async function answerOf(name: EndpointName, query: Record<string, string> = {}): Promise<Record<string, unknown>> {
   const response = await ask(name, query)
   const body = await response.json()
@@ -89,7 +89,7 @@ async function answerOf(name: EndpointName, query: Record<string, string> = {}):
   expect(response.headers.get('content-type')).toBe('application/json')
   expect(response.headers.get('cache-control')).toBe('no-store')
   const schema: z.ZodType | null = endpoints[name].answer
-  if (!schema) throw new Error(`${name} has no JSON answer`)
+  if (!schema) throw new Error(`${name} has no JSON response`)
   const parsed = schema.parse(body)
   expect(parsed).toEqual(body)
   return z.record(z.string(), z.unknown()).parse(body)
@@ -99,7 +99,7 @@ const itemsOf = async (name: EndpointName, query: Record<string, string> = {}) =
 
 const webKey = '/registry/pods/shop/web-1'
 
-describe('every JSON route answers in the form of its schema', () => {
+describe('JSON endpoints', () => {
   it.each<[EndpointName, Record<string, string>]>([
     ['openapi', {}],
     ['health', {}],
@@ -141,13 +141,13 @@ describe('every JSON route answers in the form of its schema', () => {
     ['compare', { from: '12', to: '1', prefix: 'app/', limit: '2' }],
     ['verify', {}],
     ['verify', { from: '-1h' }],
-  ])('%s %j', async (name, query) => {
+  ])('return a response that matches the schema: %s %j', async (name, query) => {
     await answerOf(name, query)
   })
 })
 
 describe('the cluster', () => {
-  it('joins the record with what the collector says now', async () => {
+  it("combines the history with the collector's latest snapshot", async () => {
     expect(await answerOf('cluster')).toMatchObject({
       name: 'prod',
       clusterId: 'cafe',
@@ -163,7 +163,7 @@ describe('the cluster', () => {
       quota: { reclaimableBytes: 500_000 },
     })
   })
-  it('with a silent collector is stopped, says since when, and knows no leader', async () => {
+  it('is stopped and has no leader if the snapshot is stale', async () => {
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 60_000, document: snapshot() })
     const answer = await answerOf('cluster')
     expect(answer).toMatchObject({ state: 'stopped', leader: null, lagMs: null })
@@ -213,11 +213,11 @@ describe('changes', () => {
     [{ fromRevision: '10', toRevision: '11' }, [11, 11, 10]],
     [{ from: String(startMs + 9_000), to: String(startMs + 10_000) }, [10, 9]],
     [{ epoch: '2' }, []],
-  ])('%j', async (query, revisions) => {
+  ])('filters by %j', async (query, revisions) => {
     const items = await itemsOf('changes', query)
     expect(items.map((item) => Number(item.revision))).toEqual(revisions)
   })
-  it('gives a key that is not text as base64, a lease in full, a secret as redacted', async () => {
+  it('returns a binary key as base64, a full lease ID, and a Secret as redacted', async () => {
     expect((await itemsOf('changes', { keyBase64: '//4B' }))[0]).toMatchObject({ keyBase64: '//4B' })
     expect((await itemsOf('changes', { key: 'app/flags' }))[0]).toMatchObject({ leaseId: '7587848391234567' })
     expect((await itemsOf('changes', { name: 'db' }))[0]).toMatchObject({ redacted: true, valueBytes: 14_600 })
@@ -225,7 +225,7 @@ describe('changes', () => {
 })
 
 describe('keys', () => {
-  it('are those of the moment', async () => {
+  it('lists the keys that existed at the requested point', async () => {
     const names = async (query: Record<string, string>) => (await itemsOf('keys', query)).map((item) => item.key)
     expect(await names({ prefix: 'app/', at: '8' })).toEqual(['app/empty', 'app/flags', 'app/name'])
     expect(await names({ prefix: 'app/' })).toEqual(['app/empty', 'app/flags', 'app/x', 'app/y'])
@@ -234,7 +234,7 @@ describe('keys', () => {
       'app/name',
     ])
   })
-  it('page by page are all keys once, at one pinned moment', async () => {
+  it('returns each key once across pages', async () => {
     const seen: unknown[] = []
     let cursor: string | null = null
     do {
@@ -261,7 +261,7 @@ describe('keys', () => {
       '//4B',
     ])
   })
-  it('with a delimiter are branches with counts, also page by page', async () => {
+  it('groups keys into branches with counts, also across pages', async () => {
     const branches = [
       { prefix: '/registry/leases/', count: 1 },
       { prefix: '/registry/pods/', count: 1 },
@@ -299,13 +299,13 @@ describe('value', () => {
       { key: '/registry/secrets/shop/db' },
       { redacted: { valueBytes: 14_600, fingerprint: Buffer.from('fingerprint-two!').toString('hex') } },
     ],
-  ])('of %s', async (_what, query, expected) => {
+  ])('returns a value of the kind: %s', async (_what, query, expected) => {
     expect(await answerOf('value', query)).toMatchObject(expected)
   })
 })
 
 describe('diff', () => {
-  it('of a Kubernetes object names the field by path', async () => {
+  it('names a changed field of a Kubernetes object by path', async () => {
     const answer = await answerOf('diff', { key: webKey, from: '3', to: '7' })
     expect(answer).toMatchObject({ language: 'yaml', from: { revision: '3', exists: true }, to: { revision: '7' } })
     expect(answer.changes).toContainEqual({
@@ -316,7 +316,7 @@ describe('diff', () => {
     })
     expect(answer.unified).toMatch(/^-.*app:1$/m)
   })
-  it('of a secret says that it changed and not what', async () => {
+  it('shows that a Secret changed without revealing its content', async () => {
     const answer = await answerOf('diff', { key: '/registry/secrets/shop/db', from: '4' })
     expect(answer).toMatchObject({ language: 'redacted' })
     expect(answer.before).toMatch(/^redacted, 14\.2 KiB, fingerprint [0-9a-f]{32}\n$/)
@@ -324,7 +324,7 @@ describe('diff', () => {
     const same = await answerOf('diff', { key: '/registry/secrets/shop/db', from: '4', to: '5' })
     expect(same).toMatchObject({ unified: '', changes: [] })
   })
-  it('with a side that does not exist shows the other whole', async () => {
+  it('handles a side at which the key does not exist', async () => {
     const deleted = await answerOf('diff', { key: 'app/name', from: '1' })
     expect(deleted).toMatchObject({ to: { revision: '9', exists: false }, after: '' })
     const created = await answerOf('diff', { key: 'app/flags', from: '1', to: '2' })
@@ -343,8 +343,8 @@ describe('blame', () => {
   })
 })
 
-describe('over time', () => {
-  it('activity counts every recorded change', async () => {
+describe('write statistics', () => {
+  it('count every recorded change in activity', async () => {
     const answer = z
       .looseObject({
         series: z.array(
@@ -358,15 +358,15 @@ describe('over time', () => {
     const total = answer.series.flatMap((one) => one.points).reduce((sum, [, value]) => sum + (value ?? 0), 0)
     expect(total).toBe(scenario.length)
   })
-  it('the ledger shares out everything written', async () => {
+  it('give the top writers shares that sum to 1', async () => {
     const items = await itemsOf('ledger')
     expect(items.reduce((sum, item) => sum + Number(item.share), 0)).toBeCloseTo(1, 6)
     expect(items[0]).toMatchObject({ label: 'secrets', changes: 2, bytes: 29_141 })
   })
 })
 
-describe('the exposition', () => {
-  it('is well-formed: HELP, TYPE and samples together, each family once', async () => {
+describe('/metrics', () => {
+  it('prints each family once, with its HELP, TYPE and samples together', async () => {
     const text = await (await ask('exposition')).text()
     const seen = new Set<string>()
     let current = ''
@@ -387,7 +387,7 @@ describe('the exposition', () => {
   })
 })
 
-describe('a write of the collector', () => {
+describe('a write by the collector', () => {
   it('reaches an open stream', async () => {
     const body = (await ask('stream', { cluster: 'prod' })).body?.getReader()
     await body?.read()

@@ -13,7 +13,7 @@ import { noChannels, openToAll } from '../../support/fakeOperator'
 import { testRecord } from '../store/recordFixture'
 import { ask } from './routes'
 
-/** Strings that stand where secrets stand, each once; none may be found anywhere behind the describer. */
+/** Unique strings that are planted in secret fields. None of them may appear anywhere after redaction. */
 const canaries = ['data', 'stringdata', 'applied', 'helm', 'configmap', 'path', 'prefix', 'rotated'].map(
   (where) => `canary-${where}-7f3a9c`,
 )
@@ -44,7 +44,7 @@ const puts: [key: string, value: unknown][] = [
   ['/app/tokens/one', canary('prefix')],
 ]
 
-/** Text in every form in which it could stand somewhere. */
+/** The encodings in which a leaked string could appear. */
 const formsOf = (text: string): string[] => [text, base64(text), Buffer.from(text).toString('hex')]
 
 function expectNone(where: string, content: string): void {
@@ -52,7 +52,7 @@ function expectNone(where: string, content: string): void {
     for (const form of formsOf(one)) expect(content.includes(form), `${one} in ${where}`).toBe(false)
 }
 
-it('strings of secrets are found in no stored value, database file, answer or export, whoever asks', async () => {
+it('never leaks a secret to stored values, database files, responses or exports, for any caller', async () => {
   const record = await testRecord()
   const redact = {
     keyPrefixes: ['app/tokens/*'],
@@ -140,7 +140,7 @@ it('strings of secrets are found in no stored value, database file, answer or ex
     for (const [name, query] of asked) {
       const response = await ask(name, query)
       const told = `${name} ${JSON.stringify(query)} to ${caller.role}`
-      // What stands in no namespace is not there for who is limited to one.
+      // A key outside any namespace does not exist for a caller who is limited to one.
       expect(response.status, told).toBe(caller.namespaces !== null && response.status === 404 ? 404 : 200)
       expectNone(told, await response.text())
     }

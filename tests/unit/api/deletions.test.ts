@@ -7,8 +7,6 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, startMs } from './recordedStore'
 import { ask } from './routes'
 
-/** What hangs in deletion, with who holds it. */
-
 let reader: RecordReader
 const undo: (() => Promise<void> | void)[] = []
 afterAll(async () => {
@@ -79,7 +77,7 @@ beforeAll(async () => {
   undo.push(withdraw, store.close)
 })
 
-it('lists what is still there, the longest first, and who takes each finalizer away', async () => {
+it('lists pending deletions oldest first, and explains each finalizer', async () => {
   const { items } = await (await ask('deletions')).json()
   expect(items).toMatchObject([
     {
@@ -109,7 +107,7 @@ it('lists what is still there, the longest first, and who takes each finalizer a
   ])
 })
 
-it('shows who may see one namespace nothing of another, and no namespace itself', async () => {
+it('hides other namespaces and Namespace objects from a caller limited to one namespace', async () => {
   const limited = limitedReader(reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
   const { items } = await deletions({ reader: limited, nowMs: Date.now(), version: '1' }, { cluster: 'prod' } as never)
   expect(items.map(({ name }) => name)).toEqual(['data', 'token'])

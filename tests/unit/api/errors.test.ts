@@ -37,10 +37,10 @@ beforeEach(() => {
 })
 afterEach(() => withdraw())
 
-describe('a key with the slash in front that was left out, or one too many', () => {
+describe('a key with a missing or extra leading slash', () => {
   const of = async (name: 'value' | 'keys', query: Record<string, string>) => (await ask(name, query)).json()
 
-  it('is found where the record has nothing under what was typed, and the answer says so', async () => {
+  it('falls back to the recorded variant and names it in meant', async () => {
     record.rows.push(changeRow('/app/x', 7))
     expect(await of('value', { key: 'app/x' })).toMatchObject({ key: '/app/x', meant: '/app/x' })
     expect(await of('keys', { prefix: 'app/' })).toMatchObject({ items: [{ key: '/app/x' }], meant: '/app/' })
@@ -48,7 +48,7 @@ describe('a key with the slash in front that was left out, or one too many', () 
     expect(await of('value', { key: 'a' })).not.toHaveProperty('meant')
   })
 
-  it('is not looked for where what was typed has a history of its own', async () => {
+  it('does not fall back if the requested key has its own history', async () => {
     record.rows.push(changeRow('/gone', 5))
     expect((await ask('value', { key: 'gone' })).status).toBe(404)
   })
@@ -72,7 +72,7 @@ function methodOf(name: EndpointName): string {
   return endpoint.method ?? 'GET'
 }
 
-describe('a wrong request is a 400 that names the parameter', () => {
+describe('an invalid request', () => {
   it.each<[EndpointName, Record<string, string> | string, string]>([
     ['changes', { from: 'soon' }, 'from'],
     ['workloadSummary', { to: '-99999999999d' }, 'to'],
@@ -109,14 +109,14 @@ describe('a wrong request is a 400 that names the parameter', () => {
     ['memberStates', { x: '1' }, 'x'],
     ['health', { verbose: '1' }, 'verbose'],
     ['stream', { cluster: '../x' }, 'cluster'],
-  ])('%s %j', async (name, query, parameter) => {
+  ])('returns a 400 that names the parameter: %s %j', async (name, query, parameter) => {
     const body = await problemOf(await ask(name, query))
     expect(body).toMatchObject({ status: 400, code: 'BAD_REQUEST', parameter })
     expect(body.detail.length).toBeGreaterThan(10)
   })
 })
 
-describe('what there is not is a 404', () => {
+describe('a request for something that does not exist', () => {
   const needed: Partial<Record<EndpointName, Record<string, string>>> = {
     series: { metric: 'up' },
     search: { q: 'web' },
@@ -129,13 +129,13 @@ describe('what there is not is a 404', () => {
     release: { namespace: 'shop', name: 'till' },
     requests: { kind: 'refused' },
   }
-  it.each(ofCluster)('%s of an unknown cluster', async (name) => {
+  it.each(ofCluster)('returns 404 from %s for an unknown cluster', async (name) => {
     for (const cluster of ['other', '..%2f', 'a b']) {
       const body = await problemOf(await ask(name, needed[name] ?? {}, { cluster }))
       expect(body).toMatchObject({ status: 404, code: 'NOT_FOUND', parameter: 'cluster' })
     }
   })
-  it('the stream of an unknown cluster, before it opens', async () => {
+  it('returns 404 for an unknown cluster before a stream opens', async () => {
     expect(await problemOf(await ask('stream', { cluster: 'other' }))).toMatchObject({ status: 404 })
   })
   it.each<[EndpointName, Record<string, string>]>([
@@ -143,24 +143,24 @@ describe('what there is not is a 404', () => {
     ['value', { key: 'gone' }],
     ['history', { key: 'never' }],
     ['diff', { key: 'never', from: '5' }],
-  ])('%s %j', async (name, query) => {
+  ])('returns 404 for a missing key: %s %j', async (name, query) => {
     expect(await problemOf(await ask(name, query))).toMatchObject({ status: 404, code: 'NOT_FOUND', parameter: 'key' })
   })
-  it('a key that was deleted says when', async () => {
+  it('names the revision at which a key was deleted', async () => {
     expect((await problemOf(await ask('value', { key: 'gone' }))).detail).toContain('deleted at revision 7')
   })
-  it.each(['/api', '/api/v2/x', '/api/v1/clusters/prod/nothing'])('%s', async (path) => {
+  it.each(['/api', '/api/v2/x', '/api/v1/clusters/prod/nothing'])('returns 404 for the path %s', async (path) => {
     expect(await problemOf(await askUnknown(path))).toMatchObject({ status: 404, code: 'NOT_FOUND' })
   })
 })
 
-describe('a moment outside the record is a 409 with the nearest range', () => {
+describe('a point outside the recorded history', () => {
   it.each<[EndpointName, Record<string, string>]>([
     ['keys', { at: '4' }],
     ['keys', { at: '8' }],
     ['value', { key: 'a', at: '8' }],
     ['diff', { key: 'a', from: '1' }],
-  ])('%s %j', async (name, query) => {
+  ])('returns 409 with the nearest range: %s %j', async (name, query) => {
     expect(await problemOf(await ask(name, query))).toMatchObject({
       status: 409,
       code: 'NOT_COVERED',
@@ -170,13 +170,13 @@ describe('a moment outside the record is a 409 with the nearest range', () => {
 })
 
 describe('every route', () => {
-  it.each(named)('%s refuses other methods', async (name) => {
+  it.each(named)('rejects other methods on %s', async (name) => {
     const response = await ask(name, {}, { method: 'PATCH' })
     expect(response.headers.get('allow')).toContain(methodOf(name))
     expect(await problemOf(response)).toMatchObject({ status: 405, code: 'METHOD_NOT_ALLOWED' })
   })
 
-  it.each(named)('%s refuses a foreign Host', async (name) => {
+  it.each(named)('rejects a foreign Host header on %s', async (name) => {
     for (const host of ['evil.example', 'localhost.evil.example:3000', '127.0.0.1.nip.io', '10.0.0.1:3000']) {
       expect(await problemOf(await ask(name, {}, { headers: { host } }))).toMatchObject({
         status: 421,
@@ -185,7 +185,7 @@ describe('every route', () => {
     }
   })
 
-  it('answers to each loopback name, and to the external one', async () => {
+  it('accepts each loopback name and the external host name', async () => {
     for (const host of ['localhost', 'LOCALHOST:1', '127.0.0.1:65535', '[::1]:3000']) {
       expect((await ask('health', {}, { headers: { host } })).status).toBe(200)
     }
@@ -194,7 +194,7 @@ describe('every route', () => {
     expect((await ask('health', {}, { headers: { host: 'etcd.example' } })).status).toBe(200)
   })
 
-  it.each(named)('%s without a database says so', async (name) => {
+  it.each(named)('handles a missing database on %s', async (name) => {
     withdraw()
     const response = await ask(name)
     if (name === 'livez') expect(response.status).toBe(200)
@@ -204,7 +204,7 @@ describe('every route', () => {
 })
 
 describe('an unexpected error', () => {
-  it('is a 500 that tells nothing, and a log line without what the client sent', async () => {
+  it('returns a 500 without details, and is logged without request data', async () => {
     const log = vi.spyOn(console, 'error').mockImplementation(() => {})
     record.broken = new SyntaxError('Unexpected token in {"password":"hunter2"}')
     const response = await ask('value', { key: 'top-secret-key' })
@@ -217,7 +217,7 @@ describe('an unexpected error', () => {
     expect(String(log.mock.calls[0]?.[0])).toContain('value failed with SyntaxError')
     log.mockRestore()
   })
-  it('makes readyz fail and leaves livez alone', async () => {
+  it('fails readyz but not livez', async () => {
     record.broken = new Error('disk I/O error')
     expect((await ask('readyz')).status).toBe(503)
     expect((await ask('livez')).status).toBe(200)

@@ -8,7 +8,7 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { openTemporaryStore, put, scenario, startMs } from './recordedStore'
 import { ask } from './routes'
 
-/** Compare and export from a real database to the bytes of the answer. */
+/** Tests the compare and export endpoints against a real database. */
 
 const canary = 'c4n4ry-s3cr3t'
 const undo: (() => Promise<void> | void)[] = []
@@ -80,7 +80,10 @@ const changes: readonly ChangeInput[] = [
   ...bank(),
 ]
 
-/** A namespace with an app, a claim with its disk, and Jobs; afterwards the claim goes and a ConfigMap comes. */
+/**
+ * A namespace with an application, a claim with its volume, and Jobs. Later, the claim is deleted and a ConfigMap
+ * added.
+ */
 function bank(): ChangeInput[] {
   const stored = (kind: string, name: string, more: object = {}, metadata: object = {}) =>
     object(kind, name, more, { namespace: 'bank', ...metadata })
@@ -117,7 +120,7 @@ function bank(): ChangeInput[] {
         { spec: { volumeName: 'disk-1' } },
         {
           annotations: { 'pv.kubernetes.io/bind-completed': 'yes', team: 'bank' },
-          // As a StatefulSet's controller makes them.
+          // The StatefulSet controller creates claims with this field manager.
           managedFields: [{ manager: 'kube-controller-manager', operation: 'Update', fieldsV1: {} }],
         },
       ),
@@ -226,14 +229,14 @@ async function yamlOf(query: Record<string, string> = {}) {
   const text = await response.text()
   expect(response.status, text).toBe(200)
   const documents = parseAllDocuments(text)
-  if (!Array.isArray(documents)) throw new Error('the stream holds nothing')
+  if (!Array.isArray(documents)) throw new Error('the YAML stream is empty')
   for (const document of documents) expect(document.errors).toEqual([])
   const objects = documents.map((document) => document.toJS()).filter((found) => found !== null)
   return { text, objects, response }
 }
 
 describe('an NDJSON export', () => {
-  it('says of every key what the value endpoint says', async () => {
+  it('matches the value endpoint for every key', async () => {
     const lines = await linesOf({ at: '16' })
     expect(lines).toHaveLength(12)
     for (const line of lines) {
@@ -245,13 +248,13 @@ describe('an NDJSON export', () => {
       )
     }
   })
-  it('holds every key once, in key order, over many pages', async () => {
+  it('contains every key once, in key order, across many pages', async () => {
     const lines = await linesOf({ prefix: 'bulk/' })
     expect(lines.map((line) => line.key)).toEqual(
       Array.from({ length: many }, (_, n) => `bulk/${String(n).padStart(5, '0')}`),
     )
   })
-  it('reads no further than the client takes it, and stops when the client goes', async () => {
+  it('reads only as fast as the client, and stops when it disconnects', async () => {
     const before = reads
     const body = (await ask('export', { prefix: 'bulk/', format: 'ndjson' })).body?.getReader()
     await body?.read()
@@ -259,7 +262,7 @@ describe('an NDJSON export', () => {
     expect(reads - before).toBeGreaterThan(0)
     expect(reads - before).toBeLessThan(many)
   })
-  it('of one key at a moment is its one line', async () => {
+  it('contains one line for a single key', async () => {
     expect(await linesOf({ key: 'app/flags', at: '5' })).toMatchObject([
       { key: 'app/flags', modRevision: '2', text: '{"a":1,"list":[1,2]}' },
     ])
@@ -267,7 +270,7 @@ describe('an NDJSON export', () => {
 })
 
 describe('a YAML export', () => {
-  it('is objects for kubectl, without what the server keeps', async () => {
+  it('contains objects for kubectl, without server-managed fields', async () => {
     const { objects, text, response } = await yamlOf({ prefix: '/registry/', at: '16' })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'ConfigMap/settings',
@@ -293,7 +296,7 @@ describe('a YAML export', () => {
     expect(response.headers.get('content-disposition')).toBe('attachment; filename="prod-registry-r16.yaml"')
     expect(response.headers.get('content-type')).toBe('application/yaml; charset=utf-8')
   })
-  it('names a Secret in a comment, and never in a document', async () => {
+  it('lists a Secret only in a comment, never as a document', async () => {
     const { objects, text } = await yamlOf({ at: '16' })
     const fingerprint = Buffer.from('fingerprint-two!').toString('hex')
     expect(text).toContain(`# Secret shop/db, revision 8, fingerprint ${fingerprint}: its data was not recorded`)
@@ -301,16 +304,16 @@ describe('a YAML export', () => {
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).not.toContain(canary)
   })
-  it('tells of keys that are no objects in comments that no key can end', async () => {
+  it('lists keys that are not Kubernetes objects in comments', async () => {
     const { text } = await yamlOf({ prefix: 'app/', at: '12' })
     expect(text).toContain('# "app/x", revision 11: not a Kubernetes object, use txn or ndjson\n')
     expect(text).toMatch(/# end: objects 0, redacted values withheld 0, other keys 4\n$/)
   })
 })
 
-describe('what a file puts back', () => {
+describe('a rollback manifest', () => {
   const lastMoment = '22'
-  it('is what an owner does not make again, in an order that applies, with what was created since', async () => {
+  it('omits owned objects, puts dependencies first, and lists objects created later', async () => {
     const { objects, text } = await yamlOf({ namespace: 'bank', at: lastMoment })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'Namespace/bank',
@@ -334,7 +337,7 @@ describe('what a file puts back', () => {
     expect(text).toContain('#   kubectl delete configmaps extra -n bank\n')
     expect(text).toMatch(/# kubectl replace -f FILE; kubectl create -f FILE\n/)
   })
-  it('is one app of the namespace, by what Helm, Argo CD or its labels call it, with what its Pods name', async () => {
+  it('can be limited to one application and the objects that its Pods reference', async () => {
     const { objects, text } = await yamlOf({ namespace: 'bank', app: 'api', at: lastMoment })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual([
       'ConfigMap/rates',
@@ -345,25 +348,25 @@ describe('what a file puts back', () => {
     expect(text).toContain('# includes only the app api and the objects it references\n')
     expect(text).toMatch(/# Secret bank\/keys, .*\n# this Secret no longer exists: uncomment it/)
   })
-  it('is an app with its namespace where that is gone too', async () => {
+  it('includes the namespace of an application if it was deleted', async () => {
     const { objects } = await yamlOf({ namespace: 'closed', app: 'api', at: lastMoment })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual(['Namespace/closed', 'ConfigMap/api'])
   })
-  it('takes owners from the object as it is now, and says which command restores it', async () => {
+  it('uses the current owner references, and names the command that restores the object', async () => {
     const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: lastMoment })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
     expect(alive.text).toContain('# the object still exists: kubectl replace -f FILE')
     const gone = await yamlOf({ key: '/registry/persistentvolumeclaims/bank/data', at: lastMoment })
     expect(gone.text).toContain('# the object no longer exists: kubectl create -f FILE\n')
   })
-  it('names what a Secret held that is gone, for somebody to fill in', async () => {
+  it('contains a commented template for a deleted Secret', async () => {
     const { text, objects } = await yamlOf({ namespace: 'bank', at: lastMoment })
     expect(objects.some((one) => one.kind === 'Secret')).toBe(false)
     expect(text).toMatch(
       /# Secret bank\/keys, .*nothing to apply\n# this Secret no longer exists: uncomment it.*\n# its type and labels were not recorded.*\n# ---\n# apiVersion: v1\n/,
     )
   })
-  it('is as NDJSON the same namespace, and the same app', async () => {
+  it('selects the same namespace and application as NDJSON', async () => {
     const keysOf = async (query: object) =>
       (await linesOf({ namespace: 'bank', at: lastMoment, ...query })).map(({ key }) => key)
     const all = await keysOf({})
@@ -380,20 +383,20 @@ describe('what a file puts back', () => {
       '/registry/persistentvolumes/disk-1',
     )
   })
-  it('is nothing where nothing stood', async () => {
+  it('is rejected for an empty namespace, or an application without a namespace', async () => {
     expect((await ask('export', { namespace: 'none' })).status).toBe(404)
     expect((await ask('export', { app: 'api' })).status).toBe(400)
   })
 })
 
-describe('an export that cannot be', () => {
+describe('an invalid export request', () => {
   it.each<[Record<string, string>, number, string]>([
     [{ at: '99' }, 409, 'NOT_COVERED'],
     [{ key: 'app/none' }, 404, 'NOT_FOUND'],
     [{ key: 'app/name' }, 404, 'NOT_FOUND'],
     [{ key: 'app/x', prefix: 'app/' }, 400, 'BAD_REQUEST'],
     [{ format: 'xml' }, 400, 'BAD_REQUEST'],
-  ])('%j is a problem and not an empty file', async (query, status, code) => {
+  ])('returns a problem instead of an empty file for %j', async (query, status, code) => {
     const response = await ask('export', query)
     expect(response.status).toBe(status)
     expect(await response.json()).toMatchObject({ code })
@@ -408,7 +411,7 @@ describe('compare', () => {
       .looseObject({ items: z.array(z.looseObject({})), nextCursor: z.string().nullable() })
       .parse(await response.json())
   }
-  it('gives one change its own words, and several the net of them', async () => {
+  it('uses the stored summary for one change, and the net difference for several', async () => {
     const key = { key: '/registry/configmaps/shop/settings', op: 'update', resource: 'configmaps', name: 'settings' }
     expect((await compared({ from: '18', to: '19' })).items).toMatchObject([
       { ...key, fromRevision: '18', toRevision: '19', summary: 'mode off → auto' },
@@ -420,7 +423,7 @@ describe('compare', () => {
       { ...key, fromRevision: '19', toRevision: '15', summary: expect.stringContaining('mode auto → on') },
     ])
   })
-  it('says what was created and deleted, and that a Secret changed without saying to what', async () => {
+  it('lists creations, deletions and updates without revealing a Secret', async () => {
     const { items } = await compared({ from: '6', to: '12' })
     expect(items.map((item) => `${item.op} ${item.key}: ${item.summary}`)).toEqual([
       'create /registry/leases/kube-system/l: created, 2 B',
@@ -436,7 +439,7 @@ describe('compare', () => {
     expect(items[4]).toMatchObject({ fromRevision: '1', toRevision: '9' })
     expect(items[5]).toMatchObject({ fromRevision: null, toRevision: '11' })
   })
-  it('page by page is the whole, at the moments of the first page', async () => {
+  it('returns each difference once across pages', async () => {
     const whole = (await compared({ from: '1', to: '17', limit: '1000' })).items.map(
       (item) => item.key ?? item.keyBase64,
     )
@@ -456,7 +459,7 @@ describe('compare', () => {
     expect(seen.slice(0, whole.length)).toEqual(whole)
     expect(new Set(seen).size).toBe(seen.length)
   })
-  it('of a moment that is not recorded names which of the two and the nearest', async () => {
+  it('names the parameter and the nearest range for an unrecorded revision', async () => {
     for (const [query, parameter] of [
       [{ from: '99' }, 'from'],
       [{ from: '3', to: '99' }, 'to'],
@@ -468,7 +471,7 @@ describe('compare', () => {
   })
 })
 
-it('says how to restore the default ServiceAccount of a re-created namespace', () => {
+it('explains how to restore the default ServiceAccount of a re-created namespace', () => {
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' }, imagePullSecrets: [] }
   expect(restorableObject(account, null).remarks).toEqual([expect.stringContaining('kubectl replace')])
   expect(restorableObject(account, account).remarks).toEqual([])

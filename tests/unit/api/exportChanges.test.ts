@@ -109,7 +109,7 @@ it('rejects a preset together with a resource', async () => {
 it('is available from the CLI, which also shows users in its tables', async () => {
   const run = async (...args: string[]) => (await runHere(args, { env: { DATABASE_URL: databaseUrl } })).out
   const [, ...rest] = (await run('export-changes', '--all', '--format', 'ndjson')).trimEnd().split('\n')
-  // The CLI masks the Secret that this record stores in clear text, and the test's API reader does not.
+  // The CLI masks the Secret that this database stores in clear text, but the test's API reader does not.
   const comparable = (all) => all.filter(({ key }) => key !== '/other/secret')
   expect(comparable(rest.map((line) => JSON.parse(line)))).toEqual(comparable((await lines({})).slice(1)))
   expect(rest.join()).not.toContain(canary)

@@ -5,7 +5,7 @@ import { fakeOperator, noChannels, openToAll } from '../../support/fakeOperator'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 import { ask } from './routes'
 
-it('an export has its place until it is taken or given up, and who has too many is told when to try again', async () => {
+it("keeps an export's slot until it ends, and returns 429 with Retry-After above the limit", async () => {
   const record = emptyRecord()
   record.rows = [changeRow('a', 5)]
   record.clusters = [clusterRow({ epochs: [epochRow({ storedRevision: 5n, firstRevision: 5n })] })]

@@ -7,7 +7,7 @@ import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges } from '../../support/workloadRecord'
 import { ask } from './routes'
 
-/** A recorded cluster, asked by everybody and by somebody who may see one of its namespaces. */
+/** Compares what an unrestricted caller and a caller limited to one namespace see of a recorded cluster. */
 
 const theirs = 'shop-staging'
 const others = 'shop-prod'
@@ -45,7 +45,7 @@ afterAll(async () => {
   for (const step of undo) await step()
 })
 
-/** The answers of all pages as one text, what their cursors hold included. */
+/** Returns all pages of a response as one text, including the decoded cursors. */
 async function told(who: Caller, name: EndpointName, query: Record<string, string>, params = {}): Promise<string> {
   caller = who
   let text = ''
@@ -60,7 +60,7 @@ async function told(who: Caller, name: EndpointName, query: Record<string, strin
   return text
 }
 
-/** A node is named in the Pods that run there. */
+/** Nodes are allowed, because Pods refer to the Node that they run on. */
 const isTheirs = (key: string) => theirKeys.has(key) || key.startsWith('/registry/minions/')
 const keysIn = (text: string) => text.match(/\/registry\/[a-z0-9.-]+(?:\/[A-Za-z0-9.:_-]+){1,3}/g) ?? []
 
@@ -79,8 +79,8 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['workloadSummary', { ...range, by: 'namespace' }],
 ]
 
-describe('who may see one namespace', () => {
-  it.each(lists)('gets of %s %j nothing that stands in another one, or in none', async (name, query) => {
+describe('a caller limited to one namespace', () => {
+  it.each(lists)('gets nothing from outside the namespace in %s %j', async (name, query) => {
     const asked = 'from' in query && query.from === '' ? { ...query, from: String(middle) } : query
     const everything = await told(all, name, asked)
     expect(everything).toContain(others)
@@ -91,7 +91,7 @@ describe('who may see one namespace', () => {
     expect(text).not.toContain(`"label":"${others}"`)
   })
 
-  it('sees in the tree of keys only the branches that lead to theirs, with their own counts', async () => {
+  it('sees only the branches of the key tree that lead to the namespace', async () => {
     const at = async (prefix: string) => JSON.parse(await told(limited, 'keys', { prefix, delimiter: '/' })).items
     expect(await at('/registry/pods/')).toEqual([expect.objectContaining({ prefix: `/registry/pods/${theirs}/` })])
     const resources: { prefix: string }[] = await at('/registry/')
@@ -104,7 +104,7 @@ describe('who may see one namespace', () => {
     ['diff', { from: 'now' }],
     ['blame', { at: 'now' }],
     ['export', { format: 'ndjson' }],
-  ])('is told of another one’s key by %s what a key that never was gets', async (name, query) => {
+  ])("gets the same response from %s for another namespace's key as for an unknown key", async (name, query) => {
     const answerTo = async (who: Caller, key: string) => {
       caller = who
       const response = await ask(name, { key, ...query })
@@ -115,7 +115,7 @@ describe('who may see one namespace', () => {
     expect(await answerTo(limited, foreignKey)).toEqual(await answerTo(limited, never))
   })
 
-  it('opens the workloads of theirs whole, and no others', async () => {
+  it('can open only the workloads of the namespace', async () => {
     const items: { kind: string; namespace: string; name: string }[] = JSON.parse(
       await told(all, 'workloads', { limit: '1000' }),
     ).items
@@ -132,7 +132,7 @@ describe('who may see one namespace', () => {
     }
   })
 
-  it('is told of the author of another one’s change what a revision without one gets', async () => {
+  it("gets the same author response for another namespace's change as for an unknown revision", async () => {
     const answerTo = async (who: Caller, revision: bigint) => {
       caller = who
       const response = await ask('author', { revision: String(revision) })
@@ -142,14 +142,14 @@ describe('who may see one namespace', () => {
     expect(await answerTo(limited, foreignRevision)).toEqual(await answerTo(limited, 999_999_999n))
   })
 
-  it('learns nothing of the configuration of Pods elsewhere', async () => {
+  it('cannot read the Pod configuration of another namespace', async () => {
     caller = limited
     const of = async (namespace: string) => (await ask('podConfig', { namespace })).json()
     expect((await of(theirs)).items.length).toBeGreaterThan(0)
     expect(await of(others)).toEqual(await of('never-was'))
   })
 
-  it('is asked about here by every endpoint that filters keys', () => {
+  it('is tested for every endpoint that filters keys', () => {
     const filtered = Object.entries(endpoints).flatMap(([name, { path, limited }]) =>
       path.includes('{cluster}/') && limited === 'filtered' ? [name] : [],
     )

@@ -12,12 +12,12 @@ import { startSmtpSink } from '../../support/smtpSink'
 import { openTemporaryStore } from './recordedStore'
 import { ask } from './routes'
 
-/** Silences and channels over HTTP, on a real database, with receivers on loopback. */
+/** Tests the silence and channel endpoints against a real database, with receivers on loopback. */
 
 const nowMs = Date.now()
 const undo: (() => Promise<void> | void)[] = []
 let databaseUrl = ''
-/** Everything that any route has answered. */
+/** The bodies of all responses so far, which are searched for secrets. */
 let answered = ''
 
 beforeAll(async () => {
@@ -95,7 +95,7 @@ async function raw(name: EndpointName, options: Parameters<typeof ask>[2], query
   return [response.status, JSON.parse(text)]
 }
 
-/** Asks and holds the answer against its schema. */
+/** Sends a request and validates the response against its schema. */
 async function answer<T>(name: EndpointName, options: Parameters<typeof ask>[2] = {}, query = {}): Promise<T> {
   const [status, body] = await raw(name, options, query)
   expect(status, JSON.stringify(body)).toBe(200)
@@ -122,8 +122,8 @@ function storedTexts(): string[] {
   return cells.map((cell) => (cell instanceof Uint8Array ? Buffer.from(cell).toString('latin1') : String(cell)))
 }
 
-describe('channels', () => {
-  it('are created, read, changed and deleted; those of the settings file only read', async () => {
+describe('the channel endpoints', () => {
+  it('create, read, update and delete a channel, and deny changes to a configured one', async () => {
     const body = {
       name: 'ops',
       target: hook('https://receiver.test/hook'),
@@ -160,29 +160,33 @@ describe('channels', () => {
     ['a URL with a password', { target: hook('https://u:canary-userinfo@a.test/') }, 'target.url'],
     ['Slack without its URL', { target: { kind: 'slack' } }, 'target.url'],
     ['PagerDuty without its key', { target: { kind: 'pagerduty' } }, 'target.routingKey'],
-    ['mail to nobody', { target: { kind: 'email', host: 'm.test', from: 'a@b.org', to: [] } }, 'target.to'],
     [
-      'a time zone that there is not',
+      'an email channel without recipients',
+      { target: { kind: 'email', host: 'm.test', from: 'a@b.org', to: [] } },
+      'target.to',
+    ],
+    [
+      'an unknown time zone',
       { quietHours: [{ from: '22:00', to: '07:00', timeZone: 'Mars' }] },
       'quietHours.0.timeZone',
     ],
-    ['a pattern that cannot be used', { matchers: [{ name: 'a', op: '=~', value: '(' }] }, 'matchers.0.value'],
-    ['a place that is never filled in', { template: { title: '{{ valeu }}' } }, 'template.title'],
+    ['an invalid regular expression', { matchers: [{ name: 'a', op: '=~', value: '(' }] }, 'matchers.0.value'],
+    ['an unknown placeholder', { template: { title: '{{ valeu }}' } }, 'template.title'],
     ['a name that is taken', { name: 'fixed' }, 'name'],
     ['an unknown field', { minSeverty: 'info' }, 'minSeverty'],
-  ])('with %s are refused, naming the field', async (_what, given, parameter) => {
+  ])('reject %s and name the field', async (_what, given, parameter) => {
     const body = { name: 'bad', target: hook('https://receiver.test/'), ...given }
     expect(await refusal('createChannel', { body })).toMatchObject({ status: 400, parameter })
   })
 
-  it('keep a secret that a change leaves out, and give it to no other receiver', async () => {
+  it('keep an omitted secret, unless the destination changes', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: `${receiver.url}/?token=canary-query`, bearerToken: 'canary-bearer' }
     const created = await answer<Channel>('createChannel', { body: { name: 'am', target } })
     expect(created.target).toEqual({ kind: 'alertmanager', url: `${receiver.url}/?…` })
     expect(created.secretSet).toBe(true)
     const params = { id: created.id }
-    // As a form sends back what it was shown.
+    // A form submits the masked target that it received.
     await answer('changeChannel', { params, body: { name: 'am', target: created.target } })
     expect(await answer('testChannel', { params })).toMatchObject({ ok: true, status: 200 })
     expect(receiver.requests[0]?.headers.authorization).toBe('Bearer canary-bearer')
@@ -195,7 +199,7 @@ describe('channels', () => {
     await answer('deleteChannel', { params })
   })
 
-  it('tell what a test message came to, and are well or failing by it', async () => {
+  it('return the result of a test notification and update the channel health', async () => {
     const receiver = await startHttpReceiver()
     receiver.answers.push({ status: 500, body: 'you sent canary-hmac' })
     const body = { name: 'tested', target: hook(receiver.url, { secret: 'canary-hmac' }) }
@@ -214,7 +218,7 @@ describe('channels', () => {
     await answer('deleteChannel', { params: { id } })
   })
 
-  it('never tell a secret: not in answers, not in the database, not in the log', async () => {
+  it('never leak a secret to responses, the database or the log', async () => {
     const receiver = await startHttpReceiver()
     const sink = await startSmtpSink()
     const mail = {
@@ -254,14 +258,14 @@ describe('channels', () => {
     await answer('channels')
     expect(sink.mails[0]?.login).toBe(':u:canary-password')
     const files = storedTexts()
-    expect(files.join('')).toContain('canary 0') // the names are there, so this is the right place to look
+    expect(files.join('')).toContain('canary 0') // confirms that these files contain the channels
     for (const [where, text] of Object.entries({ files: files.join(''), answered, log: logged.join('') })) {
       expect(/canary-\w+/.exec(text)?.[0], where).toBeUndefined()
     }
   })
 })
 
-describe('silences', () => {
+describe('the silence endpoints', () => {
   const body = {
     matchers: [{ name: 'member', op: '=~', value: 'a|x' }],
     author: 'ann',
@@ -269,7 +273,7 @@ describe('silences', () => {
     endsAt: '+2h',
   }
 
-  it('hold alerts back, tell how many, end when deleted and stay to be seen', async () => {
+  it('mute and count matching alerts, and keep a deleted silence as expired', async () => {
     const created = await answer<Silence>('createSilence', { body })
     expect(created).toMatchObject({ author: 'ann', reason: 'repair', state: 'active', matched: 1 })
     expect(Date.parse(created.endsAt) - Date.parse(created.startsAt)).toBe(7_200_000)
@@ -292,7 +296,7 @@ describe('silences', () => {
     expect(await refusal('silence', { params })).toMatchObject({ status: 404 })
   })
 
-  it('of the future wait', async () => {
+  it('keep a silence pending until its start time', async () => {
     const later = new Date(nowMs + 3_600_000).toISOString()
     const created = await answer<Silence>('createSilence', { body: { ...body, startsAt: later } })
     expect(created).toMatchObject({ state: 'pending', matched: 0, startsAt: later })
@@ -305,17 +309,21 @@ describe('silences', () => {
     ['without an author', { author: '' }, 'author'],
     ['without matchers', { matchers: [] }, 'matchers'],
     ['that match everything', { matchers: [{ name: 'any', op: '=~', value: '.*' }] }, 'matchers'],
-    ['with a pattern that cannot be used', { matchers: [{ name: 'a', op: '!~', value: '(?=x)' }] }, 'matchers.0.value'],
+    [
+      'with an unsupported regular expression',
+      { matchers: [{ name: 'a', op: '!~', value: '(?=x)' }] },
+      'matchers.0.value',
+    ],
     ['that ended', { endsAt: '-1h' }, 'endsAt'],
     ['that end before they begin', { startsAt: '2100-01-02T00:00:00Z', endsAt: '2100-01-01T00:00:00Z' }, 'endsAt'],
     ['of more than a year', { endsAt: '+60w' }, 'endsAt'],
-  ])('%s are refused, naming the field', async (_what, given, parameter) => {
+  ])('reject silences %s and name the field', async (_what, given, parameter) => {
     expect(await refusal('createSilence', { body: { ...body, ...given } })).toMatchObject({ status: 400, parameter })
   })
 })
 
-describe('Prometheus', () => {
-  it('is told how many messages wait for each channel', async () => {
+describe('/metrics', () => {
+  it('reports the queued and failed notifications of each channel', async () => {
     const text = await (await ask('exposition')).text()
     expect(text).toContain('etcdscope_notifications_waiting{channel="fixed"} 1')
     expect(text).toContain('etcdscope_notifications_given_up{channel="fixed"} 0')
@@ -323,7 +331,7 @@ describe('Prometheus', () => {
 })
 
 describe('an alert', () => {
-  it('tells who was told of it', async () => {
+  it('lists the channels that were notified', async () => {
     const { items } = await answer<{ items: { id: string; notified: unknown[] }[] }>('alerts')
     const notified = items.find(({ id }) => id === 'a')?.notified
     expect(notified).toEqual([{ channel: 'fixed', at: new Date(nowMs).toISOString(), state: 'waiting' }])

@@ -11,12 +11,10 @@ import { seededRandom } from '../../support/seededRandom'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 import { ask } from './routes'
 
-/**
- * `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` makes more of them, and others.
- */
+/** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
 const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
-/** A bound that only a request without an end reaches, however busy the machine. */
+/** Only a request that hangs reaches this limit, even on a busy machine. */
 const answersWithinMs = 20_000
 
 let record: WorkloadRecord
@@ -80,7 +78,7 @@ afterAll(async () => {
   for (const step of undo) await step()
 })
 
-/** What an answer tells of things that are there, so that later requests reach them. */
+/** Remembers the IDs and cursors in a response, so that later requests can refer to existing items. */
 function learn({ collection }: MadeRequest, text: string): void {
   const answer: unknown = JSON.parse(text)
   if (typeof answer !== 'object' || answer === null) return
@@ -97,7 +95,7 @@ async function answerOf(request: MadeRequest) {
   const response = await ask(operation as EndpointName, query, {
     method: method as 'GET',
     ...(params.cluster !== undefined && { cluster: params.cluster }),
-    // A channel that is there would send.
+    // Testing an existing channel would send a real request.
     params: operation === 'testChannel' ? { id: 'none' } : { ...params, ...(usesSpare && { cluster: 'spare' }) },
     ...(body !== undefined && { body }),
   })
@@ -111,7 +109,7 @@ async function answerOf(request: MadeRequest) {
   return { status: response.status, type, text: text.slice(0, 300) }
 }
 
-it(`${requests} requests of the OpenAPI document, seed ${seed}, are each answered in time and without a fault`, async () => {
+it(`responds to ${requests} generated requests in time and without an internal error (seed ${seed})`, async () => {
   const logged = vi.spyOn(console, 'error').mockImplementation(() => {})
   onTestFinished(() => logged.mockRestore())
   const maker = createRequestMaker(seededRandom(seed), known)
@@ -120,7 +118,7 @@ it(`${requests} requests of the OpenAPI document, seed ${seed}, are each answere
   let passwords = 0
   for (let i = 0; i < requests; i++) {
     const request = maker.next()
-    // Each takes a tenth of a second on purpose.
+    // Password hashing deliberately takes about 100 ms, so limit the sign-ins.
     if (request.operation === 'signIn' && ++passwords > 3) continue
     const startedMs = performance.now()
     const answer = await answerOf(request).catch((error: unknown) => ({ status: 500, type: null, text: String(error) }))
@@ -132,6 +130,6 @@ it(`${requests} requests of the OpenAPI document, seed ${seed}, are each answere
     }
   }
   expect(faults).toEqual([])
-  // Otherwise the requests would only try the checks in front.
+  // Confirms that the requests get past validation and reach the handlers.
   expect(good.size).toBeGreaterThan(Object.keys(endpoints).length * 0.8)
 }, 600_000)

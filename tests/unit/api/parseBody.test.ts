@@ -11,24 +11,24 @@ function send(body: string | null) {
   return parseBody(schema, new Request('http://localhost/', { method: 'POST', body }))
 }
 
-describe('a body', () => {
-  it('is answered as the schema makes it, defaults filled in', async () => {
+describe('parseBody', () => {
+  it('returns the parsed body with defaults applied', async () => {
     expect(await send('{"name":"a"}')).toEqual({ name: 'a', thresholds: [] })
   })
 
   it.each<[string, string | null, string]>([
-    ['none', null, 'body'],
+    ['a missing body', null, 'body'],
     ['white space', '  ', 'body'],
-    ['not JSON', '{"password": hunter2}', 'body'],
-    ['nested without end', '['.repeat(100_000), 'body'],
-    ['another type', '[]', 'body'],
-    ['a field of another type', '{"name":7}', 'name'],
+    ['invalid JSON', '{"password": hunter2}', 'body'],
+    ['very deep nesting', '['.repeat(100_000), 'body'],
+    ['a body of the wrong type', '[]', 'body'],
+    ['a field of the wrong type', '{"name":7}', 'name'],
     ['a missing field', '{}', 'name'],
-    ['a field far inside', '{"name":"a","thresholds":[{"value":1},{"value":"x"}]}', 'thresholds.1.value'],
+    ['an invalid nested field', '{"name":"a","thresholds":[{"value":1},{"value":"x"}]}', 'thresholds.1.value'],
     ['an unknown field', '{"name":"a","nmae":"b"}', 'nmae'],
-    ['an unknown field far inside', '{"name":"a","thresholds":[{"value":1,"vlaue":2}]}', 'thresholds.0.vlaue'],
+    ['an unknown nested field', '{"name":"a","thresholds":[{"value":1,"vlaue":2}]}', 'thresholds.0.vlaue'],
     ['more than a mebibyte', JSON.stringify({ name: 'x'.repeat(1024 * 1024) }), 'body'],
-  ])('%s is refused, naming what is wrong and quoting nothing', async (_what, body, subject) => {
+  ])('rejects %s, names the field and does not quote the input', async (_what, body, subject) => {
     const refusal = await send(body).catch((error: unknown) => error)
     expect(refusal).toMatchObject({ name: 'ScopeError', code: 'BAD_REQUEST', subject })
     expect(String(refusal)).not.toContain('hunter2')

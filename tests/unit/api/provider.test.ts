@@ -57,7 +57,7 @@ const cookiesOf = (response: Response) =>
     .map((line) => line.split(';', 1)[0])
     .join('; ')
 
-/** From the button on our page to the page that one comes back to. */
+/** Runs the entire sign-in flow, from the sign-in button to the final redirect. */
 async function comeIn(name: string, to = '/c/prod/history?op=delete') {
   const begun = await ask('beginSignIn', { to })
   const authorization = begun.headers.get('location') ?? ''
@@ -69,8 +69,8 @@ async function comeIn(name: string, to = '/c/prod/history?op=delete') {
 const who = async (finished: Response) =>
   (await (await ask('session', {}, { headers: { cookie: cookiesOf(finished) } })).json()).user
 
-describe('signing in at a provider of identities', () => {
-  it('goes by code and PKCE, gives the rights of the first group that fits, and leads back to the page', async () => {
+describe('single sign-on', () => {
+  it('uses the code flow with PKCE, applies the first matching group, and returns to the page', async () => {
     provider.groupsOf.set('ada', ['everybody', 'platform', 'shop'])
     const { authorization, finished } = await comeIn('ada')
     const asked = new URL(authorization).searchParams
@@ -80,7 +80,7 @@ describe('signing in at a provider of identities', () => {
     expect(await who(finished)).toMatchObject({ name: 'ada', via: 'session', role: 'admin', clusters: null })
   })
 
-  it('reads the groups anew each time, and ends the sessions of other rights', async () => {
+  it('rereads groups on each sign-in, and ends sessions with outdated permissions', async () => {
     provider.groupsOf.set('bob', ['platform'])
     const before = await comeIn('bob')
     provider.groupsOf.set('bob', ['shop'])
@@ -89,14 +89,14 @@ describe('signing in at a provider of identities', () => {
     expect(await who(after.finished)).toMatchObject({ role: 'viewer', clusters: ['prod'], namespaces: ['shop'] })
   })
 
-  it('lets nobody in who is in no group', async () => {
+  it('denies a user without a matching group', async () => {
     provider.groupsOf.set('eve', ['everybody'])
     const { finished } = await comeIn('eve')
     expect(finished.headers.get('location')).toBe('/sign-in?failed=refused')
     expect(await who(finished)).toBe(null)
   })
 
-  it('ends only in the browser that began it, and once', async () => {
+  it('completes only once, and only in the browser that started it', async () => {
     const { back, headers } = await comeIn('ada')
     const elsewhere = await ask('finishSignIn', back.search.slice(1))
     expect(elsewhere.headers.get('location')).toBe('/sign-in?failed=late')
@@ -106,7 +106,7 @@ describe('signing in at a provider of identities', () => {
   })
 
   it.each(['https://evil.example/', '//evil.example', '/\\evil.example', 'http://own.invalid//evil.example', 'x:y'])(
-    'never leads to %s',
+    'never redirects to %s',
     async (to) => {
       provider.groupsOf.set('ada', ['platform'])
       const { finished } = await comeIn('ada', to)
@@ -115,7 +115,7 @@ describe('signing in at a provider of identities', () => {
   )
 })
 
-it('a proxy that has signed people in tells who they are, and their groups what they may do', async () => {
+it("takes the user and groups from an authenticating proxy's headers", async () => {
   const of = (user: string, groups: string) => ({ 'x-forwarded-user': user, 'x-forwarded-groups': groups })
   expect((await ask('users', {}, { headers: of('ada', 'x, platform') })).status).toBe(200)
   expect((await ask('users', {}, { headers: of('bob', 'shop') })).status).toBe(403)

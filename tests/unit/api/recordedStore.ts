@@ -5,7 +5,7 @@ import { systemClock } from '@/lib/core/clock'
 import { type ChangeInput, openReader, openWriter, type RecordReader, type RecordWriter } from '@/lib/store'
 import { createDatabase } from '../../support/postgresServer'
 
-/** A new database: on PostgreSQL after `usePostgresql`, otherwise a SQLite file. */
+/** Opens a new database: PostgreSQL after `usePostgresql`, and a SQLite file otherwise. */
 export async function openTemporaryStore(): Promise<{
   writer: RecordWriter
   reader: RecordReader
@@ -74,12 +74,12 @@ const podJson = (image: string) =>
     spec: { containers: [{ name: 'app', image }] },
   })
 
-/** Twelve revisions with everything that an answer has to cope with: see the comments. */
+/** Twelve revisions that cover the cases a response must handle, such as Secrets, binary keys, deletions and leases. */
 export const scenario: readonly ChangeInput[] = [
   put(1, 'app/name', 'etcdscope'),
   put(2, 'app/flags', '{"a":1,"list":[1,2]}'),
   put(3, '/registry/pods/shop/web-1', podJson('app:1'), pod),
-  // A secret: length and fingerprint only.
+  // A Secret is stored only as its length and fingerprint.
   put(4, '/registry/secrets/shop/db', null, {
     fingerprint: bytes('fingerprint-one!'),
     valueBytes: 14_541,

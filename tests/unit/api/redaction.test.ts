@@ -26,7 +26,7 @@ const database = (name: string, spec: object) => ({
 })
 const person = { apiVersion: 'example.io/v1', kind: 'Person', metadata: { name: 'a' }, spec: {} }
 
-/** Two versions from before the rules and the rest after them. */
+/** The `before` versions are written without the redaction rules, and the `after` versions with them. */
 const before: [string, unknown][] = [
   ['/registry/apiextensions.k8s.io/customresourcedefinitions/people.example.io', definition],
   ['/app/tokens/old', 'one'],
@@ -48,7 +48,7 @@ const redact = {
   ],
 }
 
-it('each rule tells how many keys it covers now, what it came too late for, and when it covers nothing', async () => {
+it("reports each rule's matching keys and clear-text versions, and warns if it matches nothing", async () => {
   const { cluster, writer, reader, append, databaseUrl } = await testRecord()
   const settings = redactOf({ redact }, (...path) => path.join('.'))
   const fingerprintKey = Buffer.alloc(32, 7)

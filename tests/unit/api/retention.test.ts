@@ -11,7 +11,7 @@ const hourMs = 3_600_000
 const asJson = { 'content-type': 'application/json' }
 const beatKey = '/registry/leases/kube-node-lease/a'
 
-/** Two days of heartbeats, an hour apart, behind one configured key; the last just now. */
+/** Serves a database with one configuration key, followed by two days of hourly heartbeats. */
 async function served(retention?: RetentionPolicy): Promise<TestRecord> {
   const record = await testRecord()
   const nowMs = Date.now()
@@ -76,8 +76,8 @@ async function thin(record: TestRecord): Promise<void> {
   expect(done.problem).toBeNull()
 }
 
-describe('retention over HTTP', () => {
-  it('keeps everything by default, and says what each class costs', async () => {
+describe('the retention endpoints', () => {
+  it('keep everything by default and report the size of each class', async () => {
     await served()
     const answer = await answerOf('retention')
     expect(answer).toMatchObject({ policy: keepAll, source: 'default', setAt: null, lastRun: null, horizons: [] })
@@ -86,7 +86,7 @@ describe('retention over HTTP', () => {
     expect(answer.usedBytes).toBeLessThanOrEqual(answer.databaseBytes)
   })
 
-  it('tells what a policy would free, to the change, and changes nothing by it', async () => {
+  it('preview the exact number of changes that a policy would remove, without applying it', async () => {
     const record = await served()
     const preview = await answerOf('previewRetention', oneDay)
     expect(preview.changes).toBe(24)
@@ -96,7 +96,7 @@ describe('retention over HTTP', () => {
     expect(left?.changes).toBe(48 - preview.changes)
   })
 
-  it('takes a policy from the screen, and shows it with its time', async () => {
+  it('store a policy from the UI with the time that it was set', async () => {
     await served()
     const answer = await answerOf('setRetention', oneDay)
     expect(answer).toMatchObject({ policy: oneDay, source: 'screen' })
@@ -104,7 +104,7 @@ describe('retention over HTTP', () => {
     expect((await answerOf('retention')).policy).toEqual(oneDay)
   })
 
-  it("does not let the screen change the file's", async () => {
+  it('deny changes to a policy from the configuration file', async () => {
     await served(oneDay)
     expect(await answerOf('retention')).toMatchObject({ policy: oneDay, source: 'file' })
     const response = await ask('setRetention', {}, { body: keepAll, headers: asJson })
@@ -115,9 +115,9 @@ describe('retention over HTTP', () => {
   it.each([
     ['an age below an hour', { ...keepAll, statusMs: 1000 }, 'statusMs'],
     ['a missing class', { heartbeatsMs: null }, 'eventsMs'],
-    ['a size that holds nothing', { ...keepAll, maxDatabaseBytes: 4096 }, 'maxDatabaseBytes'],
-    ['a class that there is not', { ...keepAll, logsMs: hourMs }, 'logsMs'],
-  ])('refuses %s and names it', async (_, body, parameter) => {
+    ['a size limit below the minimum', { ...keepAll, maxDatabaseBytes: 4096 }, 'maxDatabaseBytes'],
+    ['an unknown class', { ...keepAll, logsMs: hourMs }, 'logsMs'],
+  ])('reject %s and name the field', async (_, body, parameter) => {
     await served()
     const response = await ask('setRetention', {}, { body, headers: asJson })
     expect(response.status).toBe(400)
@@ -125,7 +125,7 @@ describe('retention over HTTP', () => {
     expect((await answerOf('retention')).source).toBe('default')
   })
 
-  it('says where it is what, free of credentials', async () => {
+  it('report the version, database location and clusters in /about', async () => {
     await served()
     const answer = await answerOf('about')
     expect(answer).toMatchObject({
@@ -139,12 +139,12 @@ describe('retention over HTTP', () => {
   })
 })
 
-describe('answers about a time that retention has thinned', () => {
+describe('queries for a pruned period', () => {
   const statusOf = async (name: Parameters<typeof ask>[0], query: Record<string, string>) =>
     (await ask(name, query)).status
   const json = async (name: Parameters<typeof ask>[0], query: Record<string, string>) => (await ask(name, query)).json()
 
-  it('give no older state of a key for the one that was removed, and name the removed', async () => {
+  it('return NOT_COVERED for a removed version instead of an older one', async () => {
     const record = await served()
     await thin(record)
     const response = await ask('value', { key: beatKey, at: '10' })
@@ -160,7 +160,7 @@ describe('answers about a time that retention has thinned', () => {
     expect(await statusOf('value', { key: beatKey, at: '45' })).toBe(200)
   })
 
-  it('still give the configuration of that time, by revision and by time', async () => {
+  it('still return the retained configuration, by revision and by time', async () => {
     const record = await served()
     await thin(record)
     expect(await json('value', { key: '/app/config', at: '10' })).toMatchObject({ modRevision: '2' })
@@ -168,7 +168,7 @@ describe('answers about a time that retention has thinned', () => {
     expect(await statusOf('value', { key: beatKey, at: '-40h' })).toBe(409)
   })
 
-  it('say of a list that it may lack something, and of what', async () => {
+  it('list the retention classes that may be incomplete', async () => {
     const record = await served()
     const before = await json('keys', { at: '10' })
     expect(before.thinned).toEqual([])
@@ -183,7 +183,7 @@ describe('answers about a time that retention has thinned', () => {
     expect(exported).toMatch(/# keys may be missing because retention removed changes: heartbeats up to revision \d+/)
   })
 
-  it('list in a history what was removed of it', async () => {
+  it('list the removed changes in the history of a key', async () => {
     const record = await served()
     await thin(record)
     const { items, removed } = await json('history', { key: beatKey })

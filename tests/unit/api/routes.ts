@@ -196,16 +196,16 @@ const routes = {
 
 interface Options {
   cluster?: string
-  /** Path parameters beside the cluster. */
+  /** Path parameters other than the cluster. */
   params?: Record<string, string>
   headers?: Record<string, string>
-  /** The endpoint's own unless given. */
+  /** Defaults to the endpoint's method. */
   method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   body?: unknown
   signal?: AbortSignal
 }
 
-/** Asks a route the way Next does: the path's parameters apart, as a promise. */
+/** Calls a route handler as Next.js does, with the path parameters passed separately as a promise. */
 export function ask(name: EndpointName, query: Record<string, string> | string = {}, options: Options = {}) {
   const endpoint: Endpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   const { cluster = 'prod', headers = {}, method = endpoint.method ?? 'GET', body, signal } = options

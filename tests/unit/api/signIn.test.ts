@@ -47,14 +47,14 @@ afterEach(async () => {
   for (const step of undo.splice(0)) await step()
 })
 
-/** Sessions and links are judged by this clock. */
+/** The clock that determines when sessions and links expire. */
 const clock = { nowMs: () => Date.now() + aheadMs }
 let aheadMs = 0
 function pass(ms: number): void {
   aheadMs += ms
 }
 
-/** A browser: it keeps the cookies that it is given. */
+/** A fake browser with a cookie jar. */
 function browser(address = '192.0.2.1') {
   const cookies = new Map<string, string>()
   const headers = () => ({
@@ -91,7 +91,7 @@ async function firstAdmin() {
   return { admin, path, body }
 }
 
-/** Costs that are stored with a hash are those that it is checked with: cheap ones keep the tests quick. */
+/** A hash is verified with the cost parameters stored in it, so low costs keep the tests fast. */
 const salt = Buffer.alloc(16, 1)
 const cheap = scryptSync(password, salt, 32, { N: 2 ** 10, r: 8, p: 1 }).toString('base64url')
 const cheapHash = `$scrypt$ln=10,r=8,p=1$${salt.toString('base64url')}$${cheap}`
@@ -105,8 +105,8 @@ async function signedIn(name: string, role: 'viewer' | 'admin') {
   return user
 }
 
-describe('the link on the terminal', () => {
-  it('makes the first admin, once', async () => {
+describe('a one-time sign-in link', () => {
+  it('creates the first admin and works only once', async () => {
     expect(await hasAdmin(store)).toBe(false)
     expect(await (await browser().ask('session')).json()).toEqual({
       signIn: { needed: true, provider: null, firstAdmin: true },
@@ -119,7 +119,7 @@ describe('the link on the terminal', () => {
     expect((await browser().ask('signInWithLink', { ...body, name: 'eve' })).status).toBe(404)
   })
 
-  it('is for everybody else made by an admin, and sets a password', async () => {
+  it('lets a user created by an admin set a password', async () => {
     const admin = await signedIn('ada', 'admin')
     const created = await (await admin.ask('createUser', { name: 'bob', role: 'viewer' })).json()
     expect(created.user).toMatchObject({ name: 'bob', hasPassword: false })
@@ -130,7 +130,7 @@ describe('the link on the terminal', () => {
     expect((await bob.ask('users')).status).toBe(403)
   })
 
-  it('ends after an hour, and with the next one', async () => {
+  it('expires after an hour, or when a new link is created', async () => {
     const [first, second] = [
       await makeSignInLink(operator, null, Date.now()),
       await makeSignInLink(operator, null, Date.now()),
@@ -143,7 +143,7 @@ describe('the link on the terminal', () => {
 })
 
 describe('a session', () => {
-  it('is only a hash in the database, and its cookie is out of reach of scripts and other sites', async () => {
+  it('is stored only as a hash, and has an HttpOnly, Secure, SameSite cookie', async () => {
     const { admin, path } = await firstAdmin()
     const response = await ask(
       'signIn',
@@ -155,7 +155,7 @@ describe('a session', () => {
     for (const secret of [...admin.cookies.values(), linkOf(path), password]) expect(kept).not.toContain(secret)
   })
 
-  it('ends when it was not used for a week, and after a month at the latest', async () => {
+  it('expires after a week of inactivity, and after a month at the latest', async () => {
     const admin = await signedIn('ada', 'admin')
     for (let day = 0; day < 24; day += 6) {
       pass(6 * dayMs)
@@ -169,7 +169,7 @@ describe('a session', () => {
     expect(await admin.who()).toBe(null)
   })
 
-  it('goes on while nothing can be written', async () => {
+  it('remains valid while the database is locked for writing', async () => {
     const admin = await signedIn('ada', 'admin')
     const tables = openTables(databaseUrl)
     tables.exec(databaseUrl.startsWith('file:') ? 'BEGIN IMMEDIATE' : 'BEGIN; LOCK TABLE session IN EXCLUSIVE MODE')
@@ -179,7 +179,7 @@ describe('a session', () => {
     tables.close()
   })
 
-  it('ends with signing out, by an admin, and when rights or password change', async () => {
+  it('ends on sign-out, on revocation, and when permissions or the password change', async () => {
     const admin = await signedIn('ada', 'admin')
     const user = await signedIn('bob', 'viewer')
     const id = 'user-bob'
@@ -205,46 +205,46 @@ describe('a session', () => {
     expect(await elsewhere.who()).toBe(null)
   })
 
-  it('is not started by a page of another origin', async () => {
+  it('cannot be started by a cross-origin request', async () => {
     const headers = { origin: 'http://evil.example' }
     expect((await ask('signIn', {}, { body: { name: 'ada', password }, headers })).status).toBe(403)
   })
 })
 
-it('an admin cannot take the last admin away', async () => {
+it('does not let the last admin be deleted or demoted', async () => {
   const admin = await signedIn('ada', 'admin')
   const id = 'user-ada'
   expect((await admin.ask('deleteUser', undefined, { id })).status).toBe(403)
   expect((await admin.ask('changeUser', { name: 'ada', role: 'viewer' }, { id })).status).toBe(403)
 })
 
-describe('guesses', () => {
+describe('failed sign-ins', () => {
   const guess = (from: ReturnType<typeof browser>, name = 'ada') => from.ask('signIn', { name, password: 'wrong' })
 
-  it('are slowed for an address and name, told when to go on, and lock nobody else out', async () => {
+  it('are throttled per address and name with Retry-After, without locking out others', async () => {
     const admin = await signedIn('ada', 'admin')
     const stranger = browser('198.51.100.9')
     for (let tries = 0; tries < 5; tries++) expect((await guess(stranger)).status).toBe(401)
     const slowed = await guess(stranger)
     expect(slowed.status).toBe(429)
     expect(Number(slowed.headers.get('retry-after'))).toBeGreaterThan(800)
-    // Also the right password is no way round it.
+    // The correct password is throttled too.
     expect((await stranger.ask('signIn', { name: 'ada', password })).status).toBe(429)
     expect((await browser('192.0.2.7').ask('signIn', { name: 'ada', password })).status).toBe(200)
-    // From behind the stranger's address, a browser that she has used before.
+    // A browser that the user has signed in with before is allowed, even from the throttled address.
     const colleague = browser('198.51.100.9')
     colleague.cookies.set('etcdscope-browser', admin.cookies.get('etcdscope-browser') ?? '')
     expect((await colleague.ask('signIn', { name: 'ada', password })).status).toBe(200)
   })
 
-  it('take as long for a name that does not exist, and say the same', async () => {
+  it('get the same response for a known and an unknown name', async () => {
     await signedIn('ada', 'admin')
     const [known, unknown] = [await guess(browser()), await guess(browser(), 'nobody')]
     expect(await unknown.json()).toEqual(await known.json())
   })
 })
 
-it('what people change stands in their name, also where they may write another one', async () => {
+it('attributes changes to the signed-in user, even if the request names another author', async () => {
   const admin = await signedIn('ada', 'admin')
   const matchers = [{ name: 'alertname', op: '=', value: 'Any' }]
   const silence = { matchers, author: 'eve', reason: 'night', endsAt: '2h' }

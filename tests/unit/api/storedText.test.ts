@@ -22,21 +22,21 @@ import { ask } from './routes'
 const gone = { isThere: false, object: null }
 
 /**
- * Whoever may write into a cluster, a rule or a silence chooses texts. On every way out they are read back as what they
- * were, or made visible, and never as anything else: no second document, no header, no formula, no command, no mention.
+ * Anyone who can write to a cluster, rule or silence controls these texts. Every output must preserve or escape them,
+ * so that they cannot inject a YAML document, header, formula, command or mention.
  */
 const texts: readonly (readonly [string, string])[] = [
   ['quotes', `"double" 'single' \`back\` \\`],
-  ['the end of a comment and a document of its own', 'a\n---\nkind: Evil\r\n...\n# '],
+  ['a YAML document separator', 'a\n---\nkind: Evil\r\n...\n# '],
   ['a header', 'a\r\nBcc: everybody@example.com\r\n\r\nbody'],
   ['a formula', "=cmd|'/C calc'!A0"],
-  ['a formula behind a blank', ' \t@SUM(1+1)'],
-  ['commands of a terminal', '\u001b]0;title\u0007\u001b[2J\u009b31m'],
-  ['a turned direction', 'invoice\u202egpj.exe\u2066'],
-  ['the end of a script', '</script><script>alert(1)</script>'],
+  ['a formula after whitespace', ' \t@SUM(1+1)'],
+  ['terminal escape sequences', '\u001b]0;title\u0007\u001b[2J\u009b31m'],
+  ['bidirectional overrides', 'invoice\u202egpj.exe\u2066'],
+  ['a closing script tag', '</script><script>alert(1)</script>'],
   ['a NUL', 'a\0b'],
   ['a mention and a link', '<!channel> <https://evil.example|scope> &lt;'],
-  ['commands of a shell', '$(reboot) `id`; rm -rf ~ #'],
+  ['shell commands', '$(reboot) `id`; rm -rf ~ #'],
   ['a template', '{{ query "up" }} {{ range . }} {{ end'],
   ['a line separator', 'a\u2028b\u2029c\u0085d'],
 ]
@@ -62,8 +62,8 @@ const documentsOf = (yaml: string) => {
   return 'empty' in documents ? [] : documents.filter(({ contents }) => contents !== null)
 }
 
-describe.each(texts)('a text that is %s', (_what, text) => {
-  it('is one value in the YAML that people apply', () => {
+describe.each(texts)('a text that contains %s', (_what, text) => {
+  it('stays a single value in a rollback manifest', () => {
     const object = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -74,7 +74,7 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     expect(documents.map((document) => document.toJS())).toEqual([object])
   })
 
-  it('is in a comment of it where there is nothing to apply', () => {
+  it('stays inside a comment for a redacted value', () => {
     for (const more of [{ resource: 'secrets', namespace: text, name: text }, { resource: text }, {}]) {
       const { text: yaml } = restorePart(row(`/registry/secrets/${text}`, null, more), gone, true)
       expect(documentsOf(yaml)).toEqual([])
@@ -82,20 +82,20 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     }
   })
 
-  it('is one line of NDJSON', () => {
+  it('stays on one line of NDJSON', () => {
     const line = ndjsonLine(row(text, { [text]: text }))
     expect(line.indexOf('\n')).toBe(line.length - 1)
     expect(JSON.parse(line)).toMatchObject({ key: text, text: JSON.stringify({ [text]: text }) })
   })
 
-  it('is the value of a label for Prometheus', () => {
+  it('stays a label value in Prometheus text', () => {
     const printed = printFamilies([family('etcdscope_x', 'gauge', text, [{ labels: { a: text, b: 'c' }, value: 1 }])])
     const [read, ...others] = parseMetricsText(printed, null)
     expect(others).toEqual([])
     expect(read?.series).toMatchObject([{ labels: { a: text, b: 'c' }, value: 1 }])
   })
 
-  it('is text in a rule file', () => {
+  it('stays literal text in a Prometheus rule file', () => {
     const rule = alertRuleInput.parse({
       name: 'Ours',
       measure: { kind: 'metric', metric: 'etcd_server_has_leader', agg: 'last', across: 'min' },
@@ -112,7 +112,7 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     }
   })
 
-  it('is no part of a header', async () => {
+  it('does not appear in a response header', async () => {
     const withdraw = provideServing({
       access: openToAll,
       notify: noChannels,
@@ -131,7 +131,7 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     expect(headers.get('content-disposition')).toMatch(/^attachment; filename="[\w.-]{1,200}"$/)
   })
 
-  it('is a cell and no formula in a spreadsheet', () => {
+  it('stays one CSV cell and is not a formula', () => {
     const csv = toCsv(
       [{ text }],
       [
@@ -145,9 +145,10 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     expect(cells[2]).not.toMatch(/^\s*[=+\-@]/)
   })
 
-  it('commands no terminal', () => expect(visibleText(text)).toMatch(/^[^\p{Cc}\p{Bidi_Control}\u2028\u2029]*$/u))
+  it('cannot send control sequences to a terminal', () =>
+    expect(visibleText(text)).toMatch(/^[^\p{Cc}\p{Bidi_Control}\u2028\u2029]*$/u))
 
-  it('is text in what channels are sent', async () => {
+  it('stays plain text in notifications', async () => {
     const [receiver, mailbox] = [await startHttpReceiver(), await startSmtpSink()]
     const deliver = createDeliver({
       check: compilePolicy({ allowPrivate: true, allow: [] }),
@@ -186,7 +187,7 @@ describe.each(texts)('a text that is %s', (_what, text) => {
     const [slack, pagerduty, webhook, alertmanager] = ['slack', 'pagerduty', 'webhook', 'alertmanager'].map(sentTo)
     const [teams, discord, telegram, opsgenie] = ['teams', 'discord', 'telegram', 'opsgenie'].map(sentTo)
     const ntfy = JSON.parse(receiver.requests.find(({ path }) => path === '/')?.body ?? 'null')
-    // None of these takes Markdown from here.
+    // None of these receivers may interpret the text as Markdown.
     expect(JSON.stringify(teams)).not.toContain('"TextBlock"')
     expect(discord).toMatchObject({ allowed_mentions: { parse: [] } })
     expect(discord.embeds[0].description).toMatch(/^```\n[^`]*\n```$/)
@@ -229,7 +230,7 @@ const alertOf = (text: string): NotifiedAlert => ({
   acknowledged: { by: text, note: text, atMs: 0 } as never,
 })
 
-/** Of Go's templates only what prints a constant is understood: anything else would be run. */
+/** Renders a Go template that only prints constants. Any other action is marked, because Prometheus would run it. */
 function printedByPrometheus(template: string): string {
   const printed = template.replace(/\{\{ "(\{\{)" \}\}|\{\{.*?(\}\}|$)/gs, (action, constant?: string) => {
     return constant ?? `RUN ${action}`
@@ -237,7 +238,7 @@ function printedByPrometheus(template: string): string {
   return printed
 }
 
-/** RFC 4180, of two columns. */
+/** Parses the cells of an RFC 4180 file. */
 function cellsOf(csv: string): string[] {
   return [...csv.matchAll(/(?:^|,|\r\n)(?:"((?:[^"]|"")*)"|([^",\r\n]*))/g)].map(
     ([, quoted, plain]) => quoted?.replaceAll('""', '"') ?? plain ?? '',

@@ -39,18 +39,18 @@ function write(topic: 'changes' | 'members' = 'changes') {
   ]
 }
 
-/** Reads events off a body as a browser would, chunk borders anywhere. */
+/** Parses server-sent events from a response body, regardless of chunk boundaries. */
 class Events {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>
   readonly #decoder = new TextDecoder()
   #buffer = ''
 
   constructor(body: ReadableStream<Uint8Array> | null) {
-    if (!body) throw new Error('the answer has no body')
+    if (!body) throw new Error('the response has no body')
     this.#reader = body.getReader()
   }
 
-  /** The next block; null at the end of the stream. */
+  /** Returns the next event, or null at the end of the stream. */
   async next(): Promise<Record<string, string> | null> {
     for (;;) {
       const end = this.#buffer.indexOf('\n\n')
@@ -71,7 +71,7 @@ class Events {
 }
 
 describe('GET /api/v1/stream', () => {
-  it('says at once how to reconnect, and then what changed', async () => {
+  it('sends the retry interval immediately, and then change frames', async () => {
     const response = await ask('stream')
     expect(Object.fromEntries(response.headers)).toMatchObject({
       'content-type': 'text/event-stream; charset=utf-8',
@@ -94,7 +94,7 @@ describe('GET /api/v1/stream', () => {
   it.each([
     ['the Last-Event-ID header', {}, { 'last-event-id': '2' }],
     ['the lastEventId parameter', { lastEventId: '2' }, {}],
-  ])('resumes from %s: one frame for what moved since', async (_what, query, headers) => {
+  ])('resumes from %s with one frame per changed topic', async (_what, query, headers) => {
     write('members')
     write('members')
     write('changes')
@@ -106,7 +106,7 @@ describe('GET /api/v1/stream', () => {
     await events.cancel()
   })
 
-  it('resyncs a client whose id is not of this record', async () => {
+  it('sends a resync to a client with an unknown event ID', async () => {
     const events = new Events((await ask('stream', {}, { headers: { 'last-event-id': '77' } })).body)
     await events.next()
     const event = await events.next()
@@ -115,7 +115,7 @@ describe('GET /api/v1/stream', () => {
     await events.cancel()
   })
 
-  it('ends with the request, and takes the subscription along', async () => {
+  it('ends when the request is aborted', async () => {
     const request = new AbortController()
     const events = new Events((await ask('stream', {}, { signal: request.signal })).body)
     await events.next()
@@ -123,7 +123,7 @@ describe('GET /api/v1/stream', () => {
     expect(await events.next()).toBeNull()
   })
 
-  it('counts open streams in the exposition, until the reader leaves', async () => {
+  it('counts open streams in /metrics until the client disconnects', async () => {
     const subscribers = async () =>
       /etcdscope_stream_subscribers (\d+)/.exec(await (await ask('exposition')).text())?.[1]
     const events = new Events((await ask('stream')).body)
@@ -132,7 +132,7 @@ describe('GET /api/v1/stream', () => {
     expect(await subscribers()).toBe('0')
   })
 
-  it('sends a write within a few tens of milliseconds on the real clock, also in a burst', async () => {
+  it('delivers a write promptly on the real clock, also in a burst', async () => {
     const [firstMs, secondMs] = [[], []]
     for (let round = 0; round < 7; round++) {
       const events = new Events((await ask('stream')).body)
@@ -145,7 +145,7 @@ describe('GET /api/v1/stream', () => {
       }
       await events.cancel()
     }
-    // A single sample would measure a pause of the machine. Frames after the first are spaced by 250 ms.
+    // Use the median, because a single sample can include a system pause. Frames after the first are 250 ms apart.
     const median = (delays) => delays.toSorted((a, b) => a - b)[3]
     expect(median(firstMs)).toBeLessThan(50)
     expect(median(secondMs)).toBeLessThan(400)
@@ -159,7 +159,7 @@ describe('an event stream', () => {
     return { hub, events: new Events(eventStream(subscription, { signal, mayGoOn: async () => true, clock })) }
   }
 
-  it('keeps a silent connection alive each 15 s', async () => {
+  it('sends a keep-alive every 15 s while idle', async () => {
     const clock = new FakeClock()
     const { events } = await open(clock)
     await events.next()
@@ -169,7 +169,7 @@ describe('an event stream', () => {
     await events.cancel()
   })
 
-  it('ends itself after five minutes, so that reconnecting is the normal path', async () => {
+  it('closes after five minutes, so that clients reconnect routinely', async () => {
     const clock = new FakeClock()
     const { hub, events } = await open(clock)
     let blocks = 0
@@ -186,7 +186,7 @@ describe('an event stream', () => {
     expect(hub.subscribers).toBe(0)
   })
 
-  it('gives up on a client that does not read: a resync, then the end', async () => {
+  it('sends a resync and closes if the client does not read', async () => {
     const clock = new FakeClock()
     const { hub, events } = await open(clock)
     for (let i = 0; i < 200; i++) {
@@ -200,7 +200,7 @@ describe('an event stream', () => {
     expect(told.length).toBeLessThan(5)
   })
 
-  it('leaves no timer behind when its request was over before it began', async () => {
+  it('leaves no timer running if the request was already aborted', async () => {
     const clock = new FakeClock()
     const { hub, events } = await open(clock, AbortSignal.abort())
     await events.next()

@@ -7,7 +7,7 @@ import { openapiDocument } from '@/lib/contract/openapi'
 
 const app = join(import.meta.dirname, '../../../app')
 
-/** Every route file as the path that it answers; the catch-all answers what is left. */
+/** Returns the URL path of every route file, except the catch-all. */
 function routePaths(): string[] {
   return readdirSync(app, { recursive: true, encoding: 'utf8' })
     .filter((file) => /(^|[\\/])route\.ts$/.test(file) && !file.includes('[['))
@@ -31,11 +31,11 @@ interface Parameter {
   required: boolean
   schema: Record<string, unknown>
 }
-// The document is made of plain JSON; its shape is what these tests are about.
+// The cast is unchecked, because these tests verify the document's shape.
 const document = JSON.parse(JSON.stringify(openapiDocument('1.2.3'))) as Document
 
 describe('the OpenAPI document', () => {
-  it('holds every route in app, and no other', () => {
+  it('lists exactly the routes in app', () => {
     expect(Object.keys(document.paths).sort()).toEqual(routePaths())
   })
 
@@ -48,7 +48,7 @@ describe('the OpenAPI document', () => {
     }
   })
 
-  it('names every parameter that the routes take, path ones as required', () => {
+  it('lists every parameter, and marks path parameters as required', () => {
     for (const [name, endpoint] of Object.entries<Endpoint<z.ZodObject, z.ZodObject, unknown>>(endpoints)) {
       const { method = 'GET', body } = endpoint
       const operation = document.paths[endpoint.path]?.[method.toLowerCase()]
@@ -63,7 +63,7 @@ describe('the OpenAPI document', () => {
     }
   })
 
-  it('knows defaults as optional and the rest as it is', () => {
+  it('marks parameters with defaults as optional and describes their input types', () => {
     const parameter = (path: string, name: string) => {
       const operation = document.paths[`/api/v1/clusters/{cluster}${path}`]?.get
       return operation?.parameters.find((candidate) => candidate.name === name)
@@ -77,7 +77,7 @@ describe('the OpenAPI document', () => {
     expect(parameter('/changes', 'op')).toMatchObject({ required: false, schema: { type: 'string' } })
   })
 
-  it('gives every operation an answer and a problem', () => {
+  it('gives every operation a success response and a problem response', () => {
     for (const { responses } of Object.values(document.paths).flatMap((methods) => Object.values(methods))) {
       expect(Object.keys(responses).sort()).toEqual(['200', 'default'])
       expect(JSON.stringify(responses.default)).toContain('application/problem+json')

@@ -10,8 +10,8 @@ import {
   valueQuery,
 } from '@/lib/contract'
 
-describe('parameters', () => {
-  it('of a list are commas apart, empty ones left out, each checked', () => {
+describe('parameter schemas', () => {
+  it('split a list at commas, skip empty entries and validate the others', () => {
     expect(changesQuery.parse({ op: 'create,,delete' }).op).toEqual(['create', 'delete'])
     expect(changesQuery.parse({}).op).toBeUndefined()
     expect(changesQuery.safeParse({ op: 'create,destroy' }).success).toBe(false)
@@ -24,17 +24,17 @@ describe('parameters', () => {
     ],
     [int64, ['0', '9223372036854775807'], ['-1', '1.5', '0x10', '', '12345678901234567890']],
     [clusterName, ['default', 'prod-1.eu_west'], ['', '../etc', 'a b', '-x', 'x'.repeat(64)]],
-  ])('hold their form', (schema, good, bad) => {
+  ])('accept valid values and reject invalid ones', (schema, good, bad) => {
     for (const text of good) expect(schema.safeParse(text).success, text).toBe(true)
     for (const text of bad) expect(schema.safeParse(text).success, text).toBe(false)
   })
-  it('of a moment take a revision with its separators', () => {
+  it('accept a revision with thousands separators', () => {
     expect(valueQuery.parse({ key: 'a', at: '12,345' }).at).toBe('12345')
     expect(valueQuery.parse({ key: 'a', at: '2026-01-31' }).at).toBe('2026-01-31')
     expect(changesQuery.parse({ fromRevision: 'r12 345' }).fromRevision).toBe('12345')
     expect(changesQuery.safeParse({ fromRevision: 'newest' }).success).toBe(false)
   })
-  it('of a page are bounded', () => {
+  it('bound the page size', () => {
     expect(changesQuery.parse({}).limit).toBe(100)
     expect(changesQuery.safeParse({ limit: '1001' }).success).toBe(false)
     expect(changesQuery.safeParse({ limit: '0' }).success).toBe(false)
@@ -42,7 +42,7 @@ describe('parameters', () => {
 })
 
 describe('the metric catalogue', () => {
-  it('holds valid rows, each once, with a sentence', () => {
+  it('contains only valid entries, each with a help sentence', () => {
     expect(metricCatalogue.size).toBeGreaterThan(60)
     for (const row of metricCatalogue.values()) {
       expect(metric.parse(row).help).toMatch(/^\S.{3,}\.$/)
@@ -54,7 +54,7 @@ describe('the metric catalogue', () => {
     ['my_errors_total', 'counter', '1/s'],
     ['my_wait_seconds', 'histogram', 'seconds'],
     ['my_things', 'gauge', 'count'],
-  ] as const)('guesses the unit of %s, a %s, from its name', (name, kind, unit) => {
+  ] as const)('infers the unit of %s, a %s, from its name', (name, kind, unit) => {
     expect(describeMetric(name, kind)).toMatchObject({ unit, kind })
   })
 })

@@ -15,7 +15,7 @@ type Json = Record<string, unknown>
 const encode = (value: unknown) => new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))
 const key = '/registry/things/shop/web'
 
-/** Puts and deletes of one key, oldest first, at revisions 10, 20, …; null deletes. */
+/** Builds the versions of one key at revisions 10, 20 and so on. A null value is a deletion. */
 function versionsOf(values: readonly (unknown | null)[]): ValueRow[] {
   let created = 0n
   let version = 0n
@@ -49,8 +49,8 @@ function scopeOf(rows: ValueRow[]) {
 
 const ask = (rows: ValueRow[], at = 'now') => blame(scopeOf(rows), { cluster: 'prod', key, at })
 
-describe('blame against a plain model of random histories', () => {
-  it.each(Array.from({ length: 60 }, (_, seed) => seed))('seed %i', async (seed) => {
+describe('blame of random histories', () => {
+  it.each(Array.from({ length: 60 }, (_, seed) => seed))('matches a reference model (seed %i)', async (seed) => {
     const random = seededRandom(seed)
     const values = randomHistory(random)
     const expected = modelOf(values)
@@ -67,9 +67,9 @@ describe('blame against a plain model of random histories', () => {
   })
 })
 
-describe('the printed lines', () => {
+describe('printed lines', () => {
   it.each(Array.from({ length: 40 }, (_, seed) => seed))(
-    'joined are the printed text, and each leaf stands on its own, seed %i',
+    'reproduce the printed text and give each leaf its own line (seed %i)',
     (seed) => {
       const object = { ...randomObject(seededRandom(seed + 1000), 4), text: hostileTexts }
       const text = printYaml(object)
@@ -82,21 +82,21 @@ describe('the printed lines', () => {
       for (const { text: line, line: own } of lines) if (own !== null) expect(line.trim()).toBe(own.text.trim())
     },
   )
-  it('of a block text are each its own', () => {
+  it('map each line of a block scalar separately', () => {
     const object = { data: { conf: 'a = 1\n\n# note\n  b = 2\n', plain: 'x' } }
     const lines = printedLines(printYaml(object), 'yaml', blameTree(object))
     expect(lines.map(({ line }) => line?.text ?? null)).toEqual([null, null, 'a = 1', '', '# note', '  b = 2', null])
     expect(lines.map(({ node }) => node?.path)).toEqual(['data', ...Array(5).fill('data.conf'), 'data.plain'])
   })
-  it('of plain text are the text', () => {
+  it('map each line of a plain text value', () => {
     const root = blameTree('a\nb\n')
     expect(plainLines('a\nb\n', root).map(({ line }) => line?.place)).toEqual([0, 1])
     expect(plainLines('one', blameTree('one'))).toMatchObject([{ text: 'one', line: null }])
   })
 })
 
-describe('a change is ascribed', () => {
-  it('line by line within a text of a ConfigMap', async () => {
+describe('blame', () => {
+  it('attributes a multi-line ConfigMap entry line by line', async () => {
     const map = (conf: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data: { conf } })
     const answer = await ask(versionsOf([map('a=1\nb=1\nc=1\n'), map('a=1\nb=2\nc=1\n'), map('z=0\na=1\nb=2\nc=1\n')]))
     const conf = answer.lines.filter(({ path }) => path === 'data.conf')
@@ -109,7 +109,7 @@ describe('a change is ascribed', () => {
     ])
     expect(conf[3]).toMatchObject({ manager: 'writer-20', at: '1970-01-01T00:00:20.000Z', afterGap: false })
   })
-  it('to the line of a plain text', async () => {
+  it('attributes a plain text value line by line', async () => {
     const answer = await ask(versionsOf(['one\ntwo\n', 'one\n2\n', 'zero\none\n2\n']))
     expect(answer.language).toBe('text')
     expect(answer.lines.map(({ text, revision }) => [text, revision])).toEqual([
@@ -118,7 +118,7 @@ describe('a change is ascribed', () => {
       ['2', '20'],
     ])
   })
-  it('not to a move within a list with merge keys', async () => {
+  it('ignores reordering in a list with merge keys', async () => {
     const pod = (...names: string[]) => ({ spec: { containers: names.map((name) => ({ name, image: `i-${name}` })) } })
     const answer = await ask(versionsOf([pod('a', 'b'), pod('b', 'a'), pod('c', 'b', 'a')]))
     expect(answer.items.map(({ path, revision }) => [path, revision])).toEqual([
@@ -130,11 +130,11 @@ describe('a change is ascribed', () => {
       ['spec.containers[name=a].image', '10'],
     ])
   })
-  it('to the re-creation, whatever the key held before it was deleted', async () => {
+  it('attributes fields to the re-creation of a deleted key', async () => {
     const answer = await ask(versionsOf([{ a: 1, b: 1 }, null, { a: 1, b: 1 }, { a: 2, b: 1 }]))
     expect(answer.items.map(({ revision }) => revision)).toEqual(['40', '30'])
   })
-  it('of the moment asked for, and not of later ones', async () => {
+  it('ignores changes after the requested revision', async () => {
     const rows = versionsOf([
       { a: 1, b: 1 },
       { a: 2, b: 1 },
@@ -143,7 +143,7 @@ describe('a change is ascribed', () => {
     expect((await ask(rows, '20')).items.map(({ revision }) => revision)).toEqual(['20', '10'])
     await expect(ask(versionsOf([{ a: 1 }, null]))).rejects.toMatchObject({ code: 'NOT_FOUND' })
   })
-  it('to the first version after lost ones, and says so', async () => {
+  it('attributes a change in a gap to the next version and sets afterGap', async () => {
     const rows = versionsOf([
       { a: 1, b: 1 },
       { a: 2, b: 1 },
@@ -157,7 +157,7 @@ describe('a change is ascribed', () => {
       ['40', false],
     ])
   })
-  it('to the first recorded version when the key is older than the record', async () => {
+  it('uses the first recorded version if the key predates the history', async () => {
     const answer = await ask(
       versionsOf([
         { a: 1, b: 1 },
@@ -170,7 +170,7 @@ describe('a change is ascribed', () => {
       ['20', true],
     ])
   })
-  it('within one epoch: another cluster with the same name wrote nothing of it', async () => {
+  it('does not look into an earlier epoch', async () => {
     const rows = versionsOf([{ a: 1 }, { a: 1 }]).map((row) => ({ ...row, epoch: Number(row.revision) / 10 }))
     const epochs = [1, 2].map((epoch) =>
       epochRow({ epoch, storedRevision: 20n, firstRevision: 1n, firstMs: 0, lastMs: 20_000 }),
@@ -181,7 +181,7 @@ describe('a change is ascribed', () => {
   })
 })
 
-describe('the entries of a Secret', () => {
+describe('the entries of a redacted Secret', () => {
   const secretKey = Buffer.from('a key')
   const stored = (row: ValueRow, data: Record<string, string>, whole = false): ValueRow => {
     const object = { kind: 'Secret', apiVersion: 'v1', data }
@@ -189,9 +189,9 @@ describe('the entries of a Secret', () => {
     return { ...row, value: null, fingerprint: whole ? fingerprint.subarray(0, 16) : fingerprint }
   }
   const [a, b, c] = versionsOf(['1', '2', '3'])
-  if (!a || !b || !c) throw new Error('three versions were made')
+  if (!a || !b || !c) throw new Error('expected three versions')
 
-  it('are each ascribed to the version that replaced them', async () => {
+  it('blame attributes each entry to the version that replaced it', async () => {
     const rows = [
       stored(a, { x: 'eA==', y: 'eA==' }),
       stored(b, { x: 'eQ==', y: 'eA==' }),
@@ -206,11 +206,11 @@ describe('the entries of a Secret', () => {
       ['y', '10'],
     ])
   })
-  it('that an older version does not tell of are as after a gap', async () => {
+  it('blame sets afterGap if an older version has no recorded entries', async () => {
     const answer = await ask([stored(a, { x: 'eA==' }, true), stored(b, { x: 'eA==' }), stored(c, { x: 'eA==' })])
     expect(answer.lines).toMatchObject(Array(2).fill({ revision: '20', afterGap: true }))
   })
-  it('are compared by name in a diff', async () => {
+  it('diff compares the entries by name', async () => {
     const rows = [stored(a, { x: 'eA==', y: 'eA==' }), stored(b, { x: 'eQ==', y: 'eA==' })]
     const answer = await diff(scopeOf(rows), { cluster: 'prod', key, from: '10', to: '20' })
     expect(answer).toMatchObject({ language: 'redacted', changes: [{ path: 'data.x', op: 'replace' }] })
@@ -223,8 +223,8 @@ describe('the entries of a Secret', () => {
   })
 })
 
-describe('blame is bounded', () => {
-  it('to 500 versions, and says how far back it looked', async () => {
+describe('blame limits', () => {
+  it('stops at 500 versions and reports the oldest one examined', async () => {
     const answer = await ask(versionsOf(Array.from({ length: 700 }, (_, i) => ({ fixed: 1, count: i }))))
     expect(answer).toMatchObject({ truncated: true, versions: 500 })
     expect(answer.note).toContain('back to revision 2010 at ')
@@ -233,7 +233,7 @@ describe('blame is bounded', () => {
       { path: 'count', revision: '7000' },
     ])
   })
-  it('and looks at all 200 versions of an object of 8 KB', async () => {
+  it('examines all 200 versions of an 8 KB object', async () => {
     const object = (i: number) => ({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -252,8 +252,8 @@ describe('blame is bounded', () => {
   })
 })
 
-describe('lines are matched', () => {
-  it('in ascending order, equal to equal', () => {
+describe('matchLines', () => {
+  it('matches only equal lines, in ascending order', () => {
     const random = seededRandom(7)
     for (let round = 0; round < 200; round++) {
       const text = () => Array.from({ length: Math.floor(random() * 12) }, () => String(Math.floor(random() * 5)))
@@ -264,13 +264,13 @@ describe('lines are matched', () => {
       for (const [i, place] of places.entries()) if (place !== -1) expect(older[place]).toBe(newer[i])
     }
   })
-  it('and two that share nothing are bounded in time', () => {
+  it('finishes in bounded time for texts with no common line', () => {
     const many = (word: string) => Array.from({ length: 20_000 }, (_, i) => `${word} ${i}`)
     expect([...matchLines(many('a'), many('b'))].every((place) => place === -1)).toBe(true)
   })
 })
 
-it('what was ascribed stays ascribed, however many versions are shown', () => {
+it('keeps an attribution when older versions are compared', () => {
   const root = blameTree<number>({ a: 1, b: 2 })
   showOlder(root, { a: 1, b: 2 }, { a: 0, b: 2 }, 3)
   showOlder(root, { a: 0, b: 2 }, { a: 9, b: 9 }, 2)
@@ -323,7 +323,7 @@ function shuffled<T>(random: () => number, list: readonly T[]): T[] {
     .map(([, item]) => item)
 }
 
-/** Most of a version is the version before: fields are edited, lists shuffled; now and then the key goes. */
+/** Each version is a small edit of the previous one, with occasional reordered lists and deletions. */
 function randomHistory(random: () => number): (Json | null)[] {
   const values: (Json | null)[] = []
   let now: Json | null = null
@@ -336,7 +336,7 @@ function randomHistory(random: () => number): (Json | null)[] {
   return values
 }
 
-/** Named elements stay named: whether a list has merge keys is part of its kind. */
+/** List elements keep their names, so that an edit does not change whether a list has merge keys. */
 function edited(random: () => number, value: unknown): unknown {
   if (random() < 0.03) return randomValue(random, 2)
   if (Array.isArray(value)) {
@@ -356,7 +356,7 @@ function editedFields(random: () => number, value: object): Json {
 const fixed: ReadonlySet<string> = new Set(['name', 'root'])
 const isNamed = (item: unknown): item is Json => typeof item === 'object' && item !== null && 'name' in item
 
-/** Forwards, from the first version on: a leaf that was there with the same value keeps its revision. */
+/** The reference model. It replays from the first version, and an unchanged leaf keeps its revision. */
 function modelOf(values: readonly (Json | null)[]): Map<string, string> {
   let known = new Map<string, { text: string; revision: string }>()
   values.forEach((value, i) => {

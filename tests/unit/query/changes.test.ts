@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { changes } from '@/lib/query/changes/changes'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
 
-it('the last minutes until now hold what a clock that was ahead has dated later', async () => {
+it('includes future-dated changes in a range that ends now', async () => {
   const rows = [changeRow('a', 10), changeRow('a', 100), changeRow('a', 101, { atMs: 9_000_000, atSource: 'bound' })]
   const reader = fakeReader({ ...emptyRecord(), clusters: [clusterRow()], rows })
   const scope = { reader, nowMs: 102_000, version: 'test' }

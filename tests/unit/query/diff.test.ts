@@ -5,13 +5,13 @@ import { plainDiff, unifiedDiff } from '@/lib/query/values/unifiedDiff'
 
 const names = { before: { name: 'k', version: 'revision 1' }, after: { name: 'k' } }
 
-describe('a structural diff names what changed by its path', () => {
+describe('structuralDiff', () => {
   it.each([
     ['equal objects', { a: 1, b: [1] }, { a: 1, b: [1] }, []],
-    ['a value', { a: { b: 1 } }, { a: { b: 2 } }, [{ path: 'a.b', op: 'replace', before: 1, after: 2 }]],
+    ['a changed value', { a: { b: 1 } }, { a: { b: 2 } }, [{ path: 'a.b', op: 'replace', before: 1, after: 2 }]],
     ['a new field', {}, { a: null }, [{ path: 'a', op: 'add', after: null }]],
-    ['a lost field', { a: 1 }, {}, [{ path: 'a', op: 'remove', before: 1 }]],
-    ['a type', { a: [] }, { a: {} }, [{ path: 'a', op: 'replace', before: [], after: {} }]],
+    ['a removed field', { a: 1 }, {}, [{ path: 'a', op: 'remove', before: 1 }]],
+    ['a changed type', { a: [] }, { a: {} }, [{ path: 'a', op: 'replace', before: [], after: {} }]],
     [
       'a moved and changed list element with a name',
       { c: [{ name: 'x', image: '1' }, { name: 'y' }] },
@@ -41,12 +41,12 @@ describe('a structural diff names what changed by its path', () => {
       [{ path: 'p[port,protocol=53,UDP].nodePort', op: 'replace', before: 1, after: 2 }],
     ],
     [
-      'repeated names fall back to the index',
+      'a list with repeated names, by index',
       { c: [{ name: 'x' }, { name: 'x' }] },
       { c: [{ name: 'x' }, { name: 'z' }] },
       [{ path: 'c[1].name', op: 'replace', before: 'x', after: 'z' }],
     ],
-    ['plain lists by index', { a: ['x', 'y'] }, { a: ['x'] }, [{ path: 'a[1]', op: 'remove', before: 'y' }]],
+    ['a list of scalars, by index', { a: ['x', 'y'] }, { a: ['x'] }, [{ path: 'a[1]', op: 'remove', before: 'y' }]],
     [
       'a name with dots',
       { 'app.io/x': 1 },
@@ -54,31 +54,31 @@ describe('a structural diff names what changed by its path', () => {
       [{ path: '["app.io/x"]', op: 'replace', before: 1, after: 2 }],
     ],
     [
-      'a hostile name',
+      'a field named __proto__',
       JSON.parse('{"__proto__": 1}'),
       JSON.parse('{"__proto__": 2}'),
       [{ path: '__proto__', op: 'replace', before: 1, after: 2 }],
     ],
     ['a created object', undefined, { a: 1 }, [{ path: '', op: 'add', after: { a: 1 } }]],
-  ])('%s', (_what, before, after, expected) => {
+  ])('reports the paths for %s', (_what, before, after, expected) => {
     expect(structuralDiff(before, after)).toEqual(expected)
   })
 
-  it('is bounded', () => {
+  it('stops at 2,000 differences', () => {
     const many = (value: number) => Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`k${i}`, value]))
     expect(structuralDiff(many(1), many(2))).toHaveLength(2000)
   })
 })
 
-describe('a unified diff', () => {
+describe('unifiedDiff', () => {
   const random = seeded(7)
   const text = () =>
     Array.from({ length: Math.floor(random() * 12) }, () => `line ${Math.floor(random() * 5)}\n`).join('')
 
-  it('of equal texts is empty', () => {
+  it('is empty for equal texts', () => {
     expect(unifiedDiff('a\n', 'a\n', names)).toBe('')
   })
-  it('applied to the one text gives the other, minimal or plain (seed 7)', () => {
+  it('produces a patch that applies, as does plainDiff (seed 7)', () => {
     for (let i = 0; i < 300; i++) {
       const before = text()
       const after = text()
@@ -87,7 +87,7 @@ describe('a unified diff', () => {
       expect(applyPatch(before, plainDiff(before, after, names))).toBe(after)
     }
   })
-  it('of large and wholly different texts comes back in bounded time', () => {
+  it('finishes in bounded time for large, completely different texts', () => {
     const big = (tag: string) => Array.from({ length: 12_000 }, (_, i) => `${tag} ${(i * 7919) % 997}\n`).join('')
     const startedMs = performance.now()
     const patch = unifiedDiff(big('a'), big('b'), names)

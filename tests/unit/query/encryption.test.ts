@@ -19,7 +19,7 @@ async function asked(rows: ReturnType<typeof changeRow>[]) {
   return await encryption(scope, { cluster: 'prod' } as never)
 }
 
-it('an old key is named with the objects that still have it, as is what is not encrypted', async () => {
+it('lists the objects that still use an old key, and unencrypted ones', async () => {
   const secret = { apiVersion: 'v1', kind: 'Secret', data: { a: 'eA==' } }
   const { items, complete } = await asked([
     redacted('old', 10, sealed('key1')),
@@ -39,7 +39,7 @@ it('an old key is named with the objects that still have it, as is what is not e
   expect(items[1]?.keys).toEqual(['/registry/secrets/shop/old', '/registry/secrets/shop/other'])
 })
 
-it('a resource is looked through when one of its first objects is encrypted, whatever stands beside it', async () => {
+it('scans an entire resource if one of its first objects is encrypted', async () => {
   const many = Array.from({ length: 60 }, (_, i) =>
     changeRow(`/registry/example.com/tokens/shop/t${100 + i}`, 100 + i, {
       resource: 'tokens.example.com',
@@ -55,14 +55,14 @@ it('a resource is looked through when one of its first objects is encrypted, wha
   ])
 })
 
-it('a cluster that encrypts nothing has no list', async () => {
+it('returns no items if nothing is encrypted', async () => {
   expect(await asked([changeRow('/registry/pods/shop/a', 3), changeRow('plain', 4)])).toEqual({
     items: [],
     complete: true,
   })
 })
 
-it('keys of no resource hide nothing that stands behind them', async () => {
+it('finds encrypted objects after many keys that belong to no resource', async () => {
   const plain = Array.from({ length: 250 }, (_, i) => changeRow(`/app-${i}`, 100 + i, {}))
   const { items } = await asked([...plain, redacted('old', 10, sealed('key1'))])
   expect(items).toMatchObject([{ resource: 'secrets', key: 'key1', objects: 1 }])

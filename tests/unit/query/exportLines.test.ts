@@ -6,7 +6,7 @@ import type { ValueRow } from '@/lib/store'
 
 const root = protobuf.Root.fromJSON(descriptors as protobuf.INamespace)
 
-/** An object as an apiserver stores it, with a field that no table has. */
+/** Encodes an object as the API server stores it, with a protobuf field that no descriptor defines. */
 function stored(apiVersion: string, kind: string): ValueRow {
   const [object, unknown] = ['k8s.io.api.core.v1.ConfigMap', 'k8s.io.apimachinery.pkg.runtime.Unknown'].map((name) =>
     root.lookupType(name),

@@ -4,7 +4,7 @@ import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../
 
 const encoder = new TextEncoder()
 
-/** One write a second: by whom, and what the object then wants. */
+/** Records one write per second, each with its field manager and resulting spec. */
 async function responseFor(writes: readonly (readonly [manager: string, spec: object])[]) {
   const record = emptyRecord()
   record.clusters.push(clusterRow({ epochs: [epochRow({ storedRevision: 90n, firstMs: 0, lastMs: 90_000 })] }))
@@ -30,22 +30,22 @@ const inTurn = [3, 1, 3, 1, 3, 1, 3].map(
 )
 
 it.each<[string, (readonly [string, object])[]]>([
-  ['nobody else', []],
-  ['a third who wrote last', [['kubectl-edit', { replicas: 3, paused: true }]]],
+  ['no other writer', []],
+  ['a later write by a third manager', [['kubectl-edit', { replicas: 3, paused: true }]]],
   [
-    'two more who wrote last',
+    'later writes by two other managers',
     [
       ['kubectl-edit', { replicas: 3, paused: true }],
       ['helm', { replicas: 3, paused: false }],
     ],
   ],
-])('two managers fight over a field, beside %s', async (_others, last) => {
+])('detects two managers that overwrite a field, with %s', async (_others, last) => {
   expect(await fightsOver([...inTurn, ...last])).toMatchObject([
     { field: 'spec.replicas', managers: ['argocd-controller', 'kube-controller-manager'], turns: 4 },
   ])
 })
 
-it('who each write their own field fight over none', async () => {
+it('reports no conflict if each manager writes its own field', async () => {
   const apart = inTurn.map(([manager], at) => {
     const mine = Math.ceil(at / 2)
     return [manager, { replicas: mine, minReadySeconds: at - mine }] as const
@@ -66,7 +66,7 @@ it.each([
   expect(await fightsOver(Array.from({ length: 16 }, (_, n) => write(n)))).toHaveLength(Number(isConflict))
 })
 
-it('says so if it examined only the newest changes of an object', async () => {
+it('sets truncated if only the newest changes of an object were examined', async () => {
   expect((await responseFor(inTurn)).truncated).toBe(false)
   const busy = Array.from({ length: 2_100 }, (_, n) => ['robot', { n: n % 2 }] as const)
   expect(await responseFor(busy)).toMatchObject({ items: [{ field: 'spec.n' }], truncated: true })

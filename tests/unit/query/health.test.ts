@@ -9,8 +9,8 @@ import { temporaryFolder } from '../store/recordFixture'
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
 const sentence = 'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume.'
 
-describe('a database that cannot be written', () => {
-  it('is the reason that health and a silent cluster give, since no collector can report it', async () => {
+describe('an unwritable database', () => {
+  it('appears as the error in health and in a cluster without a snapshot', async () => {
     expect(full).toMatchObject({ code: 'STORE_UNWRITABLE', message: sentence })
     const record = { ...emptyRecord(), clusters: [clusterRow()], writeTrouble: sentence }
     const scope = { reader: fakeReader(record), nowMs: 1_000_000, version: 'test' }
@@ -18,7 +18,7 @@ describe('a database that cannot be written', () => {
     expect((await listClusters(scope)).items).toMatchObject([{ state: 'stopped', error: sentence }])
   })
 
-  it('is found by writing beside it', async () => {
+  it('is detected by a test write in its directory', async () => {
     const folder = temporaryFolder()
     expect(await writeTroubleAt(path.join(folder, 'etcdscope.db'))).toBeNull()
     expect(await writeTroubleAt(path.join(folder, 'gone', 'etcdscope.db'))).toMatch(

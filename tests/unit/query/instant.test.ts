@@ -4,7 +4,7 @@ import { parseDurationMs, parseInstant, parseRange } from '@/lib/query/common/in
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
 
-describe('parseInstant reads what people and scripts write', () => {
+describe('parseInstant', () => {
   it.each([
     ['now', now],
     ['-1h', now - 3_600_000],
@@ -19,24 +19,24 @@ describe('parseInstant reads what people and scripts write', () => {
     ['1772366400', 1_772_366_400_000],
     ['1h', now - 3_600_000],
     ['2024-02-29T00:00:00.123456789+02:00', Date.parse('2024-02-28T22:00:00.123Z')],
-  ])('%s', (text, expected) => {
+  ])('parses %s', (text, expected) => {
     expect(parseInstant(text, now, 'from')).toBe(expected)
   })
 
   it.each(['', 'soon', '0', '-1', '-1M', '2026-02-30T00:00:00Z', '2026-13-01T00:00:00Z', '2026-02-28T25:00:00Z'])(
-    'refuses %j and names the parameter',
+    'rejects %j and names the parameter',
     (text) => {
       const error = caught(() => parseInstant(text, now, 'from'))
       expect(error).toMatchObject({ code: 'BAD_REQUEST', subject: 'from' })
     },
   )
 
-  it('takes a range of one day as the whole of it', () => {
+  it('treats the same start and end date as the entire day', () => {
     const day = { from: '2026-02-28', to: '2026-02-28' }
     expect(parseRange(day, now)).toEqual({ fromMs: Date.parse('2026-02-28'), toMs: Date.parse('2026-03-01') })
   })
 
-  it('refuses a range that ends before it starts', () => {
+  it('rejects a range that ends before it starts', () => {
     expect(caught(() => parseRange({ from: 'now', to: '-1h' }, now))).toMatchObject({ subject: 'from' })
     expect(parseRange({ from: '-1h', to: 'now' }, now)).toEqual({ fromMs: now - 3_600_000, toMs: now })
   })
@@ -51,10 +51,10 @@ describe('parseDurationMs', () => {
     ['2h', 7_200_000],
     ['1d', 86_400_000],
     ['1.5 min', 90_000],
-  ])('%s', (text, expected) => {
+  ])('parses %s', (text, expected) => {
     expect(parseDurationMs(text, 'step')).toBe(expected)
   })
-  it.each(['0', '0s', '-1s', '1.5', 's', ''])('refuses %j', (text) => {
+  it.each(['0', '0s', '-1s', '1.5', 's', ''])('rejects %j', (text) => {
     expect(caught(() => parseDurationMs(text, 'step'))).toMatchObject({ code: 'BAD_REQUEST', subject: 'step' })
   })
 })

@@ -10,7 +10,7 @@ import type {
   WriteSignals,
 } from '@/lib/query/leaderCauses/signals'
 
-/** The ranking of causes, as a table of incidents. Times are seconds around the change, which is at 12:00:00 UTC. */
+/** Times are in seconds relative to the leader change, which is at 12:00:00 UTC. */
 
 const atMs = Date.UTC(2026, 0, 5, 12)
 const at = (seconds: number) => atMs + seconds * 1000
@@ -49,7 +49,7 @@ interface Incident {
   readonly writes?: WriteSignals
 }
 
-/** m1 led until 2 s before; m2 leads now. */
+/** m1 was the leader until 2 s before the change, and m2 is the new leader. */
 function signalsOf({ transition, elections = 1, m1, m2, m3, readings = {}, writes }: Incident): Signals {
   return {
     change: {
@@ -74,7 +74,7 @@ function signalsOf({ transition, elections = 1, m1, m2, m3, readings = {}, write
 }
 
 const quiet = { walFsync: [reading('m1', 0.004, 0.003), reading('m2', 0.004, 0.003)], cpu: [reading('m1', 0.05, 0.05)] }
-const restarted = (start: number) => ({ lives: [life(-86_400, -900, start - 1), life(start)] })
+const restarted = (start: number): Partial<MemberSignals> => ({ lives: [life(-86_400, -900, start - 1), life(start)] })
 
 const incidents: { name: string; incident: Incident; kinds: string[]; evidence: RegExp }[] = [
   {
@@ -108,7 +108,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /^No metrics/,
   },
   {
-    name: 'a move asked for',
+    name: 'a requested leadership transfer',
     incident: { transition: 'transfer', readings: quiet },
     kinds: ['planned-move'],
     evidence: /^m1 transferred leadership to m2 and became a follower$/,
@@ -137,7 +137,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /^m3, m1 and m2 restarted one after another within 2 min$/,
   },
   {
-    name: 'two of three restarted is no rolling restart',
+    name: 'two of three restarting is not a rolling restart',
     incident: { m1: { down: [span(-1, 6)], ...restarted(5) }, m3: restarted(-60) },
     kinds: ['member-restart'],
     evidence: /ended. It restarted 5 s after the change$/,
@@ -153,7 +153,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /^The etcd process on m1 ended/,
   },
   {
-    name: 'all three started at once is no rolling restart',
+    name: 'all three starting at once is not a rolling restart',
     incident: { m1: { down: [span(-1, 6)], ...restarted(5) }, m2: restarted(6), m3: restarted(5.5) },
     kinds: ['member-restart'],
     evidence: /^The etcd process on m1 ended/,
@@ -165,13 +165,13 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /without a restart/,
   },
   {
-    name: 'a leader that stayed away for minutes before its process was started again',
+    name: 'a leader that was down for minutes before it restarted',
     incident: { m1: { down: [span(-1, 300)], ...restarted(299) } },
     kinds: ['member-restart'],
     evidence: /restarted 5 min after the change$/,
   },
   {
-    name: 'a frozen leader comes back with its process',
+    name: 'a frozen leader resumes without a restart',
     incident: { m1: { down: [span(-1, 5)] }, readings: { sendFailures: [reading('m2', 50, 0, 'm1')] } },
     kinds: ['freeze'],
     evidence: /^m1 stopped responding and returned without a restart/,
@@ -183,13 +183,13 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /without a restart/,
   },
   {
-    name: 'a leader that is gone and not back',
+    name: 'a leader that is down and has not recovered',
     incident: { m1: { down: [span(-1, 60)], respondedMs: null, lives: [life(-86_400, -900, -5)] } },
     kinds: ['member-down'],
     evidence: /No recovery was observed$/,
   },
   {
-    name: 'without scrapes nobody can tell a freeze from a restart',
+    name: 'a freeze and a restart are indistinguishable without scrapes',
     incident: { m1: { down: [span(-1, 5)], lives: [] } },
     kinds: ['member-down'],
     evidence: /next seen 5 s after the change$/,
@@ -204,25 +204,25 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /Its connections to m2 and m3 failed$/,
   },
   {
-    name: 'a leader whose disk stalls follows nobody for a while too, but loses no connection',
+    name: 'a stalled disk without failed connections is not a partition',
     incident: { m1: { leaderless: [span(0, 2)] }, readings: { walFsync: [reading('m1', 1.9, 0.004)] } },
     kinds: ['wal-fsync'],
     evidence: /^WAL fsync p99 on m1 reached 1.9 s around the change \(usually 4 ms\)$/,
   },
   {
-    name: 'two of three away are no quorum',
+    name: 'quorum is lost when two of three members are down',
     incident: { m2: { down: [span(-5, -1)] }, m3: { down: [span(-6, -1)] } },
     kinds: ['quorum-lost'],
     evidence: /^m2 and m3 did not respond. A quorum needs 2 of 3 voting members$/,
   },
   {
-    name: 'a member that counted terms up alone forces an election',
+    name: 'an isolated member with a higher term forces an election',
     incident: { elections: 4, m3: { leaderless: [span(-40, 0)] } },
     kinds: ['member-rejoin'],
     evidence: /^m3 had restarted or lost contact with the leader, and the term then rose by 4/,
   },
   {
-    name: 'a slow disk before late heartbeats before a busy processor',
+    name: 'a slow disk ranks above late heartbeats, which rank above high CPU usage',
     incident: {
       readings: {
         cpu: [reading('m1', 1.2, 0.2)],
@@ -263,26 +263,26 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     evidence: /^Writes peaked at 4,000 changes\/s \(usually 20\), mostly in \/load\/ \(92 %\) and/,
   },
   {
-    name: 'what is usual is no cause, however slow',
+    name: 'a slow reading is not a cause if it is usual',
     incident: { readings: { walFsync: [reading('m1', 0.4, 0.3)], cpu: [reading('m1', 3, 2.9)] } },
     kinds: ['unknown'],
     evidence: /^No metric was unusual/,
   },
   {
-    name: 'nothing unusual is said as such',
+    name: 'normal readings give an unknown cause',
     incident: { readings: quiet },
     kinds: ['unknown'],
     evidence: /^No metric was unusual/,
   },
   {
-    name: 'members without readings are said to be unmeasured',
+    name: 'missing readings are reported as such',
     incident: {},
     kinds: ['unknown'],
     evidence: /^No metrics were collected/,
   },
 ]
 
-describe('ranked causes of a leader change', () => {
+describe('rankCauses', () => {
   it.each(incidents)('$name', ({ incident, kinds, evidence }) => {
     const causes = rankCauses(signalsOf(incident))
     expect(causes.map((cause) => cause.kind)).toEqual(kinds)
@@ -293,7 +293,7 @@ describe('ranked causes of a leader change', () => {
     expect(causes[0]?.score === 0).toBe(kinds[0] === 'unknown')
   })
 
-  it('the worse reading never scores lower', () => {
+  it('never gives a worse reading a lower score', () => {
     const scoreAt = (fsync: number) =>
       rankCauses(signalsOf({ readings: { walFsync: [reading('m1', fsync, 0.004)] } }))[0]?.score ?? 0
     const scores = [0.01, 0.1, 0.15, 0.3, 0.6, 1, 4].map(scoreAt)

@@ -21,12 +21,12 @@ function scopeOf(rows: ReturnType<typeof changeRow>[]) {
   return { reader: fakeReader(record), nowMs: 100_000, version: 'test' }
 }
 
-describe('who holds the Leases of Kubernetes', () => {
+describe('leaseHolders', () => {
   const scheduler = { holderIdentity: 'b_1', leaseTransitions: 1, acquireTime: '2026-03-01T12:00:00.000000Z' }
   const asked = (rows: ReturnType<typeof changeRow>[]) =>
     leaseHolders(scopeOf(rows), { cluster: 'prod', from: '-90s', to: 'now' })
 
-  it('lists those that are fought over, and each time one changed hands', async () => {
+  it('lists leader election Leases and their holder changes', async () => {
     const { items, changes } = await asked([
       ofLease('kube-system', 'kube-scheduler', 20, { ...scheduler, holderIdentity: 'a_1' }, 'renewed by a_1'),
       ofLease('kube-system', 'kube-scheduler', 30, scheduler, 'holder a_1 → b_1'),
@@ -46,7 +46,7 @@ describe('who holds the Leases of Kubernetes', () => {
     expect(changes).toMatchObject([{ name: 'kube-scheduler', revision: '30', from: 'a_1', to: 'b_1' }])
   })
 
-  it('says of one that was given up that nobody holds it', async () => {
+  it('reports no holder for a released Lease', async () => {
     const { items, changes } = await asked([
       ofLease('kube-system', 'kube-scheduler', 30, { ...scheduler, holderIdentity: '' }, 'holder a_1 → nobody'),
     ])
@@ -55,8 +55,8 @@ describe('who holds the Leases of Kubernetes', () => {
   })
 })
 
-describe('the holder of a lock in etcd', () => {
-  it('is the leader or the oldest candidate, and never one that waits', async ({ onTestFinished }) => {
+describe('live etcd queries', () => {
+  it('name the leader or oldest candidate as a lease holder, never a waiter', async ({ onTestFinished }) => {
     const cases = [
       ['worker-3', ['/locks/a', { holder: 'worker-3' }]],
       ['worker-4', ['/election/2', 'worker-4']],
@@ -75,7 +75,7 @@ describe('the holder of a lock in etcd', () => {
     expect(answer.items.map(({ holder }) => holder)).toEqual(cases.map(([holder]) => holder))
   })
 
-  it('is not asked for by a process without connections', async () => {
+  it('reject with UNREACHABLE in a process without etcd connections', async () => {
     await expect(etcdUsers(scopeOf([]) as never, { cluster: 'prod' } as never)).rejects.toMatchObject({
       code: 'UNREACHABLE',
     })

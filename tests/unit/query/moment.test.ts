@@ -5,8 +5,8 @@ import type { Scope } from '@/lib/query/common/scope'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakeReader'
 
 /**
- * Epoch 1: revisions 10..19 recorded, 20..29 lost (the keyspace was read at 29), 30..40 recorded; restored, then
- * epoch 2: revisions 5..8. Revision r of epoch 1 was written at second r, of epoch 2 at second 100 + r.
+ * Epoch 1 has revisions 10..19 and 30..40. Revisions 20..29 are a gap, with a keyspace read at 29. After a restore,
+ * epoch 2 has revisions 5..8. Revision r was written at second r in epoch 1, and at second 100 + r in epoch 2.
  */
 function scenario() {
   const record = emptyRecord()
@@ -43,33 +43,33 @@ function scenario() {
 
 const iso = (seconds: number) => new Date(seconds * 1000).toISOString()
 
-describe('a moment of the record', () => {
+describe('resolving a point in history', () => {
   it.each([
-    ['now is the newest stored revision of the newest epoch', 'now', undefined, 2, 8n],
-    ['digits are a revision of the newest epoch', '6', undefined, 2, 6n],
-    ['digits with an epoch', '15', 1, 1, 15n],
+    ['now to the newest stored revision', 'now', undefined, 2, 8n],
+    ['a revision in the newest epoch by default', '6', undefined, 2, 6n],
+    ['a revision in a given epoch', '15', 1, 1, 15n],
     ['the first recorded revision', '10', 1, 1, 10n],
-    ['the last before a gap', '19', 1, 1, 19n],
+    ['the last revision before a gap', '19', 1, 1, 19n],
     ["a gap's end, where the keyspace was read", '29', 1, 1, 29n],
-    ['the first after a gap', '30', 1, 1, 30n],
+    ['the first revision after a gap', '30', 1, 1, 30n],
     ['a time between two revisions', iso(15.5), undefined, 1, 15n],
     ['a time right after the keyspace was read', iso(29.7), undefined, 1, 29n],
     ['a time in the next epoch', iso(107), undefined, 2, 7n],
-  ])('%s', async (_what, at, epoch, expectedEpoch, revision) => {
+  ])('resolves %s', async (_what, at, epoch, expectedEpoch, revision) => {
     const { scope, row } = scenario()
     expect(await coveredMoment(scope, row, at, { epoch })).toMatchObject({ epoch: expectedEpoch, revision })
   })
 
   it.each([
-    ['a revision before the record', '9', 1, { fromRevision: '10', toRevision: '19' }],
+    ['a revision before the history', '9', 1, { fromRevision: '10', toRevision: '19' }],
     ['a revision early in a gap', '21', 1, { fromRevision: '10', toRevision: '19' }],
     ['a revision late in a gap', '28', 1, { fromRevision: '29', toRevision: '40' }],
     ['a revision above the stored one', '9', 2, { fromRevision: '5', toRevision: '8' }],
-    ['a time before the record', iso(3), undefined, { fromRevision: '10', toRevision: '19', from: iso(10) }],
+    ['a time before the history', iso(3), undefined, { fromRevision: '10', toRevision: '19', from: iso(10) }],
     ['a time right after a gap began', iso(19.2), undefined, { fromRevision: '10', toRevision: '19' }],
     ['a time in a gap', iso(25.5), undefined, { fromRevision: '29', toRevision: '40', from: iso(29.5), to: iso(40) }],
-    ['a time of which nothing was watched', iso(190), undefined, { epoch: 2, toRevision: '8' }],
-  ])('%s is refused with the nearest range', async (_what, at, epoch, nearest) => {
+    ['a time after recording stopped', iso(190), undefined, { epoch: 2, toRevision: '8' }],
+  ])('rejects %s and returns the nearest range', async (_what, at, epoch, nearest) => {
     const { scope, row } = scenario()
     await expect(coveredMoment(scope, row, at, { epoch })).rejects.toMatchObject({
       code: 'NOT_COVERED',
@@ -79,11 +79,11 @@ describe('a moment of the record', () => {
   })
 
   it.each([
-    ['other keys are known', '/registry/pods/a/b', true],
-    ['its own are not', '/registry/events/a/b', false],
-    ['a branch that holds it is not', '/registry/', false],
-    ['a branch beside it is', '/registry/eventsinks/', true],
-  ])('in a gap of some keys, %s', async (_what, prefix, isKnown) => {
+    ['another key is covered', '/registry/pods/a/b', true],
+    ['an affected key is not covered', '/registry/events/a/b', false],
+    ['a parent prefix is not covered', '/registry/', false],
+    ['a sibling prefix is covered', '/registry/eventsinks/', true],
+  ])('applies a gap only to its keys: %s', async (_what, prefix, isKnown) => {
     const { scope, row } = scenario()
     const some = { ...row, gaps: row.gaps.map((gap) => ({ ...gap, keyPrefixes: ['/registry/events/'] })) }
     const moment = await findMoment(scope, some, '21', { epoch: 1, range: prefixRange(prefix) })
@@ -98,7 +98,7 @@ describe('a moment of the record', () => {
     )
   })
 
-  it('still gives the revision of an uncovered moment, for whoever knows more of one key', async () => {
+  it('returns the revision of an uncovered point, for single-key reads', async () => {
     const { scope, row } = scenario()
     expect(await findMoment(scope, row, '25', { epoch: 1 })).toMatchObject({
       revision: 25n,
@@ -106,7 +106,7 @@ describe('a moment of the record', () => {
     })
   })
 
-  it('covers the silence of a live collector up to its last look', async () => {
+  it("covers the time up to a live collector's last snapshot, minus its lag", async () => {
     const { scope, row } = scenario()
     const live = { ...row, snapshot: { document: liveSnapshot('8'), atMs: 199_000 } }
     expect(await coveredMoment(scope, live, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
@@ -116,7 +116,7 @@ describe('a moment of the record', () => {
     expect(await coveredMoment(scope, catchingUp, iso(190))).toMatchObject({ epoch: 2, revision: 8n })
   })
 
-  it('of an empty record is not covered, with nothing near', async () => {
+  it('rejects with no nearest range if the history is empty', async () => {
     const { scope } = scenario()
     await expect(coveredMoment(scope, clusterRow(), 'now')).rejects.toMatchObject({
       code: 'NOT_COVERED',
@@ -125,7 +125,7 @@ describe('a moment of the record', () => {
     await expect(coveredMoment(scope, clusterRow(), '1')).rejects.toMatchObject({ detail: { nearest: null } })
   })
 
-  it('of an epoch that there is not is a bad request', async () => {
+  it('rejects an epoch that does not exist', async () => {
     const { scope, row } = scenario()
     await expect(coveredMoment(scope, row, '1', { epoch: 7 })).rejects.toMatchObject({ subject: 'epoch' })
   })

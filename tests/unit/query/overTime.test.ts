@@ -10,11 +10,11 @@ import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fak
 
 const hour = 3_600_000
 
-describe('the grid of a chart', () => {
+describe('timeGrid', () => {
   it.each([
-    ['fits the points asked for', hour, undefined, 15_000],
-    ['takes the step asked for', hour, '30s', 30_000],
-    ['takes milliseconds, in whole seconds', hour, '2500', 3_000],
+    ['picks a step for the requested number of points', hour, undefined, 15_000],
+    ['uses the requested step', hour, '30s', 30_000],
+    ['rounds milliseconds up to whole seconds', hour, '2500', 3_000],
     ['is never finer than a second', 60_000, '10ms', 1_000],
     ['is not finer than the scrape by default', 60_000, undefined, 5_000],
     ['widens a step that gives too many points', 24 * hour, '1s', 60_000],
@@ -32,8 +32,8 @@ describe('the grid of a chart', () => {
   })
 })
 
-describe('points on the grid', () => {
-  it('are null where nothing was measured', () => {
+describe('onGrid', () => {
+  it('returns null where nothing was measured', () => {
     const grid = { fromMs: 0, toMs: 240_000, stepMs: 60_000 }
     expect(
       onGrid(
@@ -50,7 +50,7 @@ describe('points on the grid', () => {
       [180_000, 2],
     ])
   })
-  it('stand between two scrapes when buckets are finer, but not for longer and not after the last', () => {
+  it('carries a sample forward between scrapes, for a limited time and not after the last one', () => {
     const grid = { fromMs: 0, toMs: 30_000, stepMs: 2_000 }
     const values = onGrid(
       [
@@ -64,7 +64,7 @@ describe('points on the grid', () => {
   })
 })
 
-describe('up of a member', () => {
+describe('upSeries', () => {
   const grid = { fromMs: 0, toMs: 50_000, stepMs: 10_000 }
   const stretch = (state: 'leader' | 'down', fromMs: number, toMs: number) => ({
     memberId: 'a1',
@@ -76,7 +76,7 @@ describe('up of a member', () => {
   })
   const stretches = [stretch('leader', 0, 12_000), stretch('down', 12_000, 15_000), stretch('leader', 15_000, 29_000)]
 
-  it('keeps a short outage visible, and is null while nobody looked', () => {
+  it('keeps a short outage visible, and returns null while the member was not observed', () => {
     expect(upSeries(stretches, grid, 'min')).toEqual([
       {
         labels: { member: 'm1', member_id: 'a1' },
@@ -90,7 +90,7 @@ describe('up of a member', () => {
       },
     ])
   })
-  it('gives the share of the observed time as avg', () => {
+  it('returns the fraction of observed time for avg', () => {
     expect(upSeries(stretches, grid, 'avg')[0]?.points[1]).toEqual([10_000, 0.7])
   })
 })
@@ -105,7 +105,7 @@ describe('series', () => {
   }
   const ask = { cluster: 'prod', from: '-1h', to: 'now', step: undefined }
 
-  it('gives no more points than the limit, whatever is asked', async () => {
+  it('never returns more points than the limit', async () => {
     const answer = await series(scopeWith('gauge'), {
       ...ask,
       from: '-9h',
@@ -118,12 +118,12 @@ describe('series', () => {
     ['gauge', 'rate'],
     ['counter', 'p99'],
     ['histogram', 'last'],
-  ] as const)('refuses for a %s the aggregation %s', async (kind, agg) => {
+  ] as const)('rejects a %s with the aggregation %s', async (kind, agg) => {
     await expect(
       series(scopeWith(kind), { ...ask, metric: 'etcd_server_proposals_pending', agg }),
     ).rejects.toMatchObject({ code: 'BAD_REQUEST', subject: 'agg' })
   })
-  it('is empty for a metric of etcd that is not recorded yet, and an error for one that nobody knows', async () => {
+  it('returns no series for a catalogued metric without samples, and rejects an unknown metric', async () => {
     const known = await series(scopeWith('gauge'), { ...ask, metric: 'etcd_mvcc_put_total' })
     expect(known).toMatchObject({ series: [], unit: '1/s' })
     await expect(series(scopeWith('gauge'), { ...ask, metric: 'made_up' })).rejects.toMatchObject({ subject: 'metric' })
@@ -131,7 +131,7 @@ describe('series', () => {
 })
 
 describe('activity', () => {
-  it('draws 0 where the record covers a bucket and null before it, in gaps and after it', async () => {
+  it('returns 0 for an empty recorded bucket, and null for gaps and outside the history', async () => {
     const record = emptyRecord()
     record.clusters.push(
       clusterRow({
@@ -166,8 +166,8 @@ describe('activity', () => {
   })
 })
 
-describe('the ledger', () => {
-  it('gives shares of everything written, also of what the list leaves out', async () => {
+describe('topWriters', () => {
+  it('computes shares of all written bytes, including unlisted writers', async () => {
     const record = emptyRecord()
     record.clusters.push(
       clusterRow({ epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 10, firstRevision: 1n })] }),
@@ -186,12 +186,12 @@ describe('the quota forecast', () => {
   const line = (start: number, perMinute: number, minutes: number): [number, number][] =>
     Array.from({ length: minutes / 5 + 1 }, (_, i) => [i * 300_000, start + perMinute * i * 5])
 
-  it('reads the growth off a straight line and says when it meets the quota', () => {
+  it('fits linear growth and predicts when the quota is reached', () => {
     const growth = growthOf(line(1_000, 10, 60))
     expect(growth?.bytesPerMs).toBeCloseTo(10 / 60_000, 9)
     expect(growth && fullAt(growth, 2_200, 3_600_000)).toBe(new Date(7_200_000).toISOString())
   })
-  it('begins anew where the file became smaller', () => {
+  it('ignores the samples before the file last shrank', () => {
     const before = line(5_000, 10, 60)
     const after = line(1_000, 10, 60).map(([t, bytes]): [number, number] => [t + 3_900_000, bytes])
     expect(sinceLastFall([...before, ...after])).toEqual(after)
@@ -199,11 +199,11 @@ describe('the quota forecast', () => {
   })
   it.each([
     ['with too little history', line(1_000, 10, 15)],
-    ['with nothing', []],
-  ])('says nothing %s', (_what, points) => {
+    ['without samples', []],
+  ])('returns no forecast %s', (_what, points) => {
     expect(growthOf(points)).toBeNull()
   })
-  it('gives no date for a database that shrinks, or for a far future', () => {
+  it('returns no date for a shrinking database or beyond the horizon', () => {
     const shrinking = growthOf(line(1_000, -1, 60))
     expect(shrinking && fullAt(shrinking, 5_000, 0)).toBeNull()
     const slow = growthOf(line(1_000, 0.001, 60))

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { pageFrom, positionShape, readCursor, writeCursor } from '@/lib/query/common/pageCursor'
 
 describe('a page cursor', () => {
-  it('comes back as the position it was made from', () => {
+  it('round-trips a position', () => {
     const cursor = writeCursor('changes-desc', [2, '9007199254740993', 7])
     expect(cursor).toMatch(/^[A-Za-z0-9_-]+$/)
     expect(readCursor(cursor, 'changes-desc', positionShape)).toEqual([2, '9007199254740993', 7])
@@ -14,16 +14,16 @@ describe('a page cursor', () => {
     ['a wrong shape', writeCursor('changes-desc', [1, 5, 0])],
     ['a negative epoch', writeCursor('changes-desc', [-1, '5', 0])],
     ['too many parts', writeCursor('changes-desc', [1, '5', 0, 1])],
-    ['not JSON', Buffer.from('{oops').toString('base64url')],
-    ['not base64url', '%%%'],
-    ['nothing', ''],
-  ])('refuses %s, naming cursor', (_what, cursor) => {
+    ['invalid JSON', Buffer.from('{oops').toString('base64url')],
+    ['invalid base64url', '%%%'],
+    ['an empty string', ''],
+  ])('is rejected for %s', (_what, cursor) => {
     expect(() => readCursor(cursor, 'changes-desc', positionShape)).toThrowError(
       expect.objectContaining({ code: 'BAD_REQUEST', subject: 'cursor' }),
     )
   })
 
-  it('is null on the last page and points behind the last item kept on others', () => {
+  it('is null on the last page, and otherwise points to the last returned item', () => {
     const page = (rows: number[]) => pageFrom(rows, 2, String, (row) => `after ${row}`)
     expect(page([])).toEqual({ items: [], nextCursor: null })
     expect(page([1, 2])).toEqual({ items: ['1', '2'], nextCursor: null })

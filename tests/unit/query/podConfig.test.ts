@@ -3,8 +3,6 @@ import type { Scope } from '@/lib/query/common/scope'
 import { podConfig } from '@/lib/query/values/podConfig'
 import { change, testRecord } from '../store/recordFixture'
 
-/** Config at start: which version was in force when a container started, and whether what holds now is another. */
-
 const atMs = (revision: number) => 1_700_000_000_000 + revision * 1000
 const [configKey, podKey] = ['/registry/configmaps/shop/settings', '/registry/pods/shop/web-1']
 const configMap = (mode: string, labels = {}) =>
@@ -28,7 +26,7 @@ const pod = (startedAtRevision: number) =>
 
 type Step = ['config', Buffer] | ['pod', Buffer] | ['delete']
 
-/** The steps as revisions 1, 2, …, one a second; answers what is said of the one container. */
+/** Records the steps as revisions 1, 2 and so on, one per second, and returns the podConfig response. */
 async function answerAfter(steps: readonly Step[]) {
   const record = await testRecord()
   let version = 0n
@@ -54,10 +52,10 @@ async function answerAfter(steps: readonly Step[]) {
   return podConfig(scope, { cluster: 'prod', at: 'now' })
 }
 
-describe('the version that a container started with', () => {
+describe('podConfig', () => {
   it.each<[string, Step[], object]>([
     [
-      'is the newest before its start, and stale once the content is another',
+      'uses the newest version before the start, which is stale if the content changed',
       [
         ['config', configMap('slow')],
         ['config', configMap('fast')],
@@ -67,7 +65,7 @@ describe('the version that a container started with', () => {
       { revisionAtStart: '2', currentRevision: '4', stale: true },
     ],
     [
-      'is current while nothing was written',
+      'reports an unchanged ConfigMap as current',
       [
         ['config', configMap('slow')],
         ['pod', pod(2)],
@@ -75,7 +73,7 @@ describe('the version that a container started with', () => {
       { revisionAtStart: '1', currentRevision: '1', stale: false },
     ],
     [
-      'is not stale by new labels, nor by what was changed back',
+      'ignores label changes and reverted changes',
       [
         ['config', configMap('slow')],
         ['pod', pod(2)],
@@ -85,26 +83,26 @@ describe('the version that a container started with', () => {
       { revisionAtStart: '1', currentRevision: '4', stale: false },
     ],
     [
-      'is stale when it was deleted',
+      'reports a deleted ConfigMap as stale',
       [['config', configMap('slow')], ['pod', pod(2)], ['delete']],
       { revisionAtStart: '1', currentRevision: null, stale: true },
     ],
     [
-      'is not known when the record begins later',
+      'returns null if all versions are newer than the container',
       [
         ['pod', pod(0)],
         ['config', configMap('slow')],
       ],
       { revisionAtStart: null, currentRevision: '2', stale: null },
     ],
-    ['is not known of what was never recorded', [['pod', pod(1)]], { revisionAtStart: null, stale: null }],
+    ['returns null if the ConfigMap was never recorded', [['pod', pod(1)]], { revisionAtStart: null, stale: null }],
   ])('%s', async (_, steps, expected) => {
     const { items, pods, truncated } = await answerAfter(steps)
     expect([items.length, pods, truncated]).toEqual([1, 1, false])
     expect(items[0]).toMatchObject({ pod: 'web-1', container: 'web', name: 'settings', way: 'envFrom', ...expected })
   })
 
-  it('a cluster without Pods has nothing to say', async () => {
+  it('returns no items for a cluster without Pods', async () => {
     expect(await answerAfter([['config', configMap('slow')]])).toMatchObject({ items: [], pods: 0 })
   })
 })

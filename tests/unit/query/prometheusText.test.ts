@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { family, printFamilies } from '@/lib/query/service/prometheusText'
 
-describe('the Prometheus text', () => {
-  it('escapes help and label values as the format says', () => {
+describe('printFamilies', () => {
+  it('escapes help texts and label values', () => {
     const text = printFamilies([
       family('x_total', 'counter', 'back\\slash\nand line', [{ labels: { a: 'q"u\\o\nte', b: 'ä' }, value: 1.5 }]),
     ])
@@ -10,7 +10,7 @@ describe('the Prometheus text', () => {
       '# HELP x_total back\\\\slash\\nand line\n# TYPE x_total counter\nx_total{a="q\\"u\\\\o\\nte",b="ä"} 1.5\n',
     )
   })
-  it('prints infinities its way, and leaves unknown values and empty families out', () => {
+  it('prints infinity as +Inf, and omits NaN values and empty families', () => {
     const text = printFamilies([
       family('a', 'gauge', 'A.', [
         { labels: {}, value: Number.POSITIVE_INFINITY },

@@ -15,17 +15,17 @@ const gap = {
 }
 const epoch = epochRow({ storedRevision: 100n, firstRevision: 10n, firstMs: at(100), lastMs: at(1000) })
 
-/** Asked from one second to another, at second 1000: the record ends there. */
+/** Returns the missing intervals between two times in seconds. The current time is second 1000. */
 const missing = async (cluster: Parameters<typeof clusterRow>[0], from: number, to = 1000) => {
   const scope = { reader: fakeReader(emptyRecord()), nowMs: at(1000), version: 'test' }
   const range = await provenRange(scope, clusterRow(cluster), { from: iso(from), to: iso(to) })
   return range.missing.map((one) => [Date.parse(one.from) / 1000, Date.parse(one.to) / 1000, one.reason])
 }
 
-describe('what is missing of a range', () => {
+describe('checkRangeCoverage', () => {
   it.each([
-    ['nothing inside the record', { epochs: [epoch] }, [200, 900], []],
-    ['what was before the record', { epochs: [epoch] }, [50, 900], [[50, 100, 'before recording started']]],
+    ['nothing for a recorded range', { epochs: [epoch] }, [200, 900], []],
+    ['the time before recording started', { epochs: [epoch] }, [50, 900], [[50, 100, 'before recording started']]],
     ['a gap, with its reason', { epochs: [epoch], gaps: [gap] }, [200, 900], [[400, 600, 'compacted']]],
     [
       'a gap in which no time has passed',
@@ -33,8 +33,13 @@ describe('what is missing of a range', () => {
       [200, 900],
       [[400, 400, 'compacted']],
     ],
-    ['no gap that ended before', { epochs: [epoch], gaps: [gap] }, [700, 900], []],
-    ['the part of a gap that was asked for', { epochs: [epoch], gaps: [gap] }, [500, 900], [[500, 600, 'compacted']]],
+    ['nothing for a gap that ended before the range', { epochs: [epoch], gaps: [gap] }, [700, 900], []],
+    [
+      'the part of a gap that is within the range',
+      { epochs: [epoch], gaps: [gap] },
+      [500, 900],
+      [[500, 600, 'compacted']],
+    ],
     [
       'the time between two epochs',
       {
@@ -47,17 +52,22 @@ describe('what is missing of a range', () => {
       [[300, 350, 'restored from a backup']],
     ],
     [
-      'what followed the last look',
+      'the time after recording stopped',
       { epochs: [{ ...epoch, lastMs: at(800) }] },
       [200, 900],
       [[800, 900, 'not recorded since then']],
     ],
-    ['everything, of an empty record', { epochs: [epochRow()] }, [200, 900], [[200, 900, 'nothing is recorded']]],
-  ])('%s', async (_, cluster, [from, to], expected) => {
+    [
+      'the entire range for an empty history',
+      { epochs: [epochRow()] },
+      [200, 900],
+      [[200, 900, 'nothing is recorded']],
+    ],
+  ])('reports %s', async (_, cluster, [from, to], expected) => {
     expect(await missing(cluster, from ?? 0, to)).toEqual(expected)
   })
 
-  it('is asked of all epochs, from the first on', async () => {
+  it('checks all epochs if from is start', async () => {
     const first = epochRow({ storedRevision: 50n, firstRevision: 1n, firstMs: at(100), lastMs: at(300) })
     const cluster = clusterRow({ epochs: [first, { ...epoch, epoch: 2, firstMs: at(350), reason: 'restored' }] })
     const scope = { reader: fakeReader(emptyRecord()), nowMs: at(1000), version: 'test' }

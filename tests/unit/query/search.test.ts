@@ -25,8 +25,8 @@ function scopeOf(): Scope {
 }
 const found = (q: string, limit = 20) => search(scopeOf(), { cluster: 'prod', q, limit })
 
-describe('a search', () => {
-  it('puts what lives first, of that the very name, and events behind it', async () => {
+describe('search', () => {
+  it('ranks exact names first, then other existing objects, Events and deleted objects', async () => {
     const { objects } = await found('checkout')
     expect(objects.map(({ resource, name, key }) => `${resource} ${name ?? key}`)).toEqual([
       'deployments checkout',
@@ -38,12 +38,12 @@ describe('a search', () => {
     expect(objects.at(-1)?.isLive).toBe(false)
   })
 
-  it('takes words in any order, each of which a key must have', async () => {
+  it('requires all terms, in any order', async () => {
     const { objects } = await found('flags shop')
     expect(objects.map(({ name }) => name)).toEqual(['checkout-flags'])
   })
 
-  it('finds the changes of a revision, as people write it', async () => {
+  it('finds the changes of a revision written as "rev 12"', async () => {
     const { changes } = await found('rev 12')
     expect(changes.map(({ key }) => key)).toEqual(['/app/checkout.json'])
   })

@@ -3,7 +3,7 @@ import { openapiDocument } from '@/lib/contract/openapi'
 
 export const dynamic = 'force-dynamic'
 
-/** Made once: it takes longer than most answers. */
+/** The document is cached, because generating it takes longer than most requests. */
 let made: { version: string; document: ReturnType<typeof openapiDocument> } | null = null
 
 export const { GET, POST, PUT, PATCH, DELETE } = routeOf('openapi', async ({ version }) => {

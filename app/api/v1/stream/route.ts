@@ -6,7 +6,7 @@ import { scopeOf } from '@/lib/query/service/serving'
 
 export const dynamic = 'force-dynamic'
 
-/** Everything that can fail happens before the stream opens: afterwards the only answer is its end. */
+/** Everything that can fail runs before the stream opens, because an open stream cannot return an error status. */
 export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('stream', async (serving, input, request) => {
   const cluster = input.cluster ?? null
   if (cluster !== null) await clusterOf(scopeOf(serving), cluster)
