@@ -51,12 +51,7 @@ describe('comparison row', () => {
     ],
     ['the creation', item({ fromRevision: null }), same, 'to=12'],
     ['a version of an older epoch with its epoch prefix', item(), { from: 1, to: 2, newest: 2 }, 'from=e1-7&to=12'],
-    [
-      'both versions, ordered by epoch first',
-      item({ fromRevision: '3' }),
-      { from: 2, to: 1, newest: 2 },
-      'from=e1-12&to=3',
-    ],
+    ['both in epoch order', item({ fromRevision: '3' }), { from: 2, to: 1, newest: 2 }, 'from=e1-12&to=3'],
   ])('links to %s', (_what, row, epochs, ends) => {
     expect(itemHref('prod', row, epochs, '')).toBe(`/c/prod/history/object?key=%2Fapp%2Fa+b&${ends}`)
   })

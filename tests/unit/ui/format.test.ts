@@ -79,14 +79,11 @@ it('does not round a share under one percent to zero', () => {
   expect([formatShare(0), formatShare(0.004), formatShare(0.41)]).toEqual(['0%', 'under 1%', '41%'])
 })
 
-it.each(['7', '42', '999', '1000', '4388177843', '9223372036854775807'])(
-  'keeps all digits of revision %s',
-  (revision) => {
-    const groups = digitGroups(revision)
-    expect(groups.join('')).toBe(revision)
-    expect(groups.slice(1).every((group) => group.length === 3)).toBe(true)
-  },
-)
+it.each(['7', '42', '999', '1000', '4388177843', '9223372036854775807'])('keeps every digit of %s', (revision) => {
+  const groups = digitGroups(revision)
+  expect(groups.join('')).toBe(revision)
+  expect(groups.slice(1).every((group) => group.length === 3)).toBe(true)
+})
 
 it('uses the singular only for one', () => {
   expect([plural(1, 'failure'), plural(0, 'failure'), plural(2, 'failure')]).toEqual([

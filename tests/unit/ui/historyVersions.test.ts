@@ -204,14 +204,11 @@ describe('version timeline', () => {
     [0.02, 0.05, 'right', 'right', true],
     [0.02, 0.9, 'right', 'left', false],
     [null, 0.5, 'left', 'right', false],
-  ] as const)(
-    'keeps the labels of handles at %s and %s inside the timeline and apart',
-    (from, to, fromSide, toSide, low) => {
-      const sides = labelSides(from, to, 1000)
-      if (from !== null) expect(sides.from.side).toBe(fromSide)
-      expect(sides.to).toEqual({ side: toSide, low })
-    },
-  )
+  ] as const)('keeps labels at %s and %s in view and apart', (from, to, fromSide, toSide, low) => {
+    const sides = labelSides(from, to, 1000)
+    if (from !== null) expect(sides.from.side).toBe(fromSide)
+    expect(sides.to).toEqual({ side: toSide, low })
+  })
 })
 
 describe('nearby changes', () => {

@@ -52,22 +52,10 @@ describe('comparison with the baseline', () => {
       around: 0.009,
       tone: undefined,
     },
-    {
-      name: 'high values close to the baseline',
-      list: points([-600, 0.05], [0, 0.06]),
-      usual: 0.05,
-      around: 0.06,
-      tone: undefined,
-    },
+    { name: 'a high baseline', list: points([-600, 0.05], [0, 0.06]), usual: 0.05, around: 0.06, tone: undefined },
     { name: 'twice the baseline', list: points([-600, 0.02], [0, 0.04]), usual: 0.02, around: 0.04, tone: 'warn' },
     { name: 'a critical value without a baseline', list: points([0, 0.7]), usual: null, around: 0.7, tone: 'critical' },
-    {
-      name: 'a non-critical value without a baseline',
-      list: points([0, 0.1]),
-      usual: null,
-      around: 0.1,
-      tone: undefined,
-    },
+    { name: 'a low value without a baseline', list: points([0, 0.1]), usual: null, around: 0.1, tone: undefined },
   ])('handles $name', ({ list, usual, around, tone }) => {
     expect(row('fsync', list)).toMatchObject({ usual, around, tone })
   })

@@ -27,11 +27,7 @@ describe('member names', () => {
   it.each([
     { full: ['etcd-eu-1a', 'etcd-eu-1b'], short: ['1a', '1b'], why: 'cut at the last shared separator' },
     { full: ['etcd-1', 'etcd-2'], short: ['etcd-1', 'etcd-2'], why: 'short enough' },
-    {
-      full: ['node-long-1', 'node-long-2'],
-      short: ['node-long-1', 'node-long-2'],
-      why: 'only one character would remain',
-    },
+    { full: ['node-long-1', 'node-long-2'], short: ['node-long-1', 'node-long-2'], why: 'one character would remain' },
     { full: ['alphabetical', 'alphanumeric'], short: ['alphabetical', 'alphanumeric'], why: 'no separator' },
     { full: ['etcd-eu-central-1'], short: ['etcd-eu-central-1'], why: 'a single member' },
     { full: ['prod-etcd-x1', 'other-etcd-x2'], short: ['prod-etcd-x1', 'other-etcd-x2'], why: 'nothing shared' },

@@ -78,15 +78,12 @@ describe('chart points', () => {
 })
 
 describe('Metrics tab', () => {
-  it.each(metricPanels.filter(({ query }) => query !== null))(
-    'has a known metric and a valid alert rule for $id',
-    ({ query }) => {
-      expect(metricCatalogue.has(query.metric)).toBe(true)
-      const { measure } = newRuleFrom({ get: (name) => query[name] ?? null })
-      expect(alertMeasure.parse(measure)).toMatchObject({ metric: query.metric, agg: query.agg })
-      expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
-    },
-  )
+  it.each(metricPanels.filter(({ query }) => query !== null))('has a valid metric and rule for $id', ({ query }) => {
+    expect(metricCatalogue.has(query.metric)).toBe(true)
+    const { measure } = newRuleFrom({ get: (name) => query[name] ?? null })
+    expect(alertMeasure.parse(measure)).toMatchObject({ metric: query.metric, agg: query.agg })
+    expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
+  })
 
   it('counts a leader change for 24 hours', () => {
     const points = electionsPerDay([5, DAY_MS + 20], { fromMs: DAY_MS, toMs: DAY_MS + 100 })

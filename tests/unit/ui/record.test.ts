@@ -19,42 +19,18 @@ const bad = { epoch: 1, revision: '40', toRevision: '40', key: '/a', reason: 'it
 
 describe('verification outcome', () => {
   it.each<[string, Partial<VerifyAnswer>, boolean, string, string]>([
+    ['intact', {}, false, 'ok', 'The history is intact: 12,001 changes and 11,630 values match the hash chain'],
+    ['saved head found', { chain: { ...whole.chain, holdsHead: true } }, true, 'ok', 'is in the chain'],
+    ['head missing', { ok: false, chain: { ...whole.chain, holdsHead: false } }, true, 'critical', 'was rebuilt'],
+    ['modified row', { ok: false, firstBad: bad }, false, 'critical', 'Revision 40 of epoch 1, /a: its value differs'],
     [
-      'an intact chain',
-      {},
-      false,
-      'ok',
-      'The history is intact: 12,001 changes and 11,630 values match the hash chain',
-    ],
-    [
-      'a chain that contains the saved head',
-      { chain: { ...whole.chain, holdsHead: true } },
-      true,
-      'ok',
-      'is in the chain',
-    ],
-    [
-      'a chain without the saved head',
-      { ok: false, chain: { ...whole.chain, holdsHead: false } },
-      true,
-      'critical',
-      'was rebuilt',
-    ],
-    [
-      'a modified revision',
-      { ok: false, firstBad: bad },
-      false,
-      'critical',
-      'Revision 40 of epoch 1, /a: its value differs',
-    ],
-    [
-      'a modified range',
+      'modified range',
       { ok: false, firstBad: { ...bad, toRevision: '50', key: undefined } },
       false,
       'critical',
       'Between revisions 40 and 50 of epoch 1: its value differs',
     ],
-  ])('describes %s', (_, part, asked, tone, words) => {
+  ])('describes the result: %s', (_, part, asked, tone, words) => {
     const told = proofSentence({ ...whole, ...part }, asked)
     expect(told.tone).toBe(tone)
     expect(told.sentence).toContain(words)

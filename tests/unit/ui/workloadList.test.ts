@@ -198,11 +198,7 @@ describe('replica progress', () => {
     ['uses the succeeded count for a Job', { ...base, kind: 'Job', desired: 5, available: 2 }, '2 of 5 succeeded'],
     ['does not show an unknown count as zero', { ...base, kind: 'Job', available: null }, 'unknown of 6 succeeded'],
     ['shows only the actual count without a desired one', { ...base, desired: null }, '3 available'],
-    [
-      'returns null if the kind has no counts',
-      { ...base, desired: null, current: null, ready: null, available: null },
-      null,
-    ],
+    ['returns null without counts', { ...base, desired: null, current: null, ready: null, available: null }, null],
   ] as const)('%s', (_, figures, words) => {
     expect(reachedWords(figures)).toBe(words)
   })
