@@ -8,7 +8,7 @@ import { useSession } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
 import type { Alert } from '@/lib/contract'
 
-/** Stops the repeats and tells the others that somebody looks. */
+/** Acknowledging an alert stops repeat notifications and shows other users that it is being handled. */
 export function AcknowledgeForm({ alert, onDone }: { alert: Alert; onDone: () => void }) {
   const client = useQueryClient()
   const isKnown = useSession().data?.user?.name != null

@@ -10,7 +10,7 @@ import { queryState } from '@/app/_ui/States'
 import type { Alert } from '@/lib/contract'
 import { alertSeries, chartQuestion, chartSpan } from './prepareAlertChart'
 
-/** What the rule measured before and since, with its threshold and the time that it fires. */
+/** Charts the rule's measured value around an alert, with the threshold and the firing period. */
 export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: number }) {
   const { nowMs } = useRange()
   const minute = Math.floor(nowMs / 60_000)

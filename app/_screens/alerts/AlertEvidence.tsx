@@ -11,7 +11,7 @@ import { ChangedBefore } from './ChangedBefore'
 /** An alert outlives a deleted rule, whose window is then unknown. */
 const FALLBACK_WINDOW_MS = 3_600_000
 
-/** The evidence that fits the rule's topic. Key writes say nothing about an election, so they are not shown with one. */
+/** Shows the evidence for the rule's topic. Key writes do not explain an election, so they are not shown for one. */
 export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule | undefined }) {
   const maySeeMembers = useRefusal('members') === null
   const topic = rule?.topic ?? (alert.leaderChangeTerm === null ? 'keys' : 'leadership')

@@ -14,7 +14,7 @@ interface AlertRowsProps {
   readonly noteOf: (alert: Alert) => string
 }
 
-/** Alerts one under the other, each with how long it was open and since when. */
+/** A compact list of alerts with their duration and start time. */
 export function AlertRows({ alerts, toneOf, noteOf }: AlertRowsProps) {
   const { nowMs } = useRange()
   return (

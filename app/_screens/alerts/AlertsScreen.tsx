@@ -10,7 +10,7 @@ import { inOrder, prepareVerdict } from './prepareAlerts'
 import { ResolvedPanel } from './ResolvedPanel'
 import './alerts.css'
 
-/** What fires now and since when, each rule once, with the chart that shows why. */
+/** Lists the firing alerts, grouped by rule and with their charts, next to the pending and resolved alerts. */
 export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
   const firing = useFiringAlerts(cluster)
@@ -31,7 +31,7 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
       <Verdict {...(firing.data === undefined ? { sentence: 'Alerts' } : verdict)} />
       <div className="alerts-grid">
         <FiringPanel query={firing} alerts={alerts} />
-        {/* One after the other: what is resolved stands below what is pending, and does not jump. */}
+        {/* The resolved panel waits for the pending alerts above it, to avoid a layout shift. */}
         {!pending.isPending && (
           <div className="stack">
             <PendingPanel alerts={pending.data?.items ?? []} />

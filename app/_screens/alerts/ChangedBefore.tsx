@@ -13,7 +13,7 @@ import { configurationOf, withoutDerived } from '../overview/latelyChanged'
 const beforeMs = 30 * 60_000
 const shown = 6
 
-/** What people and tools configured before the condition began to hold, where the alert is about. */
+/** Lists the configuration changes shortly before the alert became active, in its namespace if it has one. */
 export function ChangedBefore({ alert }: { alert: Alert }) {
   const { cluster, labels } = alert
   const toMs = Date.parse(alert.activeAt)

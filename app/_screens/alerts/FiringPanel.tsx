@@ -16,9 +16,9 @@ import { AlertChart } from './AlertChart'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
 import { openWords, summaryWords } from './prepareAlerts'
 
-/** A chart each costs a question each; more are listed without. */
+/** Each chart needs a backtest request, so further groups are listed without a chart. */
 const CHARTS_LIMIT = 6
-/** Of one rule; the rest behind a click. */
+/** The number of alerts per rule that are shown before the list is expanded. */
 const ROWS_SHOWN = 4
 
 interface FiringPanelProps {
@@ -26,7 +26,7 @@ interface FiringPanelProps {
   readonly alerts: readonly Alert[]
 }
 
-/** One entry a rule: one trouble may have many places. */
+/** Lists the firing alerts with one entry per rule, because one problem can affect many objects. */
 export function FiringPanel({ query, alerts }: FiringPanelProps) {
   const blocked = queryState(query, {
     failed: 'The alerts could not be loaded',

@@ -12,11 +12,11 @@ const ops = [
 export interface MatcherFieldsProps {
   readonly matchers: readonly LabelMatcher[]
   readonly onChange: (matchers: LabelMatcher[]) => void
-  /** The field that the server refused: `matchers.0.value`. */
+  /** The path of the field that the server rejected, such as `matchers.0.value`. */
   readonly wrong: string | null
 }
 
-/** Labels and what they must be, a line each. */
+/** Edits a list of label matchers, one per row. */
 export function MatcherFields({ matchers, onChange, wrong }: MatcherFieldsProps) {
   const set = (index: number, part: Partial<LabelMatcher>) =>
     onChange(matchers.map((one, at) => (at === index ? { ...one, ...part } : one)))

@@ -7,7 +7,7 @@ import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
 import { openWords } from './prepareAlerts'
 
-/** Conditions that hold, but not for as long as their rule asks. Nothing pending is no panel. */
+/** Lists the alerts whose pending period has not ended yet. Renders nothing if there are none. */
 export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
   const { nowMs } = useRange()
   if (alerts.length === 0) return null

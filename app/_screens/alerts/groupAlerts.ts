@@ -2,20 +2,20 @@ import type { Alert, Severity } from '@/lib/contract'
 import { gravest, gravestFirst } from '@/lib/words/severity'
 import { subjectWords, summaryWords } from './prepareAlerts'
 
-/** Alerts of one rule on one cluster belong together: it is one trouble with many places. Pure. */
+/** The alerts of one rule on one cluster, which usually have a common cause. */
 export interface AlertGroup {
   readonly id: string
   readonly rule: string
   readonly ruleId: string
   readonly cluster: string
-  /** The gravest of its alerts. */
+  /** The highest severity of its alerts. */
   readonly severity: Severity
-  /** Since when the oldest of them fires. */
+  /** When the oldest alert started firing. */
   readonly since: string
   readonly newest: Alert
-  /** The gravest first, of equals the newest. */
+  /** Sorted by severity, then newest first. */
   readonly alerts: readonly Alert[]
-  /** The one summary, or what it is about: "checkout, search and 3 more". */
+  /** The summary of a single alert, or a list of the affected objects: "checkout, search and 3 more". */
   readonly words: string
 }
 

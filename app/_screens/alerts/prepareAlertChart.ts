@@ -2,15 +2,15 @@ import { type ChartSeries, seriesLook } from '@/app/_charts/prepareSeries'
 import type { Span } from '@/app/_client/urlState'
 import type { Alert, BacktestAnswer, BacktestInput } from '@/lib/contract'
 
-/** The chart of one alert: its rule measured over the time before and while it fires. Pure. */
+/** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
 
 const LEAST_MS = 30 * 60_000
 const MOST_MS = 7 * 86_400_000
-/** The part of the chart that lies before the trouble. */
+/** The share of the chart that precedes the alert. */
 const BEFORE = 0.6
 const POINTS = 120
 
-/** Starts on round minutes, so that a live page asks the same question for a minute. */
+/** The range is aligned to full minutes, so that a live page reuses the same query for a minute. */
 export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: number): Span {
   const fromMs = Date.parse(alert.activeAt)
   const endMs = alert.endsAt === null ? nowMs : Math.min(nowMs, Date.parse(alert.endsAt) + 5 * 60_000)
@@ -30,7 +30,7 @@ export function chartQuestion(alert: Alert, span: Span): BacktestInput {
   }
 }
 
-/** The measured series that the alert is about: those whose labels it has. */
+/** Selects the backtest series whose labels match the alert. */
 export function alertSeries(alert: Alert, answer: BacktestAnswer | undefined): readonly ChartSeries[] {
   const own = (answer?.series ?? []).filter(({ labels }) =>
     Object.entries(labels).every(([name, value]) => alert.labels[name] === value),

@@ -3,11 +3,11 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, Channel, Severity, Silence } from '@/lib/contract'
 import { gravest, gravestFirst, heard, severityTone } from '@/lib/words/severity'
 
-/** What the alert screens say. Pure. */
+/** Sorting and text for the alert screens. */
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 }
 
-/** The gravest first, of equals the newest; what is held back or superseded stands behind the rest. */
+/** Sorts by severity, then newest first. Silenced and inhibited alerts come last. */
 export function inOrder(alerts: readonly Alert[]): readonly Alert[] {
   const quiet = (one: Alert) => (one.silencedBy === null && one.supersededBy === null ? 0 : 1)
   return [...alerts].sort(
@@ -74,7 +74,7 @@ function quietNotes(firing: readonly Alert[], silences: readonly Silence[], nowM
   return [`${held.length} silenced${until}`]
 }
 
-/** "sent to #etcd-oncall 13:21:19", "queued for pager", "not sent". */
+/** Describes the delivery status: "sent to #etcd-oncall 13:21:19", "queued for pager" or "not sent". */
 export function notifiedWords(alert: Alert): string {
   const sent = alert.notified.filter(({ state }) => state === 'sent')
   const newest = sent.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]
@@ -89,13 +89,13 @@ export function notifiedWords(alert: Alert): string {
   return 'not sent'
 }
 
-/** How long it fires or fired. */
+/** Formats how long the alert has been firing, or how long it fired. */
 export function openWords(alert: Pick<Alert, 'startsAt' | 'endsAt'>, nowMs: number): string {
   const end = alert.endsAt === null ? nowMs : Date.parse(alert.endsAt)
   return formatAbout(Math.max(0, Math.round((end - Date.parse(alert.startsAt)) / 1000) * 1000))
 }
 
-/** What an alert says, without the cluster's name in front: the screen says that already. */
+/** Returns the alert's summary without the cluster prefix, because the screen already shows the cluster. */
 export function summaryWords({ summary, cluster, labels }: Pick<Alert, 'summary' | 'cluster' | 'labels'>): string {
   const said = summary.startsWith(`${cluster}: `) ? summary.slice(cluster.length + 2) : summary
   if (said === '') return subjectWords(labels)
@@ -105,7 +105,7 @@ export function summaryWords({ summary, cluster, labels }: Pick<Alert, 'summary'
   return isName ? said : said.charAt(0).toUpperCase() + said.slice(1)
 }
 
-/** Labels that are not said elsewhere: `member etcd-1`, in order. */
+/** Formats the labels that are not displayed elsewhere: "etcd-1, namespace shop". */
 export function subjectWords(labels: Readonly<Record<string, string>>): string {
   const said = new Set(['alertname', 'cluster', 'severity', 'member_id'])
   return Object.entries(labels)

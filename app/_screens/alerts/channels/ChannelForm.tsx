@@ -20,22 +20,22 @@ import { TargetFields } from './TargetFields'
 import { TestButton } from './TestButton'
 
 interface ChannelFormProps {
-  /** Null for a new one. */
+  /** Null when creating a channel. */
   readonly channel: Channel | null
   readonly onClose: () => void
   readonly onCreated: (id: string) => void
 }
 
 const severityWords = { info: 'all', warning: 'warning and up', critical: 'critical' } as const
-/** Fields that show their own refusal; what is wrong elsewhere stands on top. */
+/** The fields that display their own validation error. Other errors appear at the top of the form. */
 const shown = /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|template\.)/
 
-/** On a narrow screen the panel opens below the content, out of sight. */
+/** Scrolls the panel into view, because on a narrow screen it opens below the content. */
 function reveal(form: HTMLFormElement | null) {
   form?.closest('aside')?.scrollIntoView({ block: 'nearest' })
 }
 
-/** Where a channel goes, which alerts it receives and when. */
+/** Edits a channel's destination, alert filters and timing. */
 export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const client = useQueryClient()
   const { nowMs } = useRange()
@@ -49,7 +49,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
         : ask('changeChannel', { id: channel.id, body: bodyOf(draft) }),
     onSuccess: async (saved) => {
       await refresh()
-      // What was entered as a secret is not kept in the page.
+      // Resets the draft, so that entered secrets do not stay in the page.
       setDraft(draftOf(saved))
       if (channel === null) onCreated(saved.id)
     },
@@ -139,7 +139,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           </FormGroup>
           <FormGroup
             label="Quiet hours"
-            hint="Select no day forevery day. Delayed notifications are sent when quiet hours end."
+            hint="If no day is selected, they apply every day. Delayed notifications are sent when quiet hours end."
           >
             <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} wrong={wrong} />
           </FormGroup>
@@ -202,7 +202,7 @@ const texts = [
   },
 ] as const
 
-/** What most leave as it is: grouping, repeats, words. Open when something in it is wrong. */
+/** The collapsed section for grouping, intervals and templates. It opens if one of its fields has an error. */
 function Timing({ draft, change, wrong }: PartProps) {
   const faults = [...spans, ...texts].some(({ name }) => wrong(name) !== null) || wrong('groupBy') !== null
   return (

@@ -4,7 +4,7 @@ import { Wrong } from '@/app/_ui/FormParts'
 import { type Hours, newHours } from './channelDraft'
 
 const days = ['Su', 'Mo', 'Tu', 'We', 'Th', 'Fr', 'Sa']
-/** The week as most calendars of the field's tools show it: Monday first. */
+/** The day numbers in display order, Monday first. */
 const week = [1, 2, 3, 4, 5, 6, 0]
 
 export interface QuietFieldsProps {
@@ -13,7 +13,7 @@ export interface QuietFieldsProps {
   readonly wrong: (field: string) => string | null
 }
 
-/** Hours in which nothing is sent; what happened in them is told at their end. */
+/** Edits a channel's quiet hours. Notifications are delayed until they end. */
 export function QuietFields({ hours, onChange, wrong }: QuietFieldsProps) {
   const set = (index: number, part: Partial<Hours>) =>
     onChange(hours.map((one, at) => (at === index ? { ...one, ...part } : one)))

@@ -13,12 +13,12 @@ const encryptions = [
 export interface TargetFieldsProps {
   readonly draft: ChannelDraft
   readonly change: (part: Partial<ChannelDraft>) => void
-  /** The kind whose secret is stored already: it may be left empty. */
+  /** The channel kind whose secret is already stored. Its secret field may be left empty. */
   readonly stored: Kind | null
   readonly wrong: (field: string) => string | null
 }
 
-/** Where the messages go; which fields there are is the kind's. */
+/** Edits a channel's destination. The fields depend on the channel kind. */
 export function TargetFields({ draft, change, stored, wrong }: TargetFieldsProps) {
   const { kind, target } = draft
   return (

@@ -76,7 +76,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
   ]
 }
 
-/** "critical only, resolved too": what it is sent. */
+/** Summarizes which alerts a channel receives: "critical only, quiet hours". */
 export function wantedWords({ minSeverity, matchers, quietHours }: Channel): string {
   const words = [
     minSeverity === 'critical' ? 'critical only' : minSeverity === 'info' ? 'everything' : 'warning and up',

@@ -3,7 +3,7 @@ import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from 
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/quantity'
 
-/** A channel while it is written: texts as they are typed, made into a request's body at the end. Pure. */
+/** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
 
 export type Kind = ChannelKind
 export type Hours = ChannelInput['quietHours'][number]
@@ -12,7 +12,7 @@ export interface ChannelDraft {
   readonly name: string
   readonly enabled: boolean
   readonly kind: Kind
-  /** Each field as text; secrets are empty unless they are entered anew. */
+  /** The target's fields as text. Secrets are empty unless the user enters them again. */
   readonly target: Readonly<Record<string, string>>
   readonly minSeverity: Severity
   readonly matchers: readonly LabelMatcher[]
@@ -71,7 +71,7 @@ export function draftOf(channel: Channel): ChannelDraft {
   }
 }
 
-/** The body of a request. What cannot be read is sent as it is: the server names the field. */
+/** Builds the request body. Unparsable values are sent unchanged, so that the server reports the invalid field. */
 export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
   const { title, body } = draft
   const given: Readonly<Record<keyof ChannelInput, unknown>> = {
@@ -115,19 +115,19 @@ const units = [
   ['s', 1_000],
 ] as const
 
-/** `5 min`: the largest unit of which it is a whole number. */
+/** Formats a duration in the largest unit that gives an integer: `5 min`. */
 export function spanText(ms: number): string {
   const [name, unitMs] = units.find(([, unit]) => ms > 0 && ms % unit === 0) ?? units[3]
   return `${ms / unitMs} ${name}`
 }
 
-/** Milliseconds; null when it is no duration. */
+/** Parses a duration to milliseconds. Returns null if it is invalid. */
 export function spanMs(text: string): number | null {
   const read = readDuration(text)
   return 'value' in read ? Math.round(read.value) : null
 }
 
-/** Where it goes, in a few words. */
+/** Returns a short description of the channel's destination. */
 export function targetWords({ target }: Pick<Channel, 'target'>): string {
   const { place } = channelKinds[target.kind]
   const value = place === null ? undefined : target[place]

@@ -16,7 +16,7 @@ import '../alerts.css'
 
 const PAGE = 200
 
-/** Every step of every alert: when it began to hold, fired, was acknowledged, resolved. */
+/** Lists the events of all alerts: pending, firing, acknowledged and resolved. */
 export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const [rule, setRule] = useUrlParam('rule')

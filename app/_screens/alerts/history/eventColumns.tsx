@@ -25,7 +25,7 @@ export function eventColumns(nowMs: number, onRule: (rule: string) => void): rea
     },
     {
       id: 'kind',
-      head: 'Step',
+      head: 'Event',
       width: 'minmax(150px, 0.8fr)',
       text: ({ kind }) => kinds[kind].word,
       cell: ({ kind, severity }) => (

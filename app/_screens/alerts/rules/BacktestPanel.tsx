@@ -31,13 +31,13 @@ interface BacktestPanelProps {
   readonly rule: AlertRuleInput
   readonly unit: string
   readonly onUnit: (unit: string) => void
-  /** Null where the rule cannot be changed. */
+  /** Null if the rule is read-only. */
   readonly onThreshold: ((index: number, value: number) => void) | null
 }
 
 const noChanges: readonly LeaderChange[] = []
 
-/** "Would have fired 3 times in the last 7 days": drawn on what was measured, with the threshold to drag. */
+/** Previews a rule on recorded data. It charts the measured values, the firings and the draggable thresholds. */
 export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: BacktestPanelProps) {
   const nowMs = useClock(5_000)
   const [chosen, choose] = useUrlParam('back')

@@ -6,7 +6,7 @@ import { incidentHref } from '@/lib/contract/plain'
 import { severityTone } from '@/lib/words/severity'
 import type { FiringRow } from './prepareBacktest'
 
-/** More than this nobody reads: the rule is wrong, and the number above says so. */
+/** More firings than this indicate a noisy rule, which the total above the table already shows. */
 const SHOWN = 50
 
 interface FiringsTableProps {

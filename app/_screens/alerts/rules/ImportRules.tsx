@@ -7,7 +7,7 @@ import { problemSentence } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { type Imported, importWords } from './importWords'
 
-/** Takes rules from a file as the export and the settings file have them: it says first what would change. */
+/** Imports rules from an export or a configuration file. It previews the changes before it applies them. */
 export function ImportRules() {
   const client = useQueryClient()
   const input = useRef<HTMLInputElement>(null)
@@ -39,7 +39,7 @@ export function ImportRules() {
         hidden
         onChange={({ target }) => {
           const [file] = target.files ?? []
-          // The same file may be chosen again after an edit.
+          // Clearing the input lets the user choose the same file again after editing it.
           target.value = ''
           save.reset()
           if (file !== undefined) check.mutate(file)

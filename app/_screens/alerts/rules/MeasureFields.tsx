@@ -24,7 +24,7 @@ const minutes = (ms: number) =>
 
 type Of<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K }>
 
-/** "When WAL fsync p99 of each member over 5 min …" */
+/** Edits what a rule measures, laid out as a sentence: "When WAL fsync p99 of each member over 5 min …". */
 export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster: string }) {
   const { measure } = draft
   const set = (next: AlertMeasure) => change({ measure: next })
@@ -47,7 +47,7 @@ export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster
   )
 }
 
-/** "over 5 min" */
+/** The window selector, displayed as "over 5 min". */
 function OverWindow({ valueMs, onChange }: { valueMs: number; onChange: (windowMs: number) => void }) {
   const offered = windows.includes(valueMs) ? windows : [...windows, valueMs].sort((a, b) => a - b)
   return (
@@ -168,7 +168,7 @@ const groupings = [
   { value: 'key', label: 'each key' },
 ]
 
-/** Which changes are one alert. A grouping that only a file can write is shown as it is. */
+/** Selects which changes are counted together. A custom grouping from a file is added as an extra option. */
 function GroupSelect({ by, onChange }: { by: Of<'changes'>['by']; onChange: (by: Of<'changes'>['by']) => void }) {
   const value = by.length === 0 ? 'none' : by.join(',')
   const options = groupings.some((one) => one.value === value)
@@ -247,13 +247,13 @@ function ChangeFields({ measure, set }: { measure: Of<'changes'>; set: (next: Al
   )
 }
 
-/** The whole language, as JSON. What cannot be read stays in the field with its reason and changes nothing. */
+/** Edits an expression as JSON. Invalid text stays in the field with an error, and does not change the rule. */
 function ExpressionField({ measure, set }: { measure: Of<'expression'>; set: (next: AlertMeasure) => void }) {
   const [text, setText] = useState(() => JSON.stringify(measure.expression, null, 2))
   const [problem, setProblem] = useState<string | null>(null)
   const typed = useRef(JSON.stringify(measure.expression))
   const stored = JSON.stringify(measure.expression)
-  // Discarding brings the original back; what is typed is left as it was typed.
+  // Resets the text when the expression changes externally, as on Discard. Typed text is not reformatted.
   useEffect(() => {
     if (typed.current === stored) return
     typed.current = stored
@@ -299,7 +299,7 @@ async function readExpression(text: string): Promise<ReadExpression> {
   } catch {
     return { expression: null, problem: 'This is not valid JSON.' }
   }
-  // The schemas are loaded by the few who write an expression, and not by everybody who opens a page.
+  // The schemas are loaded lazily, to keep them out of the page bundle.
   const { alertExpression } = await import('@/lib/contract')
   const parsed = alertExpression.safeParse(json)
   if (parsed.success) return { expression: parsed.data, problem: null }

@@ -6,11 +6,11 @@ interface OtherThresholdsProps {
   readonly present: number | null
   readonly unit: string
   readonly onChoose: ((value: number) => void) | null
-  /** How many days were looked at. */
+  /** The length of the backtest range in days. */
   readonly days: number
 }
 
-/** How often the same rule would have fired with its first threshold elsewhere. */
+/** Shows how often the rule would have fired with other values for its first threshold. */
 export function OtherThresholds({ rows, present, unit, onChoose, days }: OtherThresholdsProps) {
   if (rows.length === 0) return null
   const most = Math.max(1, ...rows.map(({ firings }) => firings))
@@ -47,8 +47,8 @@ const calmFirings = 2
 const monthDays = 30
 
 /**
- * The nearest threshold at which the rule would have fired at most twice a month, while it fires more often at the
- * present one. Over a few days alone that says nothing.
+ * If the rule fires more than twice a month, returns the nearest threshold at which it would not. Returns null for a
+ * range shorter than `minDays`, which is not representative.
  */
 export function calmThreshold(rows: OtherThresholdsProps['rows'], present: number | null, days: number): number | null {
   const most = (calmFirings * days) / monthDays

@@ -25,16 +25,16 @@ import { ThresholdFields } from './ThresholdFields'
 
 interface RuleEditorProps {
   readonly cluster: string
-  /** Null for a new one. */
+  /** Null when creating a rule. */
   readonly rule: AlertRule | null
   readonly original: AlertRuleInput
   readonly otherNames: readonly string[]
 }
 
-/** A rule as a sentence, and under it what it would have done. */
+/** Edits a rule, with a backtest of the draft below the condition. */
 export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorProps) {
   const [draft, setDraft] = useState(original)
-  // What is typed shows at once; the question to the record follows when there is time.
+  // The backtest uses a deferred draft, so that typing stays responsive.
   const asked = useDeferredValue(draft)
   const [unit, setUnit] = useState(rule?.unit ?? (draft.measure.kind === 'metric' ? 'seconds' : 'count'))
   const change = (part: Partial<AlertRuleInput>) => setDraft((before) => ({ ...before, ...part }))
@@ -47,7 +47,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const isPlaced = shownFields.some((field) => wrong(field) !== null)
   const fieldProps = { draft, change, readOnly, wrong }
   const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft
-  // Channels open beside the editor, because navigating to them would discard the draft.
+  // Channels open in a side panel, because navigating to them would discard the draft.
   const [channelId, setChannelId] = useState<string | null>(null)
   return (
     <WithSide side={channelId !== null && <ChannelSide id={channelId} onOpen={setChannelId} />} wide>
@@ -102,7 +102,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   )
 }
 
-/** Fields that show their own refusal; what is wrong elsewhere stands on top. */
+/** The fields that display their own validation error. Other errors appear at the top of the form. */
 const shownFields = ['name', 'annotations', 'runbookUrl', 'clusters', 'groupBy', 'labels', 'thresholds']
 
 function Removal({ rule, onRemove, busy }: { rule: AlertRule; onRemove: () => void; busy: boolean }) {

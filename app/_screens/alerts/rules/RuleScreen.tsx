@@ -11,7 +11,7 @@ import '../alerts.css'
 import './rules.css'
 import { shortExpression } from './measureWords'
 
-/** One rule, read and written; `new` is one that is not there yet. */
+/** Shows and edits one rule. The ID `new` creates a rule. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
   const query = useAlertRules(null)
   const search = useSearchParams()

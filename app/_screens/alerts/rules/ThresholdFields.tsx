@@ -12,7 +12,7 @@ import { figureText, parseFigure } from './figure'
 
 const comparisonWords = { '>': 'above', '>=': 'at least', '<': 'below', '<=': 'at most', '==': 'exactly', '!=': 'not' }
 
-/** "is above 500 ms for 10 min then fire as warning", a line a severity. */
+/** Edits the thresholds, one line per severity: "is above 500 ms for 10 min then fire as warning". */
 export function ThresholdFields({ draft, change, wrong, unit, readOnly }: FieldProps & { unit: string }) {
   const { thresholds } = draft
   const free = freeSeverity(draft)
@@ -79,7 +79,7 @@ function holdText(ms: number): string {
   return ms === 0 ? '0 s' : formatDuration(ms)
 }
 
-/** "10 min", "1 h 30 min", "90s", "0". */
+/** Parses a pending period such as "10 min", "1 h 30 min", "90s" or "0". */
 function readHold(text: string): number | null {
   const parts = [...text.trim().matchAll(/(\d+)\s*(min|ms|s|m|h|d|days?)?\s*/gi)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text.trim()) return null
@@ -102,7 +102,7 @@ interface ReadProps {
   readonly onChange: (value: number) => void
 }
 
-/** A text that is a figure once it can be read; until then it stays as typed and changes nothing. */
+/** A text input for a number. Unparsable text stays in the field and does not change the value. */
 function Read({ label, value, textOf, read, wrong, onChange }: ReadProps) {
   const [text, setText] = useState(() => textOf(value))
   const written = textOf(value)

@@ -1,7 +1,7 @@
 import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
 import { churnStates, metricCondition, stateCondition, templates } from './templates'
 
-/** A rule while it is written. Pure. */
+/** The initial draft of a new rule. */
 
 export const newRule: AlertRuleInput = {
   name: '',
@@ -32,7 +32,7 @@ export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInpu
   return { ...newRule, ...templates.find(({ id }) => id === search.get('for'))?.condition }
 }
 
-/** What can be written of a stored rule; the rest of it is the server's. */
+/** Returns the editable fields of a stored rule. */
 export function draftOf(rule: AlertRule): AlertRuleInput {
   const { name, enabled, measure, comparison, thresholds, groupBy, clusters, missingData } = rule
   const { labels, annotations, runbookUrl } = rule
@@ -55,7 +55,7 @@ export const isSame = (a: AlertRuleInput, b: AlertRuleInput) => JSON.stringify(a
 
 const severities: readonly Severity[] = ['warning', 'critical', 'info']
 
-/** The severity that a further threshold would have; null when each has one. */
+/** Returns the severity for an additional threshold, or null if all severities are in use. */
 export function freeSeverity(draft: AlertRuleInput): Severity | null {
   return severities.find((one) => draft.thresholds.every(({ severity }) => severity !== one)) ?? null
 }
@@ -67,7 +67,7 @@ export function suggestedThreshold({ comparison, thresholds }: AlertRuleInput, s
   return isHigher ? Math.max(...values) * 2 || 1 : Math.min(...values) / 2
 }
 
-/** `a, b` as a list; an empty text is no list. */
+/** Parses a comma-separated list. Returns undefined if it is empty. */
 export function listOf(text: string): string[] | undefined {
   const items = text
     .split(',')
@@ -76,7 +76,7 @@ export function listOf(text: string): string[] | undefined {
   return items.length === 0 ? undefined : items
 }
 
-/** `name=value` a line; lines without a sign are kept as a name without a value, so that typing loses nothing. */
+/** Parses one `name=value` pair per line. A line without `=` gets an empty value, so that partial input is kept. */
 export function pairsOf(text: string): Record<string, string> {
   return Object.fromEntries(
     text.split('\n').flatMap((line) => {

@@ -1,13 +1,13 @@
 import { useId } from 'react'
 import type { AlertRuleInput } from '@/lib/contract'
 
-/** The parts that the rule's forms are made of. */
+/** The props that all sections of the rule form share. */
 
 export interface FieldProps {
   readonly draft: AlertRuleInput
   readonly change: (part: Partial<AlertRuleInput>) => void
   readonly readOnly: boolean
-  /** What the server refused of a field such as `thresholds.0.value`, in a sentence. */
+  /** Returns the server's validation error for a field such as `thresholds.0.value`, or null. */
   readonly wrong: (field: string) => string | null
 }
 
@@ -21,7 +21,7 @@ interface InlineTextProps {
   readonly suggestions?: readonly string[] | undefined
 }
 
-/** One word or a few inside a sentence. */
+/** A short text input that is placed inside a sentence. */
 export function InlineText({ label, value, onChange, placeholder, widthCh, wrong, suggestions }: InlineTextProps) {
   const list = useId()
   return (

@@ -2,11 +2,11 @@ import { formatMetric } from '@/app/_client/format'
 import { readDuration, readSize, type Typed } from '@/lib/core/quantity'
 
 /**
- * Thresholds as people write them: "500 ms", "8 GiB", "95 %", "5". The figure is kept in the unit that the API names
- * (seconds, bytes, a share of 1, a count). Pure.
+ * Parses and formats thresholds such as "500 ms", "8 GiB", "95 %" and "5". Values are kept in the API's unit: seconds,
+ * bytes, a ratio or a count.
  */
 
-/** How a figure with a suffix is read, by the API's unit. */
+/** Parsers for values with a suffix, by API unit. */
 const readers: Readonly<Record<string, (text: string) => Typed<number>>> = {
   seconds: readDuration,
   bytes: readSize,
@@ -17,7 +17,7 @@ const suffixes: Readonly<Record<string, readonly [suffix: string, factor: number
   '1/s': ['/s', 1],
 }
 
-/** The figure in the API's unit; null when it cannot be read. Without a suffix it is in that unit already. */
+/** Parses a value to the API's unit, which also applies if there is no suffix. Returns null if it is invalid. */
 export function parseFigure(text: string, unit: string): number | null {
   const [, sign = '', figure = '', suffix = ''] =
     /^\s*(-?)(\d+(?:[.,]\d+)?(?:e-?\d+)?)\s*(\D.*?)?\s*$/i.exec(text) ?? []
@@ -31,7 +31,7 @@ export function parseFigure(text: string, unit: string): number | null {
   return Number(((sign === '-' ? -1 : 1) * (unit === 'seconds' ? read.value / 1000 : read.value)).toPrecision(12))
 }
 
-/** What `parseFigure` reads back as exactly the same value; rounded words only where nothing is lost. */
+/** Formats a value so that `parseThreshold` returns it exactly. It uses the rounded form only if that loses nothing. */
 export function figureText(value: number, unit: string): string {
   const words = formatMetric(value, unit)
   return parseFigure(words, unit) === value ? words : String(value)

@@ -2,7 +2,7 @@ import type { AnswerOf } from '@/lib/contract'
 
 export type Imported = AnswerOf<'importAlertRules'>
 
-/** What a file of rules would change, in a sentence. Pure. */
+/** Describes in one sentence what importing a rule file would change. */
 export function importWords(name: string, { created, changed, unchanged }: Imported): string {
   const some = (names: readonly string[]) => {
     const shown = names.slice(0, 3).join(', ')
@@ -13,5 +13,5 @@ export function importWords(name: string, { created, changed, unchanged }: Impor
     ...(changed.length > 0 ? [`changes ${some(changed)}`] : []),
     ...(unchanged.length > 0 ? [`leaves ${unchanged.length} as they are`] : []),
   ]
-  return `${name} ${parts.join(', ') || 'holds no rule'}.`
+  return `${name} ${parts.join(', ') || 'contains no rules'}.`
 }

@@ -1,7 +1,7 @@
 import type { AlertRuleInput, Channel } from '@/lib/contract'
 import { gravestFirst } from '@/lib/words/severity'
 
-/** Channels that a rule's alerts can reach, as far as is known before one fires. Pure. */
+/** Returns the channels that may receive a rule's alerts, judging by the labels that are known before it fires. */
 export function matchingChannels(
   rule: Pick<AlertRuleInput, 'name' | 'thresholds' | 'labels'>,
   channels: readonly Channel[],
@@ -11,7 +11,7 @@ export function matchingChannels(
   return channels.filter(({ enabled, minSeverity, matchers }) => {
     const grave = severities.some((one) => gravestFirst.indexOf(one) <= gravestFirst.indexOf(minSeverity))
     const known: Readonly<Record<string, string>> = { ...rule.labels, alertname: rule.name, cluster }
-    // What is measured brings labels that nobody knows yet, and an expression may match: both are left to the alert.
+    // Series labels are not known yet and regular expressions are not evaluated here, so both are assumed to match.
     const excluded = matchers.some(({ name, op, value }) => {
       const own = known[name]
       return own !== undefined && ((op === '=' && own !== value) || (op === '!=' && own === value))

@@ -1,8 +1,6 @@
 import { formatDuration, formatMetric } from '@/app/_client/format'
 import type { AlertMeasure, AlertRule, AlertStateName } from '@/lib/contract'
 
-/** Rules in words. Pure. */
-
 export const stateWords: Readonly<Record<AlertStateName, string>> = {
   'leader-changes': 'Leader changes',
   'unplanned-leader-changes': 'Unplanned leader changes',
@@ -61,7 +59,7 @@ export function measureWords(measure: AlertMeasure, expression: string): string 
   }
 }
 
-/** PromQL without the job that every selector in it names. */
+/** Removes the job matchers that every selector of the PromQL contains. */
 export const shortExpression = (expression: string): string =>
   expression.replace(/job[=!]~"[^"]*"(, )?/g, '').replaceAll('{}', '')
 
@@ -82,7 +80,7 @@ function selected(where: Extract<AlertMeasure, { kind: 'changes' }>['where']): s
   return parts.join('')
 }
 
-/** A template as a reader meets it in a list: "‹member›: WAL fsync p99 is ‹value›". */
+/** Formats a template for display in a list: "‹member›: WAL fsync p99 is ‹value›". */
 export function templateWords(template: string): string {
   return template.replace(/\{\{\s*(?:labels\.)?(\w+)\s*\}\}/g, '‹$1›')
 }

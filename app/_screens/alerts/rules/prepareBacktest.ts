@@ -5,11 +5,11 @@ import { formatDuration, formatMoment, plural } from '@/app/_client/format'
 import { durationMs, type Span } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestAnswer, BacktestInput, LeaderChange } from '@/lib/contract'
 
-/** What a rule would have done, as words, bands, lines and rows. Pure. */
+/** Converts a backtest response to text, chart bands, series and table rows. */
 
 const LINES = 8
 const LEAST_INTERVAL_MS = 60_000
-/** A month at one minute; a shorter range is looked at as often as the live engine does. */
+/** Finer evaluation intervals for short ranges, closer to the live engine's. Longer ranges use one minute. */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
   [12 * 3_600_000, 30_000],
@@ -18,16 +18,16 @@ const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] 
 export const lookbacks = ['1h', '24h', '7d', '30d'] as const
 export type Lookback = (typeof lookbacks)[number]
 
-/** Ends at a full minute (of the last hour: at a quarter), so that a page that is open asks no oftener than that. */
+/** The end is aligned to a minute, or to 15 s for the last hour, so that an open page refetches only that often. */
 export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Span {
   const gridMs = lookback === '1h' ? 15_000 : 60_000
   const toMs = Math.floor(nowMs / gridMs) * gridMs
-  // Before the record there is nothing to draw.
+  // The range starts no earlier than the recorded history.
   const fromMs = Math.max(toMs - (durationMs(lookback) ?? 0), Math.floor(firstMs / gridMs) * gridMs)
   return { fromMs: Math.min(fromMs, toMs - gridMs), toMs }
 }
 
-/** A day, or as much of it as is recorded. */
+/** Returns 24 hours, or one hour if no more than that is recorded. */
 export function usualLookback(nowMs: number, firstMs: number): Lookback {
   return nowMs - firstMs <= (durationMs('1h') ?? 0) ? '1h' : '24h'
 }
@@ -35,7 +35,7 @@ export function usualLookback(nowMs: number, firstMs: number): Lookback {
 export function backtestQuestion(rule: AlertRuleInput, cluster: string, span: Span): BacktestInput {
   const length = span.toMs - span.fromMs
   return {
-    // A rule that is being written may have no name yet, and may be meant for other clusters: here it is tried.
+    // A draft may be unnamed, disabled or limited to other clusters, but must still be backtested on this one.
     rule: { ...rule, name: rule.name.trim() === '' ? 'New rule' : rule.name, enabled: true, clusters: [] },
     cluster,
     from: String(span.fromMs),
@@ -46,12 +46,12 @@ export function backtestQuestion(rule: AlertRuleInput, cluster: string, span: Sp
   }
 }
 
-/** Five around the first threshold, itself in the middle, as round as a person would have them. */
+/** Returns up to five round values around the first threshold, including the threshold itself. */
 export function otherThresholds(rule: Pick<AlertRuleInput, 'thresholds'>): number[] {
   const value = rule.thresholds[0]?.value ?? 0
   if (value === 0) return []
   const values = [0.2, 0.5, 1, 2, 4].map((factor) => (factor === 1 ? value : roundFigure(value * factor)))
-  // A whole threshold is usually a count, and 0.6 leader changes is not a useful suggestion.
+  // An integer threshold is usually a count, and 0.6 leader changes is not a useful suggestion.
   return Number.isInteger(value) && value > 1 ? [...new Set(values.map(Math.ceil))] : values
 }
 
@@ -70,7 +70,7 @@ export function backtestWords(answer: BacktestAnswer, lookback: Lookback): { sen
   }
 }
 
-/** What was not measured cannot have fired: a record that is younger than the range says since when it knows. */
+/** If the data starts well after the range does, notes when it starts, because no alert could fire before that. */
 function unmeasuredWords(answer: BacktestAnswer): string {
   const measured = (answer.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
@@ -80,7 +80,7 @@ function unmeasuredWords(answer: BacktestAnswer): string {
     : ''
 }
 
-/** A line a series while they can be told apart; otherwise the one value that is nearest to firing. */
+/** Returns one line per series. If there are too many, returns a single line of the values closest to firing. */
 export function backtestSeries(answer: BacktestAnswer | undefined, below: boolean): readonly ChartSeries[] {
   const series = answer?.series ?? []
   if (series.length <= LINES) {
@@ -121,16 +121,16 @@ export interface FiringRow {
   readonly subject: string
   readonly severity: BacktestAnswer['firings'][number]['severity']
   readonly fromMs: number
-  /** Null while it still fires at the end of the range. */
+  /** Null if the alert is still firing at the end of the range. */
   readonly openMs: number | null
   readonly peak: number | null
   readonly leaderChange: LeaderChange | null
 }
 
-/** A leader change belongs to a firing from this long before it to its end. */
+/** A leader change up to this long before a firing is still associated with it. */
 const BEFORE_MS = 120_000
 
-/** Newest first, numbered as they came. */
+/** Returns the firings newest first, numbered in chronological order. */
 export function firingRows(answer: BacktestAnswer, changes: readonly LeaderChange[]): readonly FiringRow[] {
   const inOrder = [...answer.firings].sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
   return inOrder

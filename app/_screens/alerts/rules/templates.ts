@@ -14,7 +14,7 @@ interface StateDefaults {
   readonly comparison?: Comparison
   readonly value?: number
   readonly forMs?: number
-  /** Set for exactly the states that count over a window. */
+  /** Only set for the states that count over a window. */
   readonly windowMs?: number
 }
 
@@ -167,6 +167,6 @@ function subjectOf(measure: AlertMeasure): string | undefined {
   return measure.kind === 'metric' ? measure.metric : undefined
 }
 
-/** The template that measures the same thing, whatever the window and the thresholds are. */
+/** Finds the template with the same subject, regardless of the window and the thresholds. */
 export const templateOf = (measure: AlertMeasure) =>
   templates.find((template) => subjectOf(template.condition.measure) === subjectOf(measure))

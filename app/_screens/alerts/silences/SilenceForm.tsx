@@ -14,7 +14,7 @@ import { MatcherFields } from '../MatcherFields'
 import { bodyOf, draftOf, matchersFor, newSilence, type Reach, reaches, type SilenceDraft, spans } from './silenceDraft'
 
 interface SilenceFormProps {
-  /** Null for a new one. */
+  /** Null when creating a silence. */
   readonly silence: Silence | null
   readonly labels: Readonly<Record<string, string>>
   readonly onClose: () => void
@@ -23,7 +23,7 @@ interface SilenceFormProps {
 const spanWords = { '1h': '1 h', '4h': '4 h', '1d': '1 day', '1w': '1 week' } as const
 const reachWords: Readonly<Record<Reach, string>> = {
   alert: 'this alert',
-  rule: 'its rule here',
+  rule: 'this rule',
   cluster: 'the whole cluster',
 }
 const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt']

@@ -21,7 +21,7 @@ import '../alerts.css'
 
 const none: readonly Silence[] = []
 
-/** What is held back, by whom and until when. */
+/** Lists the silences with their matchers, author and end time. */
 export function SilencesScreen() {
   const { nowMs } = useRange()
   const query = useSilences()
@@ -65,7 +65,7 @@ export function SilencesScreen() {
               value={over ? 'over' : 'now'}
               options={[
                 { value: 'now', label: 'Active' },
-                { value: 'over', label: 'Over' },
+                { value: 'over', label: 'Expired' },
               ]}
               onChange={(next) => setShown(next === 'now' ? null : next)}
             />

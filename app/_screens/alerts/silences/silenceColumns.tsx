@@ -8,8 +8,8 @@ const states: Readonly<
   Record<Silence['state'], { readonly word: string; readonly tone: StatusTone; readonly rank: number }>
 > = {
   active: { word: 'Active', tone: 'progress', rank: 0 },
-  pending: { word: 'Waits', tone: 'info', rank: 1 },
-  expired: { word: 'Over', tone: 'unknown', rank: 2 },
+  pending: { word: 'Pending', tone: 'info', rank: 1 },
+  expired: { word: 'Expired', tone: 'unknown', rank: 2 },
 }
 
 export function silenceColumns(nowMs: number): readonly Column<Silence>[] {

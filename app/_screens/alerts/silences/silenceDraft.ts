@@ -2,7 +2,7 @@ import type { Input } from '@/app/_client/api'
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { LabelMatcher, Silence } from '@/lib/contract'
 
-/** A silence while it is written. Pure. */
+/** The preset durations of a silence. */
 
 export const spans = ['1h', '4h', '1d', '1w'] as const
 export type Span = (typeof spans)[number]
@@ -11,13 +11,13 @@ export interface SilenceDraft {
   readonly matchers: readonly LabelMatcher[]
   readonly author: string
   readonly reason: string
-  /** As `datetime-local` has it; empty: now. */
+  /** The value of a `datetime-local` input. Empty means now. */
   readonly starts: string
   readonly lasts: Span | 'until'
   readonly until: string
 }
 
-/** Labels that say which series it is, not which time; empty ones say nothing. */
+/** Creates a draft that matches the given labels, except for empty ones and `member_id`. */
 export function newSilence(labels: Readonly<Record<string, string>>): SilenceDraft {
   const named = Object.entries(labels).filter(([name, value]) => value !== '' && name !== 'member_id')
   const matchers = named.map(([name, value]) => ({ name, op: '=' as const, value }))
@@ -31,11 +31,11 @@ export function newSilence(labels: Readonly<Record<string, string>>): SilenceDra
   }
 }
 
-/** How far a silence reaches that begins with an alert. */
+/** The possible scopes of a silence that is created from an alert. */
 export const reaches = ['alert', 'rule', 'cluster'] as const
 export type Reach = (typeof reaches)[number]
 
-/** Null where the labels are not those of one alert of one cluster. */
+/** Returns the matchers for a scope, or null if the labels lack `alertname` or `cluster`. */
 export function matchersFor(labels: Readonly<Record<string, string>>, reach: Reach): readonly LabelMatcher[] | null {
   const { alertname, cluster } = labels
   if (alertname === undefined || cluster === undefined) return null
@@ -43,7 +43,7 @@ export function matchersFor(labels: Readonly<Record<string, string>>, reach: Rea
   return newSilence(kept).matchers
 }
 
-/** Labels out of an address; a hand-made one that is none means no labels. */
+/** Parses the labels in a URL parameter. An invalid value gives no labels. */
 export function labelsOfParam(text: string): Record<string, string> {
   try {
     const parsed: unknown = JSON.parse(text)
@@ -68,7 +68,7 @@ export function draftOf(silence: Silence): SilenceDraft {
   }
 }
 
-/** The body of a request. Times that cannot be read are sent as they are: the server names the field. */
+/** Builds the request body. Unparsable times are sent unchanged, so that the server reports the invalid field. */
 export function bodyOf(draft: SilenceDraft): Input<'createSilence'>['body'] {
   const { matchers, author, reason, starts, lasts, until } = draft
   return {
@@ -80,7 +80,7 @@ export function bodyOf(draft: SilenceDraft): Input<'createSilence'>['body'] {
   }
 }
 
-/** `member="etcd-1"`, as Prometheus writes it. */
+/** Formats matchers in Prometheus notation: `member="etcd-1"`. */
 export function matcherWords(matchers: readonly LabelMatcher[]): string {
   return matchers.map(({ name, op, value }) => `${name}${op}${JSON.stringify(value)}`).join(' ')
 }
