@@ -12,7 +12,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** How many of so many tries are let through. */
+/** Makes `count` attempts and returns how many were allowed. */
 async function tries(count: number, attempt: Partial<Attempt> = {}): Promise<number> {
   let made = 0
   for (let one = 0; one < count; one++) {
@@ -26,7 +26,7 @@ async function tries(count: number, attempt: Partial<Attempt> = {}): Promise<num
   return made
 }
 
-it('an address may try a name five times in a quarter of an hour', async () => {
+it('allows five attempts per address and name in 15 minutes', async () => {
   expect(await tries(100)).toBe(5)
   vi.advanceTimersByTime(14 * minuteMs)
   expect(await tries(1)).toBe(0)
@@ -34,19 +34,19 @@ it('an address may try a name five times in a quarter of an hour', async () => {
   expect(await tries(100)).toBe(5)
 })
 
-it('an address may try fifty times over all names', async () => {
+it('allows 50 attempts per address across all names', async () => {
   let made = 0
   for (let name = 0; name < 40; name++) made += await tries(2, { name: `user-${name}` })
   expect(made).toBe(50)
 })
 
-it('a name that is guessed at from everywhere is left open to each address, and to the browser of its user', async () => {
+it('still allows new addresses and known browsers while a name is under a distributed attack', async () => {
   for (let address = 0; address < 20; address++) expect(await tries(9, { address: `bot-${address}` })).toBe(5)
   expect(await tries(9, { address: 'new' })).toBe(2)
   expect(await tries(99, { address: 'new', isKnownBrowser: true })).toBe(10)
 })
 
-it('who got in begins anew', async () => {
+it('resets the count after a successful sign-in', async () => {
   const attempt = { name: 'ada', address: 'here', isKnownBrowser: false }
   expect(await tries(4)).toBe(4)
   await guesses.forget(attempt)

@@ -12,7 +12,7 @@ import { freePorts } from '../../support/freePorts'
 import { type ProviderShape, startIdentityProvider } from '../../support/identityProvider'
 import { openTemporaryStore } from '../api/recordedStore'
 
-/** oidc-provider stands in for each provider, with the claims and client authentication that the provider documents. */
+/** oidc-provider simulates each provider, with the claims and client authentication that the provider documents. */
 
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-sso-'))
 const cleanups: (() => unknown)[] = [() => rmSync(folder, { recursive: true, force: true })]
@@ -127,7 +127,7 @@ describe('Google', () => {
     expect(domainOf({ ...verified('ada@example.org'), hd: 'example.com' })).toBe('example.com')
   })
 
-  it('gets the client secret in the body', () => {
+  it('sends the client secret in the body', () => {
     const { oidc } = settingsOf({
       ...client,
       ETCDSCOPE_OIDC_CLIENT_SECRET: 's',
@@ -138,7 +138,7 @@ describe('Google', () => {
     expect([String(body), [...headers]]).toEqual(['client_id=id&client_secret=s', []])
   })
 
-  it.each([issuer, 'https://login.microsoftonline.com/common/v2.0'])('"*" is rejected for %s', (url) => {
+  it.each([issuer, 'https://login.microsoftonline.com/common/v2.0'])('rejects "*" for %s', (url) => {
     expect(() => settingsOf({ ...client, ETCDSCOPE_OIDC_ISSUER: url, ETCDSCOPE_VIEWER_GROUPS: '*' })).toThrow(
       'would give everyone access',
     )
@@ -160,7 +160,7 @@ describe('Entra ID', () => {
     _claim_sources: { src1: { endpoint: 'https://graph.example/users/1/getMemberObjects' } },
   }
 
-  it.each([restrictedThenAll, adminsThenAll])('a group overage is denied with the remedy: %s', async (groups) => {
+  it.each([restrictedThenAll, adminsThenAll])('denies a group overage and logs the remedy: %s', async (groups) => {
     const { signIn, log } = await setUp(shape, {}, groups)
     expect(await signIn({ groups: ['platform'] })).toBe('admin')
     for (const claims of [overage, { hasgroups: true }]) {
@@ -169,12 +169,12 @@ describe('Entra ID', () => {
     }
   })
 
-  it('app roles work despite an overage', async () => {
+  it('uses app roles despite an overage', async () => {
     const { signIn } = await setUp(shape, { ETCDSCOPE_OIDC_GROUPS_CLAIM: 'roles' }, restrictedThenAll)
     expect(await signIn({ ...overage, roles: ['platform'] })).toBe('admin')
   })
 
-  it('an email address counts only with xms_edov', async () => {
+  it('accepts an email address only with xms_edov', async () => {
     const { signIn } = await setUp(shape, {}, '[{ domain: example.com, role: editor }]')
     expect(await signIn({ email: 'ada@example.com', preferred_username: 'ada@example.com' })).toBe(denied)
     expect(await signIn({ email: 'ada@example.com', xms_edov: true })).toBe('editor')
@@ -249,7 +249,7 @@ describe('the token request', () => {
     expect(await signIn(ada)).toBe('admin')
   })
 
-  it('leads back below the base path', async () => {
+  it('redirects back under the base path', async () => {
     const finished = await (await setUp({}, admins)).finish(ada)
     expect(finished.get('location')).toBe('/etcdscope/clusters')
     expect(finished.getSetCookie().map((line) => /Path=([^;]+)/.exec(line)?.[1])).toEqual([
@@ -259,10 +259,10 @@ describe('the token request', () => {
   })
 })
 
-describe('the log has the reason', () => {
+describe('the sign-in log', () => {
   const admins = { ETCDSCOPE_ADMIN_GROUPS: 'platform' }
 
-  it.each(['client_secret_basic', 'client_secret_post'])('for a wrong secret with %s', async (method) => {
+  it.each(['client_secret_basic', 'client_secret_post'])('explains a wrong secret with %s', async (method) => {
     const env = { ...admins, ETCDSCOPE_OIDC_CLIENT_SECRET: 'expired', ETCDSCOPE_OIDC_CLIENT_AUTH_METHOD: method }
     const { signIn, log } = await setUp({}, env)
     expect(await signIn({})).toBe('UNREACHABLE')
@@ -271,7 +271,7 @@ describe('the log has the reason', () => {
     ])
   })
 
-  it('for a rejected authorization request, on one line and without the secret', async () => {
+  it('explains a rejected authorization request on one line and without the secret', async () => {
     const { idp, provider, log } = await setUp({}, admins)
     const search = new URLSearchParams({
       error: 'invalid_scope',
@@ -283,7 +283,7 @@ describe('the log has the reason', () => {
     expect(log).toEqual(['sign-in: 127.0.0.1 rejected the authorization request: invalid_scope (No. Secret: …)'])
   })
 
-  it('for a failed discovery', async () => {
+  it('explains a failed discovery', async () => {
     const { idp } = await setUp({}, admins)
     for (const [issuer, reason] of [
       [`http://127.0.0.1:${(await freePorts(1))[0]}`, 'ECONNREFUSED'],
@@ -302,11 +302,11 @@ it.each([
   ['{ group: a, email: a@example.com, role: admin }', /must have exactly one/],
   ["{ email: '*@example.com', role: admin }", /groups\[0\]\.email must be an email address/],
   ["{ domain: '*.example.com', role: admin }", /groups\[0\]\.domain must be a domain/],
-])('the entry %s is rejected', (entry, message) => {
+])('rejects the entry %s', (entry, message) => {
   expect(() => settingsOf({}, `{ groups: [${entry}] }`)).toThrow(message)
 })
 
-it('prefers the variable for the groups claim to the file, as for the other settings', () => {
+it('prefers the environment variable for the groups claim to the configuration file', () => {
   const oidc = '{ issuer: "https://id.example", clientId: a, groupsClaim: teams }'
   const access = `{ oidc: ${oidc}, groups: [{ group: ops, role: admin }] }`
   expect(settingsOf({ ETCDSCOPE_OIDC_GROUPS_CLAIM: 'roles' }, access).oidc.groupsClaim).toBe('roles')

@@ -4,7 +4,7 @@ import type { LeaderChangeInput, RecordReader } from '@/lib/store/store'
 import type { RolloutRow, StatusLane, StepStatus } from '@/lib/store/workloadStore'
 import { clusterRow, emptyRecord, epochRow, type FakeRecord, fakeReader } from '../../support/fakeReader'
 
-/** A record in memory for rules to be evaluated on: samples each 15 s from `start` on, in minutes since then. */
+/** An in-memory history to evaluate rules on. It has a sample every 15 s, and times are minutes since `start`. */
 
 export const start = Date.UTC(2026, 0, 5)
 export const minute = 60_000
@@ -37,7 +37,7 @@ export class AlertRecord {
     })
   }
 
-  /** `perSecond` of the 15 seconds that end there. */
+  /** `perSecond` gives the rate over the 15 seconds before each sample. */
   counter(metric: string, labels: Record<string, string>, perSecond: Value): this {
     return this.#add(metric, labels, 'counter', [], (minutes) => {
       const now = perSecond(minutes)
@@ -45,7 +45,7 @@ export class AlertRecord {
     })
   }
 
-  /** 100 observations each 15 s, all in the bucket of that index. */
+  /** Each sample has 100 observations, all in the bucket whose index `bucket` returns. */
   histogram(metric: string, labels: Record<string, string>, bounds: readonly number[], bucket: Value): this {
     return this.#add(metric, labels, 'histogram', [...bounds, Number.POSITIVE_INFINITY], (minutes) => {
       const at = bucket(minutes)
@@ -54,7 +54,7 @@ export class AlertRecord {
     })
   }
 
-  /** Steps of status of one workload or Node, by minute. */
+  /** Adds the status timeline of one workload or Node. */
   lane(kind: string, name: string, steps: readonly (readonly [minutes: number, status: StepStatus])[]): this {
     const keyId = this.#lanes.length + 1
     const rows = steps.map(([minutes, status], at) => {
@@ -74,7 +74,7 @@ export class AlertRecord {
     return this
   }
 
-  /** The rollout of the newest lane that failed then. */
+  /** Adds a rollout that failed at this minute to the most recently added timeline. */
   failedRollout(minutes: number): this {
     this.#rollouts.push({
       keyId: this.#lanes.length,

@@ -38,8 +38,8 @@ async function run(reader: RecordReader, rule: AlertRuleInput, options: Partial<
 const sized = (value: (m: number) => number | null) =>
   new AlertRecord().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), value)
 
-describe('a backtest', () => {
-  test('tells when it would have fired, for how long, and how far it went', async () => {
+describe('backtest', () => {
+  test('reports the start, duration and peak of each firing', async () => {
     const record = sized((m) => (m >= 10 && m < 20 ? 11 + m / 10 : 1))
     const answer = await run(record.reader(), sizeRule, { series: true, thresholds: [12.5, 100] })
     expect(answer.firings).toEqual([
@@ -64,7 +64,7 @@ describe('a backtest', () => {
     ])
   })
 
-  test('knows what held already when its range begins, and leaves open what still fires at its end', async () => {
+  test('counts a condition that was true before the range, and leaves an ongoing firing open', async () => {
     const record = sized((m) => (m >= 10 ? 20 : 1))
     const [firing] = (await run(record.reader(), sizeRule, { fromMs: atMinute(30) })).firings
     expect([minuteOf(firing?.from ?? ''), firing?.to]).toEqual([30, null])
@@ -72,7 +72,7 @@ describe('a backtest', () => {
     expect(minuteOf(held?.from ?? '')).toBe(12)
   })
 
-  test('of a series that ends resolves, keeps or fires as the rule says', async () => {
+  test('applies the missingData setting when a series ends', async () => {
     const ends = sized((m) => (m < 10 ? 20 : null))
     const told = async (missingData: AlertRuleInput['missingData'], record: AlertRecord) =>
       (await run(record.reader(), { ...sizeRule, missingData })).firings.map(({ from, to, peak }) => [
@@ -80,7 +80,7 @@ describe('a backtest', () => {
         to && minuteOf(to),
         peak,
       ])
-    // Its last value stands for five minutes.
+    // The last sample stays valid for five minutes.
     expect(await told('resolve', ends)).toEqual([[2, 15, 20]])
     expect(await told('keep', ends)).toEqual([[2, null, 20]])
     expect(await told('fire', ends)).toEqual([[2, null, 20]])
@@ -92,7 +92,7 @@ describe('a backtest', () => {
     ).toEqual([[17, null, null]])
   })
 
-  test('tells members apart that come and go', async () => {
+  test('tracks members that join and leave separately', async () => {
     const record = new AlertRecord()
       .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), (m) => (m < 20 ? 20 : null))
       .gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('b'), (m) => (m >= 15 ? 30 : null))
@@ -103,7 +103,7 @@ describe('a backtest', () => {
     ])
   })
 
-  test('keeps the value nearest to firing when there are more evaluations than points', async () => {
+  test('keeps the value closest to firing when there are more evaluations than points', async () => {
     const record = sized((m) => (m === 7 ? 99 : 1))
     const answer = await run(record.reader(), sizeRule, { series: true, intervalMs: 1_000 })
     const points = answer.series?.[0]?.points ?? []
@@ -111,14 +111,14 @@ describe('a backtest', () => {
     expect(Math.max(...points.map(([, value]) => value ?? 0))).toBe(99)
   })
 
-  test('of too many evaluations is refused, naming the interval', async () => {
+  test('rejects too many evaluations and names the interval', async () => {
     await expect(run(sized(() => 1).reader(), sizeRule, { toMs: start + 400 * 86_400_000 })).rejects.toMatchObject({
       code: 'BAD_REQUEST',
       subject: 'intervalMs',
     })
   })
 
-  test('ends when it is not wanted any more', async () => {
+  test('stops when the signal is aborted', async () => {
     const abort = new AbortController()
     abort.abort()
     const elapsed = { ms: 0 }
@@ -128,7 +128,7 @@ describe('a backtest', () => {
 })
 
 describe('the live engine and the backtest', () => {
-  /** Each rule evaluated as the engine does: at each moment with what the record held by then. */
+  /** Evaluates a rule as the live engine does, using only the data that was stored by each evaluation time. */
   async function live(record: AlertRecord, rule: AlertRuleInput): Promise<string[]> {
     const prepared = prepareRule(rule)
     const clock = { nowMs: start }
@@ -157,7 +157,7 @@ describe('the live engine and the backtest', () => {
   }
 
   test.each([1, 2, 3])(
-    'decide the same at the same moments, rule for rule, on a cluster in random trouble (seed %i)',
+    'produce the same transitions for every built-in rule under random faults (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
       const record = new AlertRecord(60)
@@ -199,13 +199,16 @@ describe('the live engine and the backtest', () => {
             ...(to === null ? [] : [`${minuteOf(to)} resolved ${severity} ${JSON.stringify(own)}`]),
           ]
         })
-        expect({ rule: rule.name, told: told.sort() }).toEqual({ rule: rule.name, told: await live(record, rule) })
+        expect({ rule: rule.name, transitions: told.sort() }).toEqual({
+          rule: rule.name,
+          transitions: await live(record, rule),
+        })
       }
     },
   )
 })
 
-test('samples that SQLite holds are evaluated as those in memory', async () => {
+test('evaluates samples from SQLite like samples in memory', async () => {
   const stored = await testRecord()
   const memory = new AlertRecord(60)
     .counter('etcd_server_proposals_failed_total', memberLabels('a'), (m) => (m > 20 && m <= 50 ? 12 : 0))

@@ -8,11 +8,11 @@ import { changeRow, clusterRow } from '../../support/fakeReader'
 import { eventsOf, recordPlain } from '../../support/plainHistory'
 import { AlertRecord, atMinute, cluster, gib, memberLabels, minuteOf, start } from './alertRecord'
 
-/** Trouble begins at this minute: the sample of that moment is the first bad one, of increases the next one. */
+/** The minute at which a fault starts. A gauge is affected in that sample, and a counter from the next one. */
 const bad = 30
 const from = (value: number, before: number) => (m: number) => (m >= bad ? value : before)
 const during = (value: number, before: number, end: number) => (m: number) => (m >= bad && m < end ? value : before)
-/** Increases end at their moment: the one that ends as trouble begins was before it. */
+/** For counters. The sample at `faultMinute` covers the interval before the fault. */
 const after = (value: number, before: number) => (m: number) => (m > bad ? value : before)
 const always = (value: number) => () => value
 const members = ['a', 'b', 'c']
@@ -25,7 +25,7 @@ function up(record: AlertRecord, down: Record<string, (m: number) => number>) {
 function lives(record: AlertRecord, restartedAt: Record<string, number> = {}) {
   for (const member of members) {
     const at = restartedAt[member]
-    // Seconds since 1970; the process that is scraped from the minute after on began at that moment.
+    // The process start time in Unix seconds. Samples after the restart report the new process.
     const value = (m: number) => (at !== undefined && m > at ? atMinute(at) / 1000 : start / 1000 - 86_400)
     record.gauge('process_start_time_seconds', memberLabels(member), value)
     record.gauge('etcdscope_raft_term', memberLabels(member), always(2))
@@ -74,7 +74,7 @@ const takeover = (at: number, to: string) => [
 ]
 const switchover = (at: number, to: string) => [[at, 'failover', { member: to }], ...takeover(at, to)]
 
-/** Records a Patroni cluster that `a` leads, and then these writes at their minutes. */
+/** Records a Patroni cluster with the leader `a`, followed by the given writes at their minutes. */
 async function patroni(later) {
   const writes = [[1, 'members/a', running, 1], [1, 'members/b', running, 1], [1, 'leader', 'a', 1], ...later]
   const events = eventsOf(writes.map(([, key, ...rest]) => [`/service/db/${key}`, ...rest]))
@@ -107,7 +107,7 @@ function snapshotsAt(record: AlertRecord, minutes: readonly number[]) {
 
 interface Case {
   readonly fires: (record: AlertRecord) => void
-  /** `severity minute` of each firing, in order of time. */
+  /** The expected firings as `severity minute`, in chronological order. */
   readonly at: readonly string[]
   readonly silent: (record: AlertRecord) => void
 }
@@ -158,7 +158,7 @@ const cases: Readonly<Record<string, Case>> = {
     silent: (r) => {
       r.counter('grpc_server_handled_total', grpc('OK'), always(10))
       r.counter('grpc_server_handled_total', grpc('Unavailable'), (m) => (m > bad ? 0.05 : null))
-      // What the client did wrong is no failure of the server.
+      // Client errors do not count as server failures.
       r.counter('grpc_server_handled_total', grpc('InvalidArgument'), after(5, 0))
     },
   },
@@ -232,7 +232,7 @@ const cases: Readonly<Record<string, Case>> = {
     at: ['warning 40', 'info 40'],
     silent: (r) => database(r, from(0.64 * 8 * gib, gib)),
   },
-  // The line is the growth itself: 4 hours later it stands above 8 GiB from minute 41 on.
+  // Growth is linear, so the four-hour forecast exceeds 8 GiB from minute 41 on.
   etcdExcessiveDatabaseGrowth: {
     fires: (r) => database(r, (m) => 0.99 * gib + 0.025 * gib * m),
     at: ['warning 51'],
@@ -249,7 +249,7 @@ const cases: Readonly<Record<string, Case>> = {
       for (const at of [0.2, 1.2, 2.2]) r.leaderChange(bad + at)
     },
     at: ['warning 34'],
-    // Each of three members restarted once, the leader last: every change is the end of the one that led.
+    // A rolling restart of all three members. Each leader change is explained by a restart of the old leader.
     silent: (r) => {
       lives(r, { a: bad + 0.3, b: bad + 2.3, c: bad + 4.3 })
       r.leaderChange(bad + 0.2, { fromMemberId: 'id-a', toMemberId: 'id-b' })
@@ -274,7 +274,7 @@ const cases: Readonly<Record<string, Case>> = {
       r.gauge('etcdscope_failures_tolerated', {}, from(0, 1))
     },
     at: ['warning 33'],
-    // One member alone never could spare one.
+    // A single-member cluster never tolerates a failure, so it is not reported.
     silent: (r) => {
       r.gauge('up', memberLabels('a'), always(1))
       r.gauge('etcdscope_failures_tolerated', {}, always(0))
@@ -295,7 +295,7 @@ const cases: Readonly<Record<string, Case>> = {
     at: ['critical 30'],
     silent: (r) => r.gauge('etcdscope_hash_agrees', memberLabels('a'), always(1)),
   },
-  // 25 GiB are left at minute 0, and one is written an hour: less than 24 hours from minute 61 on.
+  // 25 GiB are free at minute 0 and 1 GiB is written per hour, so less than 24 hours are left from minute 61 on.
   etcdQuotaFullSoon: {
     fires: (r) => database(r, (m) => gib + (gib * m) / 60, 26 * gib),
     at: ['warning 91'],
@@ -336,7 +336,7 @@ const cases: Readonly<Record<string, Case>> = {
   etcdscopeRecordingGap: {
     fires: (r) => gap(r, bad + 0.4),
     at: ['warning 31'],
-    // An old one, and what was compacted before the record began.
+    // An old gap, and revisions that were compacted before recording started.
     silent: (r) => gap(r, -20, bad + 0.4),
   },
   etcdscopeSourceUnreachable: {
@@ -385,7 +385,7 @@ const cases: Readonly<Record<string, Case>> = {
   WritersFight: {
     fires: (r) => replicas(r, ['keda-operator', 'argocd-controller']),
     at: ['warning 42'],
-    // An autoscaler alone, and two that each have a field of their own.
+    // A single autoscaler, and two managers that write different fields.
     silent: (r) => {
       replicas(r, ['kube-controller-manager'])
       replicas(r, ['keda-operator', 'argocd-controller'], 'apart')
@@ -447,7 +447,7 @@ const cases: Readonly<Record<string, Case>> = {
           namespace: 'default',
           atMs: atMinute(bad + 0.4),
         }),
-        // What it keeps for itself.
+        // A ConfigMap that the API server maintains itself.
         changeRow('/registry/configmaps/kube-system/extension-apiserver-authentication', 2, {
           ...kubeSystem,
           manager: 'kube-apiserver',
@@ -484,7 +484,7 @@ const cases: Readonly<Record<string, Case>> = {
     at: ['warning 31'],
     silent: (r) => {
       roles(r, ['get'])
-      // As it repairs its own at each start.
+      // The API server reconciles its own roles at every start.
       roles(r, ['get', 'list', 'delete'], 'kube-apiserver')
     },
   },
@@ -496,7 +496,7 @@ function deletion(r: AlertRecord, goneAt: number | null) {
   if (goneAt !== null) r.record.rows.push(changeRow(key, 2, { op: 'delete', atMs: atMinute(goneAt) }))
 }
 
-/** Twelve writes, a minute apart: ten times one takes back what the other did. */
+/** Writes a Deployment once a minute, alternating between the managers and between two replica counts. */
 function replicas(r: AlertRecord, managers: readonly string[], name = 'api') {
   const of = { resource: 'deployments', namespace: 'default', name, op: 'update' } as const
   for (let i = 0; i <= 12; i++) {
@@ -556,7 +556,7 @@ function secret(record: AlertRecord, atMs: number, name: string) {
   record.record.rows.push(changeRow(`/registry/secrets/default/${name}`, revision, of))
 }
 
-/** `pending`: from the moment at which the condition holds, without waiting for how long. */
+/** With `noPendingPeriod`, the rule fires as soon as its condition is true. */
 async function firingsOf(name: string, fill: (record: AlertRecord) => void, pending = false) {
   const found = builtInRules.find((one) => one.name === name)
   if (found === undefined) throw new Error(`no rule ${name}`)
@@ -578,8 +578,8 @@ async function firingsOf(name: string, fill: (record: AlertRecord) => void, pend
   return answer.firings.map((firing) => `${firing.severity} ${minuteOf(firing.from)}`)
 }
 
-describe('the rules that every installation has', () => {
-  test('are complete, valid and have names of their own', () => {
+describe('built-in rules', () => {
+  test('are valid, uniquely named and all covered by a test case', () => {
     for (const rule of builtInRules) {
       expect(alertRuleInput.parse(rule)).toEqual(rule)
       expect(() => checkRule(rule)).not.toThrow()
@@ -589,11 +589,11 @@ describe('the rules that every installation has', () => {
     expect([...Object.keys(cases), 'etcdscopeWatchdog'].sort()).toEqual(builtInRules.map((rule) => rule.name).sort())
   })
 
-  test.each(Object.entries(cases))('%s fires at the exact minute', async (name, { fires, at }) => {
+  test.each(Object.entries(cases))('%s fires at the expected minute', async (name, { fires, at }) => {
     expect(await firingsOf(name, fires)).toEqual(at)
   })
 
-  test.each(Object.entries(cases))('%s stays silent for what is none', async (name, { silent }) => {
+  test.each(Object.entries(cases))('%s does not fire for a near miss', async (name, { silent }) => {
     expect(await firingsOf(name, silent)).toEqual([])
   })
 
@@ -602,9 +602,9 @@ describe('the rules that every installation has', () => {
     expect(await firingsOf('etcdscopeWatchdog', fill)).toEqual([expect.stringMatching(/^info /)])
   })
 
-  test('a cluster that nobody records is unreachable too', async () => {
+  test('etcdscopeSourceUnreachable fires when the collector stops reporting', async () => {
     const fill = (r: AlertRecord) => r.gauge('etcdscope_source_reachable', {}, (m) => (m < bad ? 1 : null))
-    // The last sample is of minute 29:45; three intervals later its silence counts.
+    // The last sample is at 29:45. The collector counts as down three intervals later.
     expect(await firingsOf('etcdscopeSourceUnreachable', fill)).toEqual(['critical 33'])
   })
 
@@ -612,8 +612,8 @@ describe('the rules that every installation has', () => {
     { calls: 1, firings: [] },
     { calls: 2, firings: [] },
     { calls: 6, firings: ['critical 31', 'warning 31'] },
-  ])('of $calls calls of a method within 5 minutes all fail: $firings', async ({ calls, firings }) => {
-    // As etcd counts a HashKV that it refuses to a user who is not root.
+  ])('a method whose $calls calls in 5 minutes all fail gives the firings $firings', async ({ calls, firings }) => {
+    // This is how etcd counts a HashKV request that it denies to a non-root user.
     const labels = { ...grpc('Unknown'), grpc_service: 'etcdserverpb.Maintenance', grpc_method: 'HashKV' }
     const refused = (r: AlertRecord) =>
       r.counter('grpc_server_handled_total', labels, (m) => (m === bad + 0.5 ? calls / 15 : 0))
@@ -646,24 +646,24 @@ describe('the rules that every installation has', () => {
     expect(await firingsOf('etcdMemberLagging', fill)).toEqual(fires ? ['warning 32'] : [])
   })
 
-  test('an alarm of the whole cluster fires without a member', async () => {
+  test('etcdAlarm fires for a cluster-wide alarm without a member', async () => {
     const corrupt = (r: AlertRecord) => r.gauge('etcdscope_alarm', { member_id: '0', type: 'CORRUPT' }, from(1, 0))
     expect(await firingsOf('etcdAlarm', corrupt)).toEqual(['critical 30'])
   })
 
   test.each(['etcdDatabaseQuotaLowSpace', 'etcdExcessiveDatabaseGrowth', 'etcdQuotaFullSoon'])(
-    '%s says nothing where the quota is switched off',
+    '%s does not fire if the quota is disabled',
     async (name) => {
       expect(await firingsOf(name, (r) => database(r, (m) => gib + gib * m, -1))).toEqual([])
     },
   )
 
-  test('a database that was defragmented is forecast by what it grew since, as on the screens', async () => {
+  test('etcdQuotaFullSoon uses only the growth since the last defragmentation', async () => {
     const size = (m: number) => (m < bad ? 7 * gib : gib + ((m - bad) * gib) / 20)
     expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 60', 'warning 80'])
   })
 
-  test('a leader that ends again and again is churn, however well each end is explained', async () => {
+  test('a crash-looping leader counts as churn, although a restart explains each change', async () => {
     const fires = (r: AlertRecord) => {
       const restarts = [30.3, 32.3, 34.3, 36.3]
       const value = (m: number) => {
@@ -681,24 +681,27 @@ describe('the rules that every installation has', () => {
     ['shutdown', [], []],
     ['transfer', [], []],
     ['crash', ['warning 36'], ['warning 32']],
-  ] as const)('four leader changes by %s during restarts', async (transition, upstream, churn) => {
-    const fill = (r: AlertRecord) => {
-      cases.etcdHighNumberOfLeaderChanges?.fires(r)
-      r.gauge('etcdscope_members', {}, always(3))
-      lives(r, { a: bad + 0.3, b: bad + 0.5, c: bad + 0.7 })
-      for (const [at, member] of [...members, 'a'].entries()) {
-        r.leaderChange(bad + 0.2 * (at + 1), {
-          fromMemberId: `id-${member}`,
-          transition,
-          planned: transition !== 'crash',
-        })
+  ] as const)(
+    'four leader changes by %s during restarts fire only if they are unplanned',
+    async (transition, upstream, churn) => {
+      const fill = (r: AlertRecord) => {
+        cases.etcdHighNumberOfLeaderChanges?.fires(r)
+        r.gauge('etcdscope_members', {}, always(3))
+        lives(r, { a: bad + 0.3, b: bad + 0.5, c: bad + 0.7 })
+        for (const [at, member] of [...members, 'a'].entries()) {
+          r.leaderChange(bad + 0.2 * (at + 1), {
+            fromMemberId: `id-${member}`,
+            transition,
+            planned: transition !== 'crash',
+          })
+        }
       }
-    }
-    expect(await firingsOf('etcdHighNumberOfLeaderChanges', fill)).toEqual(upstream)
-    expect(await firingsOf('etcdUnexplainedLeaderChurn', fill)).toEqual(churn)
-  })
+      expect(await firingsOf('etcdHighNumberOfLeaderChanges', fill)).toEqual(upstream)
+      expect(await firingsOf('etcdUnexplainedLeaderChurn', fill)).toEqual(churn)
+    },
+  )
 
-  test('a frozen leader that comes back with its process makes the change unplanned', async () => {
+  test('a leader change is unplanned if the frozen leader returns without a restart', async () => {
     const fires = (r: AlertRecord) => {
       const process = (m: number) => (m >= bad && m < bad + 2 ? null : start / 1000 - 86_400)
       r.gauge('process_start_time_seconds', memberLabels('a'), process)
@@ -706,7 +709,7 @@ describe('the rules that every installation has', () => {
       up(r, { a: during(0, 1, bad + 2) })
       r.leaderChange(bad + 0.2)
     }
-    // While it is silent it may be a restart; at minute 32 it answers as the process that it was.
+    // While the member is down, it could be restarting. At minute 32 it responds with its old start time.
     expect(await firingsOf('etcdUnplannedLeaderChange', fires)).toEqual(['info 32'])
   })
 })

@@ -3,7 +3,7 @@ import { ChangeFeed } from '@/lib/alerts/evaluation/changeFeed'
 import { ChangeTally } from '@/lib/alerts/evaluation/changeTally'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakeReader'
 
-it('changes behind one that a clock ahead has dated count at once, and leave the window when it has passed', async () => {
+it('counts changes with future timestamps immediately, and expires them after the window', async () => {
   const record = { ...emptyRecord(), clusters: [clusterRow()], rows: [changeRow('a', 10), changeRow('a', 11)] }
   const tally = new ChangeTally({ means: () => true, groupOf: () => ({}), windowMs: 5_000, zero: true })
   const feed = new ChangeFeed(fakeReader(record), { id: 1, name: 'prod' }, [{ tally, windowMs: 5_000 }], {

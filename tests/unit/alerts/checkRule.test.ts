@@ -34,7 +34,7 @@ function faultOf(of: AlertRuleInput, recorded: ReadonlySet<string> = new Set()):
   }
 }
 
-const metric = (overrides: object): AlertMeasure => ({ ...size, ...overrides }) as AlertMeasure // a metric's measure, with fields replaced
+const metric = (overrides: object): AlertMeasure => ({ ...size, ...overrides }) as AlertMeasure // a metric measure with overridden fields
 const expression = (of: AlertExpression): AlertMeasure => ({ kind: 'expression', expression: of })
 const latest: AlertExpression = { op: 'latest', metric: 'up', where: [] }
 const one: AlertExpression = { op: 'number', value: 1 }
@@ -43,32 +43,32 @@ const deep = (levels: number): AlertExpression =>
 const thresholds = (...of: [severity: 'info' | 'warning' | 'critical', value: number, forMs?: number][]) =>
   of.map(([severity, value, forMs = 0]) => ({ severity, value, forMs }))
 
-describe('an impossible rule is refused with the field at fault', () => {
+describe('an invalid rule', () => {
   test.each<[string, Partial<AlertRuleInput>, string]>([
-    ['a metric that nobody knows', { measure: metric({ metric: 'etcd_speed' }) }, 'measure.metric'],
+    ['an unknown metric', { measure: metric({ metric: 'etcd_speed' }) }, 'measure.metric'],
     ['a rate of a gauge', { measure: metric({ agg: 'rate' }) }, 'measure.agg'],
     ['the total of a counter', { measure: metric({ metric: 'etcd_mvcc_put_total' }) }, 'measure.metric'],
     ['the average of a counter', { measure: metric({ metric: 'etcd_mvcc_put_total', agg: 'avg' }) }, 'measure.agg'],
     ['a quantile of a gauge', { measure: metric({ agg: 'p99' }) }, 'measure.metric'],
-    ['a window without two scrapes', { measure: metric({ agg: 'avg', windowMs: 5_000 }) }, 'measure.windowMs'],
-    ['labels apart without an aggregation', { measure: metric({ by: ['member'] }) }, 'measure.by'],
+    ['a window shorter than two scrapes', { measure: metric({ agg: 'avg', windowMs: 5_000 }) }, 'measure.windowMs'],
+    ['grouping labels without an aggregation', { measure: metric({ by: ['member'] }) }, 'measure.by'],
     [
-      'a pattern that is none',
+      'an invalid regular expression',
       { measure: metric({ where: [{ name: 'member', op: '=~', value: '(' }] }) },
       'measure.where.0.value',
     ],
     [
-      'a pattern that looks back',
+      'a backreference',
       { measure: metric({ where: [{ name: 'member', op: '=~', value: '(a)\\1' }] }) },
       'measure.where.0.value',
     ],
     [
-      'a graver threshold that is nearer',
+      'a higher severity with a lower threshold, for >',
       { thresholds: thresholds(['warning', 5], ['critical', 3]) },
       'thresholds.1.value',
     ],
     [
-      'the same downwards',
+      'a higher severity with a higher threshold, for <',
       { comparison: '<', thresholds: thresholds(['critical', 5], ['warning', 3]) },
       'thresholds.0.value',
     ],
@@ -78,16 +78,16 @@ describe('an impossible rule is refused with the field at fault', () => {
       'thresholds.1.severity',
     ],
     [
-      'a lesser severity that can never be told',
+      'a lower severity that is always inhibited',
       { thresholds: thresholds(['warning', 5, 1_000], ['critical', 5, 1_000]) },
       'thresholds.1.value',
     ],
     [
-      'two severities of one equality',
+      'two severities with the same equality',
       { comparison: '==', thresholds: thresholds(['warning', 0], ['critical', 0]) },
       'thresholds.1.value',
     ],
-    ['a place that is never filled', { annotations: { summary: '{{ speed }}' } }, 'annotations.summary'],
+    ['an unknown placeholder', { annotations: { summary: '{{ speed }}' } }, 'annotations.summary'],
     ['an expression that is too deep', { measure: expression(deep(13)) }, `measure.expression${'.of'.repeat(12)}`],
     [
       'two numbers',
@@ -95,7 +95,7 @@ describe('an impossible rule is refused with the field at fault', () => {
       'measure.expression',
     ],
     [
-      'a number among values',
+      'a number in a set operation',
       { measure: expression({ op: 'and', left: latest, right: one }) },
       'measure.expression.right',
     ],
@@ -105,12 +105,12 @@ describe('an impossible rule is refused with the field at fault', () => {
       'measure.expression.without',
     ],
     [
-      'a look ahead without how far',
+      'predict-linear without aheadMs',
       { measure: expression({ op: 'window', fn: 'predict-linear', metric: 'up', where: [], windowMs: 60_000 }) },
       'measure.expression.aheadMs',
     ],
     [
-      'a look ahead of an average',
+      'aheadMs with avg',
       { measure: expression({ op: 'window', fn: 'avg', metric: 'up', where: [], windowMs: 60_000, aheadMs: 60_000 }) },
       'measure.expression.aheadMs',
     ],
@@ -120,11 +120,11 @@ describe('an impossible rule is refused with the field at fault', () => {
       'measure.where.resources',
     ],
     [
-      'a window of a state that has none',
+      'a window for a state that takes none',
       { measure: { kind: 'state', state: 'alarm', windowMs: 60_000 } },
       'measure.windowMs',
     ],
-  ])('%s', (_, overrides, field) => {
+  ])('is rejected with the invalid field: %s', (_, overrides, field) => {
     expect(faultOf({ ...rule(), ...overrides })).toBe(field)
   })
 
@@ -133,31 +133,34 @@ describe('an impossible rule is refused with the field at fault', () => {
     ['infinity', { thresholds: [{ severity: 'warning', value: Number.POSITIVE_INFINITY }] }],
     ['no threshold', { thresholds: [] }],
     ['no window', { measure: { ...size, windowMs: 0 } }],
-    ['a negative hold', { thresholds: [{ severity: 'warning', value: 1, forMs: -1 }] }],
-    ['a field that there is not', { tresholds: [] }],
-  ])('by its very form: %s', (_, overrides) => {
+    ['a negative pending period', { thresholds: [{ severity: 'warning', value: 1, forMs: -1 }] }],
+    ['an unknown field', { tresholds: [] }],
+  ])('is rejected by the schema: %s', (_, overrides) => {
     expect(alertRuleInput.safeParse({ ...rule(), ...overrides }).success).toBe(false)
   })
 })
 
-describe('a rule that can mean something is taken', () => {
+describe('a valid rule', () => {
   test.each<[string, Partial<AlertRuleInput>]>([
     ['thresholds in any order', { thresholds: thresholds(['critical', 9], ['info', 1], ['warning', 5]) }],
     [
-      'one value that is graver the longer it holds',
+      'the same threshold with a longer pending period for the higher severity',
       { thresholds: thresholds(['warning', 5, 1_000], ['critical', 5, 60_000]) },
     ],
-    ['expressions as deep as they may be', { measure: expression(deep(12)) }],
-    ['labels in texts', { annotations: { summary: '{{ labels.member }} has {{ value }} in {{ cluster }}' } }],
+    ['an expression of the maximum depth', { measure: expression(deep(12)) }],
+    [
+      'label placeholders in annotations',
+      { annotations: { summary: '{{ labels.member }} has {{ value }} in {{ cluster }}' } },
+    ],
     [
       'a quantile by labels',
       { measure: metric({ metric: 'etcd_disk_wal_fsync_duration_seconds', agg: 'p99', by: ['member'] }) },
     ],
-  ])('%s', (_, overrides) => {
+  ])('is accepted: %s', (_, overrides) => {
     expect(faultOf(rule(overrides))).toBeNull()
   })
 
-  test('a metric outside the catalogue that is recorded', () => {
+  test('may use a recorded metric that is not in the catalogue', () => {
     const of = rule({ measure: metric({ metric: 'my_own_gauge' }) })
     expect(faultOf(of)).toBe('measure.metric')
     expect(faultOf(of, new Set(['my_own_gauge']))).toBeNull()

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { recordingLag, sourceReachable } from '@/lib/alerts/evaluation/states/sampledStates'
 import { SampleSeries, type View } from '@/lib/alerts/evaluation/view'
 
-/** What the collector says of itself each 5 s, until it dies. */
+/** The collector writes its own metrics every 5 s. Its last sample is at `lastMs`. */
 
 const second = 1_000
 const lastMs = 100 * second
@@ -17,24 +17,24 @@ function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second):
 
 const of = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
 
-describe('a collector that falls silent', () => {
+describe('the states of a collector that stops reporting', () => {
   it.each([
-    ['just said', 0, [2], [1]],
-    ['said within 15 s', 15 * second, [2], [1]],
-    ['said nothing for longer', 16 * second, [18], [0]],
-    ['said nothing for an hour', 3_600 * second, [3_602], [0]],
-    ['has been gone for most of a day: nothing is known', 7 * 3_600 * second, [], []],
-  ])('%s', (_what, silentMs, lag, reachable) => {
+    ['new', 0, [2], [1]],
+    ['15 s old', 15 * second, [2], [1]],
+    ['16 s old', 16 * second, [18], [0]],
+    ['an hour old', 3_600 * second, [3_602], [0]],
+    ['older than the lookback', 7 * 3_600 * second, [], []],
+  ])('have the expected values when the last sample is %s', (_what, silentMs, lag, reachable) => {
     expect(of(recordingLag, viewAt(lastMs + silentMs, [0, 1, 2]))).toEqual(lag)
     expect(of(sourceReachable, viewAt(lastMs + silentMs, [1, 1, 1]))).toEqual(reachable)
   })
 
-  it('is given three of its own intervals where these are longer', () => {
+  it("allow three intervals if the collector's interval is long", () => {
     expect(of(recordingLag, viewAt(lastMs + 170 * second, [0, 0], 60 * second))).toEqual([0])
     expect(of(recordingLag, viewAt(lastMs + 181 * second, [0, 0], 60 * second))).toEqual([181])
   })
 
-  it('that never spoke is no value, not zero', () => {
+  it('have no value, instead of zero, if the collector never reported', () => {
     expect(of(recordingLag, viewAt(lastMs, []))).toEqual([])
   })
 })

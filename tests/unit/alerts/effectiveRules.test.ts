@@ -24,39 +24,39 @@ const of = (rows: AlertRuleRow[]) =>
 const a = ['A', 'builtin', 0, false, true]
 const b = ['B', 'builtin', 0, false, true]
 
-describe('the rules in force', () => {
+describe('effectiveRules', () => {
   it.each<[string, AlertRuleRow[], unknown[]]>([
-    ['the built-in ones alone', [], [a, b]],
-    ['an edit of a built-in one', [row('builtin', 'A')], [['A', 'builtin', 7, true, true], b]],
-    ['one of people', [row('database', 'C')], [a, b, ['C', 'database', 7, false, true]]],
-    ['one of the settings file', [row('settings', 'C')], [a, b, ['C', 'settings', 7, false, true]]],
+    ['returns the built-in rules by default', [], [a, b]],
+    ['applies an edit of a built-in rule', [row('builtin', 'A')], [['A', 'builtin', 7, true, true], b]],
+    ['adds a custom rule', [row('database', 'C')], [a, b, ['C', 'database', 7, false, true]]],
+    ['adds a configured rule', [row('settings', 'C')], [a, b, ['C', 'settings', 7, false, true]]],
     [
-      'one of the settings file in place of a built-in one and of its edit',
+      'prefers a configured rule to a built-in rule and its edit',
       [row('settings', 'A'), row('builtin', 'A', { thresholds: [{ severity: 'info', value: 9 }] })],
       [['A', 'settings', 7, false, true], b],
     ],
     [
-      'one of people whose name the settings file has too is not used',
+      'marks a custom rule as unused if a configured rule has its name',
       [row('database', 'C'), row('settings', 'C')],
       [a, b, ['C', 'database', 7, false, false], ['C', 'settings', 7, false, true]],
     ],
     [
-      'one of people whose name a later version builds in is not used',
+      'marks a custom rule as unused if a built-in rule has its name',
       [row('database', 'B')],
       [a, b, ['B', 'database', 7, false, false]],
     ],
     [
-      'what cannot be read leaves the original in force',
+      'keeps the built-in default if its edit cannot be parsed',
       [{ ...row('builtin', 'A'), document: { from: 'another version' } }],
       [a, b],
     ],
-    ['an edit of a rule that this version does not have is nothing', [row('builtin', 'Gone')], [a, b]],
+    ['ignores an edit of a built-in rule that no longer exists', [row('builtin', 'Gone')], [a, b]],
   ])('%s', (_what, rows, expected) => {
     expect(of(rows)).toEqual(expected)
   })
 })
 
-describe('what an alert remembers', () => {
+describe('restoreRuleState', () => {
   const state = {
     severity: 'info',
     labels: {},
@@ -72,7 +72,7 @@ describe('what an alert remembers', () => {
   }
   const alert = (remembered: unknown, evaluatedMs: number) => ({ state: remembered, evaluatedMs }) as AlertInput
 
-  it('is taken up where it was last written', () => {
+  it('restores the stored states with the latest evaluation time', () => {
     expect(rememberedState([alert(state, 10), alert(state, 12)])).toMatchObject({
       evaluatedMs: 12,
       alerts: [state, state],
@@ -80,7 +80,7 @@ describe('what an alert remembers', () => {
   })
 
   it.each([null, 7, {}, { ...state, heldMs: 'long' }, { ...state, phase: 'over' }, { ...state, labels: null }])(
-    'of another version, %j, begins anew',
+    'discards the incompatible state %j',
     (remembered) => {
       expect(rememberedState([alert(remembered, 10)])).toBeNull()
     },

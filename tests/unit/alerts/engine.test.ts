@@ -11,7 +11,7 @@ const down = [{ labels: { member: 'a' }, value: 0 }]
 const up = [{ labels: { member: 'a' }, value: 1 }]
 
 describe('the engine', () => {
-  it('tells of an alert once at each step, from pending to resolved', async () => {
+  it('stores each transition once, from pending to resolved', async () => {
     const h = await engineHarness()
     h.start()
     h.measured = down
@@ -27,7 +27,7 @@ describe('the engine', () => {
     ])
   })
 
-  it('tells of the next time of the same series as another alert', async () => {
+  it('creates a new alert when the same series fires again', async () => {
     const h = await engineHarness()
     h.start()
     for (const measured of [down, up, down]) {
@@ -40,7 +40,7 @@ describe('the engine', () => {
     expect(new Set(alerts.map(({ fingerprint }) => fingerprint)).size).toBe(1)
   })
 
-  it('fills in the texts and keeps the present value current', async () => {
+  it('fills in the templates and keeps the value current', async () => {
     const h = await engineHarness()
     h.start()
     h.measured = down
@@ -53,7 +53,7 @@ describe('the engine', () => {
   it.each([
     ['pending', 7_000, ['pending a']],
     ['firing', 20_000, ['pending a', 'firing a']],
-  ])('stopped while an alert is %s goes on where it was', async (_phase, ranMs, before) => {
+  ])('continues an alert that was %s before a restart', async (_phase, ranMs, before) => {
     const h = await engineHarness()
     const first = h.start()
     h.measured = down
@@ -69,7 +69,7 @@ describe('the engine', () => {
     expect(heldMs).toBeLessThanOrEqual(20_000)
   })
 
-  it('that died is replaced once its lease ran out, and nothing is told twice', async () => {
+  it('replaces a dead engine after its lease expires, without duplicate transitions', async () => {
     const h = await engineHarness()
     const first = h.start()
     h.measured = down
@@ -85,7 +85,7 @@ describe('the engine', () => {
     expect(await h.steps()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 
-  it('whose process is known to be gone is replaced at once', async () => {
+  it('replaces an engine immediately if its process is known to have exited', async () => {
     const h = await engineHarness()
     const { pid } = spawnSync('true')
     const first = h.start({ owner: ownerName().replace(`:${process.pid}:`, `:${pid}:`) })
@@ -98,7 +98,7 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
   })
 
-  it('stands by while another one evaluates, says so once, and takes over when that one ends', async () => {
+  it('stands by while another engine runs, logs that once, and takes over when it stops', async () => {
     const h = await engineHarness()
     const first = h.start()
     await h.clock.advance(100)
@@ -124,7 +124,7 @@ describe('the engine', () => {
     expect(await h.steps()).toEqual(['pending a', 'pending a', 'firing a', 'firing a'])
   })
 
-  it('that lost its lease writes nothing more', async () => {
+  it('writes nothing after losing its lease', async () => {
     const h = await engineHarness()
     const first = h.start()
     await h.clock.advance(1_000)
@@ -137,7 +137,7 @@ describe('the engine', () => {
     expect(first.told).toEqual([])
   })
 
-  it('whose write failed does the same round again: each step is stored once, the failure told once', async () => {
+  it('repeats a cycle whose write failed, stores each transition once and logs the failure once', async () => {
     const h = await engineHarness()
     let failures = 3
     const full = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
@@ -152,7 +152,7 @@ describe('the engine', () => {
     expect(engine.told).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
-  it('evaluates the other clusters when one cannot be read, and says why it is not', async () => {
+  it('evaluates the other clusters when one cannot be read, and reports the error', async () => {
     const h = await engineHarness()
     h.broken.add('lab')
     const engine = h.start({ clusters: ['lab', 'prod'] })
@@ -164,7 +164,7 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).error).toBe('lab cannot be read')
   })
 
-  it('evaluates without any movement of the record: silence is what some rules are about', async () => {
+  it('evaluates at every interval without commits, so that rules can detect missing data', async () => {
     const h = await engineHarness()
     h.start()
     await h.clock.advance(6 * intervalMs)
@@ -172,7 +172,7 @@ describe('the engine', () => {
     expect(h.rounds.measures).toBeLessThanOrEqual(8)
   })
 
-  it('evaluates rules about changes within 50 ms of a change, and only these', async () => {
+  it('evaluates only the change rules, within 50 ms of a change', async () => {
     const h = await engineHarness()
     const onChange = rule({
       name: 'Changed',
@@ -191,8 +191,8 @@ describe('the engine', () => {
   })
 })
 
-describe('rules that change while the engine runs', () => {
-  it('are used at once: a new one, an edit, and its end ends its alerts', async () => {
+describe('rule changes at run time', () => {
+  it('apply immediately, and deleting a rule resolves its alerts', async () => {
     const h = await engineHarness()
     h.start({ builtins: [] })
     h.measured = down
@@ -216,7 +216,7 @@ describe('rules that change while the engine runs', () => {
     expect(await h.steps()).toEqual(['firing a', 'resolved a', 'firing a', 'resolved a'])
   })
 
-  it('of the settings file replace built-in ones of the same name, and are told to the record', async () => {
+  it('store configured rules, which replace built-in rules of the same name', async () => {
     const h = await engineHarness()
     h.start({ settingsRules: [rule({ thresholds: [{ severity: 'info', value: 0 }] })] })
     h.measured = down
@@ -227,7 +227,7 @@ describe('rules that change while the engine runs', () => {
     expect(await h.record.reader.alertRules()).toMatchObject([{ id: 'settings-Unreachable', source: 'settings' }])
   })
 
-  it('that are disabled or meant for another cluster are not evaluated', async () => {
+  it('skip rules that are disabled or limited to another cluster', async () => {
     const h = await engineHarness()
     h.start({ builtins: [rule({ enabled: false }), rule({ name: 'Other', clusters: ['elsewhere'] })] })
     h.measured = down
@@ -235,7 +235,7 @@ describe('rules that change while the engine runs', () => {
     expect(await h.steps()).toEqual([])
   })
 
-  it('that cannot be evaluated say why, resolve nothing, and go on when they can', async () => {
+  it('report an evaluation error, keep the alerts open and recover afterwards', async () => {
     const h = await engineHarness()
     h.start()
     h.measured = down
@@ -252,8 +252,8 @@ describe('rules that change while the engine runs', () => {
   })
 })
 
-describe('clusters that the settings no longer name', () => {
-  it('have their open alerts ended by the next engine', async () => {
+describe('a cluster that is removed from the configuration', () => {
+  it('has its open alerts resolved by the next engine', async () => {
     const h = await engineHarness()
     const first = h.start()
     h.measured = down

@@ -7,21 +7,21 @@ import { type AlertStore, type OperatorWriter, openAlertStore, openOperatorWrite
 import { FakeClock } from '../../support/fakeReaderClock'
 import { type TestRecord, testRecord } from '../store/recordFixture'
 
-/** An engine over a real store, with time and what it measures in the test's hands. */
+/** Runs alert engines on a real store. The test controls the clock and the measured values. */
 export interface EngineHarness {
   readonly clock: FakeClock
   readonly record: TestRecord
   readonly store: AlertStore
   readonly operator: OperatorWriter
-  /** What every state gives from now on; an error: it cannot be read. */
+  /** The result of every state. An error makes the evaluation throw. */
   measured: readonly Measured[] | Error
-  /** Of changes, the same. */
+  /** The result of every change count. */
   changed: readonly Measured[]
-  /** Clusters whose record cannot be read. */
+  /** The clusters whose data cannot be read. */
   readonly broken: Set<string>
-  /** Rounds so far, of each of the two groups of rules. */
+  /** The number of evaluations so far, per rule group. */
   readonly rounds: { events: number; measures: number }
-  /** Starts one more engine; `end` lets it stop in order, `die` only ever leaves its lease behind. */
+  /** Starts another engine. `end` shuts it down cleanly, and `die` stops it without releasing its lease. */
   start(options?: StartOptions): RunningEngine
   steps(): Promise<string[]>
 }
@@ -84,7 +84,7 @@ export async function engineHarness(): Promise<EngineHarness> {
       const settings = { clusters: options.clusters ?? ['prod'], rules: options.settingsRules ?? [], intervalMs }
       const running = runAlertEngine({
         reader,
-        // One that died writes no more, not even that it is gone.
+        // A dead engine cannot write anything, including the release of its lease.
         store: new Proxy(used, {
           get: (target, verb: keyof AlertStore) =>
             dead ? () => Promise.reject(new Error('dead')) : target[verb].bind(target),

@@ -5,8 +5,8 @@ import { SampleSeries, type View } from '@/lib/alerts/evaluation/view'
 import type { AlertExpression, LabelMatcher, WindowFunction } from '@/lib/contract'
 
 /**
- * Expected values are Prometheus' own: of promql tests and by its published formulas, for samples at these seconds.
- * A counter's totals are given, as Prometheus has them; the series holds the increases that the record makes of them.
+ * The expected values come from Prometheus' PromQL tests and published formulas. Counters are given as totals, as in
+ * Prometheus, and converted to the increases that etcdscope stores.
  */
 
 const now = 1_000_000_000
@@ -18,7 +18,7 @@ function gauge(labels: Record<string, string>, ...points: Point[]): SampleSeries
   return series
 }
 
-/** Totals; one that goes back is another process: no increase over it. */
+/** Builds a counter from totals. A decrease means a restart, and gives no increase. */
 function counter(labels: Record<string, string>, ...totals: Point[]): SampleSeries {
   const series = new SampleSeries(labels, 'counter')
   for (const [at, [second, total]] of totals.entries()) {
@@ -74,30 +74,30 @@ const every10 = (from: number, to: number, value: (second: number) => number): P
   return Array.from({ length: (to - from) / 10 + 1 }, (_, at) => [from + at * 10, value(from + at * 10)] as const)
 }
 
-describe('windows over one series', () => {
+describe('window functions', () => {
   const steady = counter({}, ...every10(-300, 0, (s) => 1000 + 2 * s))
   const table: readonly (readonly [string, AlertExpression, SampleSeries, string[]])[] = [
     ['a steady counter has its rate', windowOf('rate', 60), steady, [' 2']],
-    // Samples at -50 … 0 count, as -60 lies outside: 5 intervals, and the 10 s to the start are less than 1.1 of one.
-    ['an increase reaches to the edges of the window', windowOf('increase', 60), steady, [' 120']],
-    // Last sample 30 s ago: half an interval is added at the end; 11 … at the start the edge is near.
+    // The samples at -50 … 0 cover 5 intervals. The 10 s to the window start are less than 1.1 intervals.
+    ['an increase is extrapolated to the window edges', windowOf('increase', 60), steady, [' 120']],
+    // The last sample is 30 s old, so only half an interval is added at the end. The start extends to the edge.
     [
-      'and half an interval where samples ended',
+      'an increase extends half an interval past its last sample',
       windowOf('increase', 60),
       counter({}, ...every10(-300, -30, (s) => 1000 + 2 * s)),
       [' 70'],
     ],
     [
-      'and half an interval where they only began',
+      'an increase extends half an interval before its first sample',
       windowOf('increase', 300),
       counter({}, ...every10(-100, 0, () => 0).map(([s], i): Point => [s, i * 10])),
       [' 105'],
     ],
     ['one sample has no rate', windowOf('rate', 60), counter({}, [-10, 5]), []],
     ['a window without samples has no value', windowOf('rate', 60), counter({}, [-200, 1], [-190, 2]), []],
-    // 5 + 7 = 12 in 40 of 60 s measured from -50 to 0; Prometheus would add the 3 of the new process.
+    // The increases are 5 + 7 = 12 between -50 and 0. Prometheus would also add the new process's 3.
     [
-      'a restart adds nothing of its own',
+      'a counter reset adds no increase',
       windowOf('increase', 60),
       counter({}, [-50, 100], [-40, 105], [-30, 3], [-20, 5], [-10, 7], [0, 10]),
       [' 14.4'],
@@ -106,24 +106,24 @@ describe('windows over one series', () => {
     ['a gauge may go down', windowOf('delta', 60), gauge({}, ...every10(-300, 0, (s) => -2 * s)), [' -120']],
     ['deriv is the slope of the line', windowOf('deriv', 100), gauge({}, [-90, 1], [-60, 4], [0, 10]), [' 0.1']],
     [
-      'predict_linear goes on along it',
+      'predict_linear extends the line',
       windowOf('predict-linear', 100, 60_000),
       gauge({}, [-90, 1], [-60, 4], [0, 10]),
       [' 16'],
     ],
-    ['the window is open to the left', windowOf('count', 60), gauge({}, [-60, 1], [-30, 1], [0, 1]), [' 2']],
+    ['the window excludes its start', windowOf('count', 60), gauge({}, [-60, 1], [-30, 1], [0, 1]), [' 2']],
     ['avg', windowOf('avg', 60), gauge({}, [-30, 1], [-20, 5], [0, 3]), [' 3']],
     ['min', windowOf('min', 60), gauge({}, [-90, 0], [-30, 4], [0, 3]), [' 3']],
     ['max', windowOf('max', 60), gauge({}, [-30, 4], [0, 3]), [' 4']],
     ['sum', windowOf('sum', 60), gauge({}, [-30, 4], [0, 3]), [' 7']],
     ['last', windowOf('last', 60), gauge({}, [-30, 4], [-20, 3]), [' 3']],
-    ['what is later than now does not count', windowOf('max', 60), gauge({}, [-30, 4], [1, 30]), [' 4']],
+    ['future samples are ignored', windowOf('max', 60), gauge({}, [-30, 4], [1, 30]), [' 4']],
   ]
   test.each(table)('%s', (_, expression, series, expected) => {
     expect(run(expression, { m: [series] })).toEqual(expected)
   })
 
-  test('roll-ups answer for their bucket with what its samples were', () => {
+  test('rollups use the min, max, sum and count of their bucket', () => {
     const series = new SampleSeries({}, 'gauge')
     series.push({ atMs: now - 30_000, value: 5, spanMs: 0, bucket: { min: 1, max: 9, sum: 20, count: 4 } })
     series.push({ atMs: now, value: 7, spanMs: 0, bucket: { min: 6, max: 8, sum: 28, count: 4 } })
@@ -134,21 +134,21 @@ describe('windows over one series', () => {
   })
 })
 
-describe('the present value', () => {
+describe('the latest value', () => {
   const labels = { member: 'a', member_id: '1' }
   test.each([
     ['is the newest sample', [gauge(labels, [-60, 1], [-30, 2])], [], ['member=a,member_id=1 2']],
-    ['stands for five minutes', [gauge(labels, [-299, 1])], [], ['member=a,member_id=1 1']],
-    ['and no longer', [gauge(labels, [-300, 1])], [], []],
-    ['ends with the member that stops answering', [gauge(labels, [-60, 1])], [gauge(labels, [-50, 0])], []],
+    ['is valid for five minutes', [gauge(labels, [-299, 1])], [], ['member=a,member_id=1 1']],
+    ['is stale after five minutes', [gauge(labels, [-300, 1])], [], []],
+    ['is stale once its member stops responding', [gauge(labels, [-60, 1])], [gauge(labels, [-50, 0])], []],
     [
-      'is back with it',
+      'returns when the member responds again',
       [gauge(labels, [-60, 1], [-10, 4])],
       [gauge(labels, [-50, 0], [-20, 1])],
       ['member=a,member_id=1 4'],
     ],
     [
-      'of another member goes on',
+      'is not affected by another member being down',
       [gauge(labels, [-60, 1])],
       [gauge({ member: 'b', member_id: '2' }, [-50, 0])],
       ['member=a,member_id=1 1'],
@@ -164,7 +164,7 @@ describe('the present value', () => {
     [{ name: 'member', op: '=~', value: 'etcd' }, []],
     [{ name: 'member', op: '!~', value: 'etcd-.*' }, ['member=other 3']],
     [{ name: 'absent', op: '=', value: '' }, ['member=etcd-1 1', 'member=etcd-2 2', 'member=other 3']],
-  ])('matches labels as a whole: %o', (where, expected) => {
+  ])('is filtered by a matcher of the whole label value: %o', (where, expected) => {
     const m = [
       gauge({ member: 'etcd-1' }, [0, 1]),
       gauge({ member: 'etcd-2' }, [0, 2]),
@@ -174,7 +174,7 @@ describe('the present value', () => {
   })
 })
 
-describe('quantiles of histograms', () => {
+describe('histogram quantiles', () => {
   const quantile = (q: number, by?: string[]): AlertExpression => ({
     op: 'quantile',
     quantile: q,
@@ -185,28 +185,28 @@ describe('quantiles of histograms', () => {
   })
   const bounds = [0.1, 0.2, 0.4]
   test.each<[string, AlertExpression, SampleSeries[], string[]]>([
+    ['interpolate linearly within a bucket', quantile(0.9), [histogram({}, bounds, [-10, [50, 30, 20, 0]])], [' 0.3']],
     [
-      'lie within their bucket by the share of its observations',
-      quantile(0.9),
-      [histogram({}, bounds, [-10, [50, 30, 20, 0]])],
-      [' 0.3'],
+      'use zero as the lower bound of the first bucket',
+      quantile(0.25),
+      [histogram({}, bounds, [-10, [50, 50, 0, 0]])],
+      [' 0.05'],
     ],
-    ['of the first bucket begin at zero', quantile(0.25), [histogram({}, bounds, [-10, [50, 50, 0, 0]])], [' 0.05']],
     [
-      'in the last bucket are the highest bound',
+      'return the highest finite bound for the +Inf bucket',
       quantile(0.99),
       [histogram({}, bounds, [-10, [1, 0, 0, 99]])],
       [' 0.4'],
     ],
-    ['without an observation are NaN', quantile(0.5), [histogram({}, bounds, [-10, [0, 0, 0, 0]])], [' NaN']],
+    ['return NaN without observations', quantile(0.5), [histogram({}, bounds, [-10, [0, 0, 0, 0]])], [' NaN']],
     [
-      'take the increases of the window, not of the life',
+      'use only the observations within the window',
       quantile(0.5),
       [histogram({}, bounds, [-90, [99, 0, 0, 0]], [-10, [0, 0, 10, 0]])],
       [' 0.3'],
     ],
     [
-      'each series by itself',
+      'keep series separate by default',
       quantile(0.5),
       [
         histogram({ member: 'a' }, bounds, [-10, [10, 0, 0, 0]]),
@@ -215,7 +215,7 @@ describe('quantiles of histograms', () => {
       ['member=a 0.05', 'member=b 0.3'],
     ],
     [
-      'or of the sum over a group',
+      'sum the series of a group',
       quantile(0.75, []),
       [
         histogram({ member: 'a' }, bounds, [-10, [10, 0, 0, 0]]),
@@ -224,7 +224,7 @@ describe('quantiles of histograms', () => {
       [' 0.3'],
     ],
     [
-      'of members whose buckets differ are summed by bound',
+      'sum the buckets of several members by bound',
       quantile(0.5, []),
       [
         histogram({ member: 'a' }, [0.1, 0.4], [-10, [10, 0, 0]]),
@@ -237,7 +237,7 @@ describe('quantiles of histograms', () => {
   })
 })
 
-describe('operators between values', () => {
+describe('vector operators', () => {
   const m = [
     gauge({ member: 'a', zone: 'x' }, [0, 1]),
     gauge({ member: 'b', zone: 'x' }, [0, 4]),
@@ -266,7 +266,7 @@ describe('operators between values', () => {
     ['sum over all', aggregate('sum'), [' 14']],
     ['sum by', aggregate('sum', { by: ['zone'] }), ['zone=x 5', 'zone=y 9']],
     ['sum without', aggregate('sum', { without: ['member'] }), ['zone=x 5', 'zone=y 9']],
-    ['by a label that some have not', aggregate('count', { by: ['absent'] }), [' 3']],
+    ['count by a missing label', aggregate('count', { by: ['absent'] }), [' 3']],
     [
       'min, max, avg',
       {
@@ -278,24 +278,24 @@ describe('operators between values', () => {
       [' 14.6666667'],
     ],
     [
-      'a comparison leaves out what does not hold',
+      'a comparison filters the series',
       compare(latest('m'), '>', number(3)),
       ['member=b,zone=x 4', 'member=c,zone=y 9'],
     ],
     [
-      'with bool says so of each',
+      'a comparison with bool returns 0 or 1',
       compare(latest('m'), '>', number(3), true),
       ['member=a,zone=x 0', 'member=b,zone=x 1', 'member=c,zone=y 1'],
     ],
     ['a number on the left keeps the values of the right', compare(number(3), '>', latest('m')), ['member=a,zone=x 1']],
     ['values match by equal labels', compare(latest('n'), '>', latest('n')), []],
     [
-      'or by those that are named, and keep only them',
+      'on matches by the named labels and keeps only those',
       compare(latest('m'), '<=', latest('n'), false, ['member']),
       ['member=a 1'],
     ],
     [
-      'arithmetic too; who has no partner is left out',
+      'arithmetic drops unmatched series',
       { op: 'arithmetic', fn: 'divide', left: latest('m'), right: latest('n'), on: ['member'] },
       ['member=a 0.5', 'member=b 1.33333333'],
     ],
@@ -311,33 +311,33 @@ describe('operators between values', () => {
     ],
     ['and', set('and', ['member']), ['member=a,zone=x 1', 'member=b,zone=x 4']],
     [
-      'and by no label: whether there is anything',
+      'and with an empty on matches any series',
       set('and', []),
       ['member=a,zone=x 1', 'member=b,zone=x 4', 'member=c,zone=y 9'],
     ],
     ['or', set('or', ['member']), ['member=a,zone=x 1', 'member=b,zone=x 4', 'member=c,zone=y 9', 'member=d 5']],
     ['unless', set('unless', ['member']), ['member=c,zone=y 9']],
     ['and by all labels', set('and'), []],
-    ['NaN holds in no comparison but !=', compare(latest('nan'), '!=', number(3)), []],
-    ['max passes NaN over', { op: 'aggregate', fn: 'max', of: latest('nan') }, [' 3']],
-    ['a metric that is not there is nothing', compare(latest('nothing'), '==', number(0)), []],
-    ['the sum of nothing is nothing', { op: 'aggregate', fn: 'sum', of: latest('nothing') }, []],
+    ['NaN fails every comparison, including !=', compare(latest('nan'), '!=', number(3)), []],
+    ['max ignores NaN', { op: 'aggregate', fn: 'max', of: latest('nan') }, [' 3']],
+    ['a missing metric gives no series', compare(latest('nothing'), '==', number(0)), []],
+    ['the sum of no series is empty', { op: 'aggregate', fn: 'sum', of: latest('nothing') }, []],
   ])('%s', (_, expression, expected) => {
     expect(run(expression, { m, n, nan })).toEqual(expected)
   })
 
-  test('several values on one side are refused, not guessed', () => {
+  test('rejects ambiguous matching', () => {
     expect(() =>
       run({ op: 'arithmetic', fn: 'add', left: latest('m'), right: latest('m'), on: ['zone'] }, { m }),
     ).toThrow('Several series')
   })
 
-  test('more values than anybody can look at are refused', () => {
+  test('rejects a result with too many series', () => {
     const many = Array.from({ length: 1_001 }, (_, at) => gauge({ at: String(at) }, [0, 1]))
     expect(() => run(latest('m'), { m: many })).toThrow('the limit is 1000')
   })
 
-  test('rules that ask the same are answered once', () => {
+  test('evaluates identical leaves only once', () => {
     let reads = 0
     const series = () => {
       reads += 1

@@ -15,13 +15,13 @@ const metric = (overrides: object) =>
     windowMs: 300_000,
     across: 'each',
     ...overrides,
-  }) as AlertMeasure // as the editor writes it
+  }) as AlertMeasure // the shape that the editor produces
 
 const activePeers = 'etcd_network_active_peers'
 const active = `${activePeers}{${job}}`
 const latest = (name: string) => ({ op: 'latest' as const, metric: name, where: [] })
 
-describe('a measure in PromQL', () => {
+describe('printMeasure', () => {
   test.each<[AlertMeasure, string]>([
     [metric({}), `up{${job}}`],
     [metric({ where: [{ name: 'member', op: '=~', value: 'a"b' }] }), `up{${job}, instance=~"a\\"b"}`],
@@ -51,11 +51,11 @@ describe('a measure in PromQL', () => {
       { kind: 'expression', expression: { op: 'aggregate', fn: 'sum', without: ['to'], of: latest(activePeers) } },
       `sum without (Remote, Local) (${active})`,
     ],
-  ])('%o', (measure, text) => {
+  ])('prints %o as PromQL', (measure, text) => {
     expect(printMeasure({ measure })).toEqual({ text, promql: true })
   })
 
-  test('has no pair for peers that etcd calls otherwise on either side', () => {
+  test('has no PromQL if the operands use different peer labels', () => {
     const failures = { op: 'window', fn: 'rate', metric: 'etcd_network_peer_sent_failures_total' } as const
     const left = { ...failures, where: [], windowMs: 60_000 }
     const printed = (on?: string[]) =>
@@ -72,13 +72,13 @@ describe('a measure in PromQL', () => {
       'changes of pods in a within 1m, for each name',
     ],
     [metric({ metric: 'etcdscope_raft_term' }), 'etcdscope_raft_term'],
-  ])('or in words where it has none: %o', (measure, text) => {
+  ])('describes %o in English, because it has no PromQL', (measure, text) => {
     expect(printMeasure({ measure })).toEqual({ text, promql: false })
   })
 })
 
 describe('the Prometheus rule file', () => {
-  test('asks for the share of failed calls only where there were more than a few', () => {
+  test('requires a minimum request rate for the share of failed requests', () => {
     const rule = builtInRules.find(({ name }) => name === 'etcdHighNumberOfFailedGRPCRequests')
     const calls = `sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total{${job}}[5m]))`
     expect(rule && printMeasure(rule).text.endsWith(` and (${calls} > 0.01)`)).toBe(true)
@@ -93,7 +93,7 @@ describe('the Prometheus rule file', () => {
     annotations: Record<string, string>
   }[] = parse(file).groups[0].rules
 
-  test('holds the field’s rules, one alert a severity, with their holds', () => {
+  test('has one alert per severity with its pending period', () => {
     const fsync = rules.filter(({ alert }) => alert === 'etcdHighFsyncDurations')
     expect(fsync.map(({ expr, for: hold, labels }) => [expr, hold, labels.severity])).toEqual([
       [
@@ -109,17 +109,17 @@ describe('the Prometheus rule file', () => {
     ])
   })
 
-  test('names every rule that it cannot hold', () => {
+  test('lists every rule that it cannot export', () => {
     const there = new Set(rules.map(({ alert }) => alert))
     for (const { name } of builtInRules) expect(there.has(name) || file.includes(`#   ${name}: `)).toBe(true)
   })
 
-  test('speaks the templates of Prometheus', () => {
+  test('translates placeholders to Prometheus templates', () => {
     const noLeader = rules.find(({ alert }) => alert === 'etcdNoLeader')
     expect(noLeader?.annotations.summary).toBe('{{ $labels.job }}: {{ $labels.instance }} has no leader')
   })
 
-  test('says nothing of what is disabled', () => {
+  test('omits disabled rules', () => {
     const rule = alertRuleInput.parse({ ...builtInRules[0], enabled: false })
     expect(parse(ruleFileOf([rule], [])).groups[0].rules).toEqual([])
   })
@@ -143,14 +143,14 @@ describe('the Prometheus rule file', () => {
     ['etcd_network_active_peers', 'last', ['to', '!=', ''], 'Remote!=""'],
     ['up', 'last', ['member', '=', 'm2'], 'instance=~"10\\\\.0\\\\.0\\\\.2(:[0-9]+)?"'],
   ])(
-    'knows a member by its address and a peer by its id, under the label that %s has',
+    'matches a member by address and a peer by ID, using the labels of %s',
     (name, agg, [label, op, value], matcher) => {
       const where = [{ name: label, op, value }]
       expect(first(exported({ measure: metric({ metric: name, agg, where }) })).expr).toContain(`, ${matcher}}`)
     },
   )
 
-  test('leaves out a rule about a peer that nobody knows', () => {
+  test('omits a rule about an unknown peer', () => {
     const where = [{ name: 'to', op: '=', value: 'gone\u0000' }]
     const text = exported({ measure: metric({ metric: 'etcd_network_active_peers', where }) })
     expect(text).toContain('#   X: no known member matches to="gone\\u0000"\n')
@@ -160,19 +160,19 @@ describe('the Prometheus rule file', () => {
     ['etcd_disk_wal_fsync_duration_seconds', 'p99', '{{ $value | humanizeDuration }} above 500 ms'],
     ['etcd_mvcc_db_total_size_in_bytes', 'last', '{{ $value | humanize1024 }}B above 1 B'],
     ['etcd_server_has_leader', 'avg', '{{ $value | humanizePercentage }} above 50%'],
-  ])('tells values and thresholds by their unit: %s', (name, agg, summary) => {
+  ])('formats values and thresholds by unit: %s', (name, agg, summary) => {
     const annotations = { summary: '{{ value }} above {{ threshold }}' }
     expect(first(exported({ measure: metric({ metric: name, agg }), annotations })).annotations).toEqual({ summary })
   })
 
-  test('fills in labels as etcd calls them, and those that the rule itself gives', () => {
+  test('uses the etcd label names and inlines the labels of the rule', () => {
     const annotations = { summary: '{{ labels.to }} {{ labels.team }}' }
     const given = { labels: { team: 'a {{ b }}' }, annotations }
     const told = first(exported({ ...given, measure: metric({ metric: activePeers }) }))
     expect(told.annotations.summary).toBe('{{ $labels.Remote }} a {{ "{{" }} b }}')
   })
 
-  test('has braces in a run book’s address as text', () => {
+  test('escapes braces in a runbook URL', () => {
     const told = first(exported({ measure: metric({}), runbookUrl: 'https://x.example/{{rule}}' }))
     expect(told.annotations.runbook_url).toBe('https://x.example/{{ "{{" }}rule}}')
   })

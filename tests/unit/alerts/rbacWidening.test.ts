@@ -4,23 +4,23 @@ import { widensAccess } from '@/lib/alerts/evaluation/rbacWidening'
 const rules = (...verbs: string[]) => [{ apiGroups: [''], resources: ['pods'], verbs }]
 const role = (labels: Record<string, string>, verbs: string[]) => ({ metadata: { labels }, rules: rules(...verbs) })
 
-describe('a role that is added to those which Kubernetes brings along', () => {
+describe('a role that aggregates into built-in roles', () => {
   const label = 'rbac.authorization.k8s.io/aggregate-to-edit'
 
-  test('widens them when it is made, though nothing binds it', () => {
+  test('widens access when it is created, even without a binding', () => {
     expect(widensAccess(null, role({ [label]: 'true' }, ['get']))).toBe(true)
     expect(widensAccess(null, role({ [label]: 'false' }, ['get']))).toBe(false)
     expect(widensAccess(null, role({}, ['get']))).toBe(false)
   })
 
-  test('is the one to name: their own rules are copies of it', () => {
+  test('is reported instead of the built-in role that copies its rules', () => {
     const edit = (verbs: string[], labels = {}) => ({
       ...role(labels, verbs),
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: { [label]: 'true' } }] },
     })
     const builtIn = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
     expect(widensAccess(edit(['get'], builtIn), edit(['get', 'delete'], builtIn))).toBe(false)
-    // By labels of one's own the roles behind it are not known.
+    // A custom aggregated role is reported itself, because its source roles are not recognized.
     expect(widensAccess(edit(['get']), edit(['get', 'delete']))).toBe(true)
   })
 })

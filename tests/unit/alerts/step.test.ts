@@ -16,7 +16,7 @@ function rule(overrides: Partial<SteppedRule> = {}): SteppedRule {
   }
 }
 
-/** A value of one series, or null where it has none. */
+/** One evaluation of a single series. The value is null if the series has no data. */
 type Look = readonly [atMs: number, value: number | null]
 
 function run(of: SteppedRule, looks: readonly Look[], from: RuleState | null = null) {
@@ -33,50 +33,45 @@ function run(of: SteppedRule, looks: readonly Look[], from: RuleState | null = n
   return { state, seen, all }
 }
 
-/** Values at whole minutes. */
+/** Builds one evaluation per minute. */
 const minutes = (...values: (number | null)[]): Look[] => values.map((value, at) => [at * minute, value])
 
 describe('the state machine of one alert', () => {
   const table: readonly (readonly [string, SteppedRule, readonly Look[], readonly string[]])[] = [
     ['stays inactive while the condition does not hold', rule(), minutes(1, 10, 3), []],
+    ['fires after the pending period', rule(), minutes(11, 12, 13, 14), ['0 pending warning', '2 firing warning']],
     [
-      'is pending first and fires once it has held long enough',
-      rule(),
-      minutes(11, 12, 13, 14),
-      ['0 pending warning', '2 firing warning'],
-    ],
-    [
-      'is cancelled when the condition ends before that',
+      'is cancelled when the condition ends during the pending period',
       rule(),
       minutes(11, 12, 1),
       ['0 pending warning', '2 cancelled warning'],
     ],
     [
-      'begins its hold anew after a look at which it did not hold',
+      'restarts the pending period after the condition was false',
       rule(),
       minutes(11, 12, 1, 11, 12, 13),
       ['0 pending warning', '2 cancelled warning', '3 pending warning', '5 firing warning'],
     ],
     [
-      'is resolved at the first look at which it does not hold',
+      'resolves as soon as the condition is false',
       rule(),
       minutes(11, 12, 13, 1),
       ['0 pending warning', '2 firing warning', '3 resolved warning'],
     ],
     [
-      'fires at once without a hold',
+      'fires immediately without a pending period',
       rule({ thresholds: [{ severity: 'info', value: 10, forMs: 0 }] }),
       minutes(11, 1),
       ['0 firing info', '1 resolved info'],
     ],
     [
-      'takes NaN for a value that holds against nothing',
+      'treats every comparison with NaN as false',
       rule({ comparison: '!=' }),
       minutes(Number.NaN, Number.NaN, Number.NaN),
       [],
     ],
     [
-      'counts no more than the looks have seen over a pause',
+      'does not count a pause toward the pending period',
       rule(),
       [
         [0, 11],
@@ -87,7 +82,7 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '32 firing warning'],
     ],
     [
-      'is not made to fire by a clock that jumps ahead',
+      'does not fire when the clock jumps ahead',
       rule(),
       [
         [0, 11],
@@ -97,7 +92,7 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '1440 cancelled warning', '1440 pending warning'],
     ],
     [
-      'does nothing at a look that lies before the last one',
+      'ignores an evaluation after the clock was set back',
       rule(),
       [
         [0, 11],
@@ -108,7 +103,7 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '-59 firing warning'],
     ],
     [
-      'is pending anew after an outage of more than an hour',
+      'restarts the pending period after an outage of more than an hour',
       rule(),
       [
         [0, 11],
@@ -117,7 +112,7 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '61 cancelled warning', '61 pending warning'],
     ],
     [
-      'goes on firing over any outage',
+      'keeps firing across any outage',
       rule(),
       [
         [0, 11],
@@ -140,7 +135,7 @@ describe('the state machine of one alert', () => {
       ['0 pending warning', '1 cancelled warning'],
     ],
     [
-      'keeps a firing alert without data when told to',
+      'keeps a firing alert without data if missingData is keep',
       rule({ missingData: 'keep' }),
       minutes(11, 12, 13, null, null, 14),
       ['0 pending warning', '2 firing warning'],
@@ -152,19 +147,19 @@ describe('the state machine of one alert', () => {
       ['0 pending warning'],
     ],
     [
-      'fires for a series that ends when missing data is trouble',
+      'fires for a series that ends if missingData is fire',
       rule({ missingData: 'fire' }),
       minutes(1, 1, null, null, null),
       ['2 pending warning', '4 firing warning'],
     ],
     [
-      'resolves such an alert when the series is back and well',
+      'resolves a missing-data alert when the series returns',
       rule({ missingData: 'fire' }),
       minutes(1, null, null, null, 1),
       ['1 pending warning', '3 firing warning', '4 resolved warning'],
     ],
     [
-      'fires where there never was a series when missing data is trouble',
+      'fires without any series if missingData is fire',
       rule({ missingData: 'fire' }),
       minutes(null, null, null),
       ['0 pending warning', '2 firing warning'],
@@ -183,7 +178,7 @@ describe('severities', () => {
     ],
   })
 
-  test('hold on their own, and the graver one stands before the other', () => {
+  test('have separate pending periods, and the higher one inhibits the lower', () => {
     const { state, seen } = run(two, minutes(11, 21, 22))
     expect(seen).toEqual(['0 pending warning', '1 pending critical', '2 firing critical', '2 firing warning'])
     expect(state?.alerts.map((a) => [a.severity, a.supersededBy])).toEqual([
@@ -192,21 +187,21 @@ describe('severities', () => {
     ])
   })
 
-  test('let the lesser one be told again once the graver one is over', () => {
+  test('stop inhibiting when the higher one resolves', () => {
     const { state, seen } = run(two, minutes(21, 21, 21, 12))
     expect(seen.at(-1)).toBe('3 resolved critical')
     expect(state?.alerts.map((a) => [a.severity, a.supersededBy])).toEqual([['warning', null]])
   })
 
-  test('that the rule no longer has end their alerts', () => {
+  test('resolve their alerts when they are removed from the rule', () => {
     const before = run(two, minutes(21, 21, 21)).state
     const { seen } = run(rule(), [[3 * minute, 21]], before)
     expect(seen).toEqual(['3 resolved critical'])
   })
 })
 
-describe('what is remembered', () => {
-  test('survives a restart as JSON: no second firing, no forgotten hold', () => {
+describe('the rule state', () => {
+  test('survives a restart as JSON without firing twice or losing pending time', () => {
     const pending = run(rule(), minutes(11, 11)).state
     const restored: RuleState = JSON.parse(JSON.stringify(pending))
     expect(run(rule(), [[2 * minute, 11]], restored).seen).toEqual(['2 firing warning'])
@@ -214,19 +209,19 @@ describe('what is remembered', () => {
     expect(run(rule(), [[3 * minute, 11]], firing).seen).toEqual([])
   })
 
-  test('an alert for missing data goes on after a restart that kept nothing but the alert', () => {
+  test('continues a missing-data alert after a restart that lost the known series', () => {
     const fire = rule({ missingData: 'fire' })
     const before = run(fire, minutes(1, null, null, null)).state
     if (before === null) throw new Error('nothing was evaluated')
     expect(run(fire, [[4 * minute, null]], { ...before, known: [] }).seen).toEqual([])
   })
 
-  test('the peak is the value farthest beyond the threshold, in the direction of the comparison', () => {
+  test('tracks the value farthest beyond the threshold as the peak', () => {
     expect(run(rule(), minutes(11, 30, 12)).state?.alerts[0]?.peak).toBe(30)
     expect(run(rule({ comparison: '<' }), minutes(9, 2, 5)).state?.alerts[0]?.peak).toBe(2)
   })
 
-  test('series are told apart by all their labels, and come and go on their own', () => {
+  test('tracks each series separately by its labels', () => {
     const one = (member: string): Measured => ({ labels: { member }, value: 11 })
     const first = step(rule(), [one('a'), one('b')], null, start, { maxStepMs })
     const second = step(rule(), [one('b'), one('c')], first.state, start + minute, { maxStepMs })

@@ -14,11 +14,11 @@ describe('a template', () => {
     ['{{ member.name }}', '{{ member.name }}'],
     ['{{ value | humanize }}', '{{ value | humanize }}'],
     ['{ value } {{}}', '{ value } {{}}'],
-  ])('%s', (text, filled) => {
+  ])('fills in %s', (text, filled) => {
     expect(fillTemplate(text, values)).toBe(filled)
   })
 
-  it('grows no further than its bound', () => {
+  it('truncates its output', () => {
     const long = fillTemplate('{{ labels.a }}'.repeat(1_000), { plain: {}, labels: { a: 'x'.repeat(1_000) } })
     expect(long.length).toBeLessThan(33_000)
   })
@@ -27,7 +27,7 @@ describe('a template', () => {
     ['{{ value }} {{ labels.any }}', null],
     ['{{ value }} {{ valeu }}', '{{ valeu }}'],
     ['{{ label.any }}', '{{ label.any }}'],
-  ])('%s: the place that can never be filled in is %s', (text, written) => {
+  ])('reports the unknown placeholder of %s as %s', (text, written) => {
     expect(unknownPlace(text, ['value', 'cluster'])).toBe(written)
   })
 
@@ -50,7 +50,7 @@ describe('a template', () => {
     [null, 'bytes', 'no data'],
     [Number.NaN, 'bytes', 'no data'],
     [Number.POSITIVE_INFINITY, 'ratio', '+Inf'],
-  ])('%s %s reads %s', (value, unit, text) => {
+  ])('formats %s %s as %s', (value, unit, text) => {
     expect(valueText(value, unit)).toBe(text)
   })
 })

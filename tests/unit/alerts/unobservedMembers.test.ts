@@ -3,7 +3,7 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { AlertRecord, atMinute, cluster, memberLabels, minuteOf, start } from './alertRecord'
 
-/** Nobody looked at the members for some minutes, right after two of three were seen down. */
+/** The minute at which two of three members are seen down. In the first test, scraping then stops for minutes. */
 
 const goneAt = 30
 
@@ -30,7 +30,7 @@ async function firingsOf(name: string, value: (minutes: number) => number | null
 }
 
 describe('rules about members', () => {
-  it('do not fire from time that nobody watched, however the members looked before it', async () => {
+  it('do not count time without scrapes toward the pending period', async () => {
     const paused = (minutes: number) => {
       if (minutes < goneAt) return 1
       if (minutes <= goneAt + 0.25) return 0
@@ -40,7 +40,7 @@ describe('rules about members', () => {
     expect(await firingsOf('etcdNoLeader', paused)).toEqual([])
   })
 
-  it('fire in time while somebody does', async () => {
+  it('fire on time while the members are scraped', async () => {
     const down = (minutes: number) => (minutes < goneAt ? 1 : 0)
     expect(await firingsOf('etcdInsufficientMembers', down)).toEqual([goneAt + 3])
   })

@@ -3,7 +3,7 @@ import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from '@/lib/a
 import { openWorkloadRecord, type WorkloadRecord } from '../../support/workloadRecord'
 import { change, deployment, isoOf, type Made, node, timeOf } from '../workloads/madeObjects'
 
-/** What rules see of workloads at a moment: everything up to it, nothing later. */
+/** A workload state may only depend on changes up to the evaluation time. */
 
 let record: WorkloadRecord
 beforeAll(async () => {
@@ -46,7 +46,7 @@ it.each<[number, number | null, boolean, boolean]>([
   }
 })
 
-it('now, a node that is lost counts although a clock that was ahead has dated that later', async () => {
+it('counts an unready node in live mode even if a fast clock dated the change later', async () => {
   const ahead = await openWorkloadRecord()
   onTestFinished(() => ahead.close())
   await ahead.append([
@@ -62,7 +62,7 @@ it('now, a node that is lost counts although a clock that was ahead has dated th
   expect([(await lost(true)).length, (await lost(false)).length]).toEqual([1, 0])
 })
 
-it('a StatefulSet whose pods are refused says why, which only an Event tells', async () => {
+it('explains rejected StatefulSet pods with the message of an Event', async () => {
   const refused = await openWorkloadRecord()
   onTestFinished(() => refused.close())
   const made = (kind: string, name: string, parts: object): Made =>

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { describe, expect, it } from 'vitest'
 import { createForwardedHeaders } from '@/lib/http/forwardedHeaders'
 
-/** The headers that everything behind the server sees, of a request from `peer`. */
+/** Returns the normalized headers of a request from `peer`. */
 function seen(peer: string, sent: IncomingHttpHeaders, trusted = ['10.0.0.0/8', '::1']): IncomingHttpHeaders {
   const headers = { host: 'etcdscope:4380', ...sent }
   createForwardedHeaders({ trustedProxies: trusted, identityHeaders: ['Remote-User'] })({
@@ -21,8 +21,8 @@ const claims = {
   forwarded: 'for=203.0.113.9',
 }
 
-describe('what a request says of whom it was forwarded for', () => {
-  it('counts from a proxy that the settings name', () => {
+describe('createForwardedHeaders', () => {
+  it('accepts the headers of a trusted proxy', () => {
     for (const peer of ['10.2.3.4', '::ffff:10.2.3.4', '::1']) {
       expect(seen(peer, claims)).toEqual({
         host: 'scope.example',
@@ -35,13 +35,13 @@ describe('what a request says of whom it was forwarded for', () => {
     }
   })
 
-  it('is dropped from everybody else, and by default from all', () => {
+  it('drops the headers of other peers, and trusts no proxy by default', () => {
     const plain = { host: 'etcdscope:4380', 'x-forwarded-host': 'etcdscope:4380', 'x-forwarded-proto': 'http' }
     expect(seen('192.0.2.1', claims)).toEqual({ ...plain, 'x-forwarded-for': '192.0.2.1' })
     expect(seen('127.0.0.1', claims, [])).toEqual({ ...plain, 'x-forwarded-for': '127.0.0.1' })
   })
 
-  it('and a proxy that the settings do not name is told of once', () => {
+  it('reports an untrusted proxy once', () => {
     const told: string[] = []
     const read = createForwardedHeaders({ trustedProxies: ['::1'], onUnnamedProxy: (address) => told.push(address) })
     for (const remoteAddress of ['::1', '127.0.0.1', '::ffff:10.0.0.1']) {
@@ -51,11 +51,11 @@ describe('what a request says of whom it was forwarded for', () => {
   })
 
   it.each([
-    ['the last that no trusted proxy is', '198.51.100.1, 203.0.113.9, 10.0.0.7', '203.0.113.9'],
-    ['the first when all are trusted', '10.0.0.8, 10.0.0.7', '10.0.0.8'],
-    ['the proxy itself when it names none', undefined, '10.2.3.4'],
-    ['the proxy itself when that is no address', 'unknown', '10.2.3.4'],
-  ])('the client is %s', (_which, chain, client) => {
+    ['the last untrusted address', '198.51.100.1, 203.0.113.9, 10.0.0.7', '203.0.113.9'],
+    ['the first address if all are trusted', '10.0.0.8, 10.0.0.7', '10.0.0.8'],
+    ['the proxy if the header is missing', undefined, '10.2.3.4'],
+    ['the proxy if the header is not an address', 'unknown', '10.2.3.4'],
+  ])('takes as the client %s', (_which, chain, client) => {
     expect(seen('10.2.3.4', { 'x-forwarded-for': chain })['x-forwarded-for']).toBe(client)
   })
 })

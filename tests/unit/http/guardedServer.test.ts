@@ -23,7 +23,7 @@ async function serving(changed: Partial<Limits> = {}, handle = hello): Promise<n
   return typeof address === 'object' && address !== null ? address.port : 0
 }
 
-/** Sends bytes as they are, each text after an answer, and answers the last that comes before the connection ends. */
+/** Sends raw texts, each after the response to the previous one. Returns the last response before the socket closes. */
 function raw(port: number, ...texts: string[]): Promise<{ status: number; headers: string; body: string }> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, '127.0.0.1', () => socket.write(texts.shift() ?? ''))
@@ -43,18 +43,18 @@ function raw(port: number, ...texts: string[]): Promise<{ status: number; header
 
 const get = (url: string, more = '') => `GET ${url} HTTP/1.1\r\nHost: localhost\r\n${more}Connection: close\r\n\r\n`
 
-describe('a request that may not come in is told why', () => {
+describe('the guarded server', () => {
   it.each<[string, string, Partial<Limits>, number]>([
-    ['an address that is too long', get(`/${'a'.repeat(300)}`), { urlBytes: 200 }, 414],
+    ['a URL that is too long', get(`/${'a'.repeat(300)}`), { urlBytes: 200 }, 414],
     ['headers that are too large', get('/', `Cookie: ${'a'.repeat(2_000)}\r\n`), { headerBytes: 1_000 }, 431],
-    ['headers that do not end', 'GET / HTTP/1.1\r\nHost: localhost\r\nX: ', { headersWithinMs: 50 }, 408],
-    ['no HTTP', 'hello\r\n\r\n', {}, 400],
-    ['a path that is no text', get('/%ff'), {}, 400],
-    ['something posted to a page', get('/').replace('GET', 'POST'), {}, 405],
-    ['the name of another place', get('/').replace('localhost', 'evil.example'), {}, 421],
-    ['more connections than there is room for', get('/'), { connections: 0 }, 503],
-    ['more than one may ask', get('/'), { requestsOfAddress: 0 }, 429],
-  ])('%s', async (_what, text, changed, status) => {
+    ['incomplete headers', 'GET / HTTP/1.1\r\nHost: localhost\r\nX: ', { headersWithinMs: 50 }, 408],
+    ['input that is not HTTP', 'hello\r\n\r\n', {}, 400],
+    ['a path that is not UTF-8', get('/%ff'), {}, 400],
+    ['a POST to a page', get('/').replace('GET', 'POST'), {}, 405],
+    ['a foreign Host header', get('/').replace('localhost', 'evil.example'), {}, 421],
+    ['too many connections', get('/'), { connections: 0 }, 503],
+    ['too many requests', get('/'), { requestsOfAddress: 0 }, 429],
+  ])('responds with a problem document to %s', async (_what, text, changed, status) => {
     const answer = await raw(await serving(changed), text)
     expect(answer.status).toBe(status)
     expect(problem.parse(JSON.parse(answer.body))).toMatchObject({ status })
@@ -62,12 +62,12 @@ describe('a request that may not come in is told why', () => {
     if (status === 429 || status === 503) expect(answer.headers).toMatch(/^retry-after: [1-9]\d*$/im)
   })
 
-  it('also on a connection that has served well', async () => {
+  it('rejects invalid input on a connection that has already served a request', async () => {
     const answer = await raw(await serving(), get('/').replace('close', 'keep-alive'), 'hello\r\n\r\n')
     expect(answer.status).toBe(400)
   })
 
-  it('and an address that asked too often may ask again when the answer says', async () => {
+  it('rate-limits an address, except for static files', async () => {
     const port = await serving({ requestsOfAddress: 2 })
     const statuses = []
     for (let i = 0; i < 3; i++) statuses.push((await raw(port, get('/'))).status)
@@ -76,8 +76,8 @@ describe('a request that may not come in is told why', () => {
   })
 })
 
-describe('every answer', () => {
-  it('has a nonce of its own, which the pages are given', async () => {
+describe('every response', () => {
+  it('has its own nonce, which is also passed to the handler', async () => {
     const given: unknown[] = []
     const port = await serving({}, async (request, response) => {
       given.push(request.headers['content-security-policy'])
@@ -96,8 +96,8 @@ describe('every answer', () => {
   })
 })
 
-describe('a client that takes nothing of its answer', () => {
-  it('is cut off, while one whose answer takes long to make is not', async () => {
+describe('the write timeout', () => {
+  it('disconnects a client that stops reading, but not one that waits for a slow response', async () => {
     const piece = Buffer.alloc(1024 * 1024)
     let cut = () => {}
     const isCut = new Promise<void>((resolve) => {

@@ -9,9 +9,9 @@ const open = at({ host: '0.0.0.0' }).isOwnHost
 const named = at({ host: 'scope.internal' }).isOwnHost
 const tunnelled = at({ insecure: true }).isOwnHost
 
-describe('the Host header', () => {
+describe('isOwnHost', () => {
   it.each(['localhost', 'LOCALHOST:4380', 'localhost:8080', '127.0.0.1', '127.0.0.1:4380', '[::1]', '[::1]:4380'])(
-    '%s is ours on loopback',
+    'accepts %s on loopback',
     (host) => expect(local(host)).toBe(true),
   )
 
@@ -33,20 +33,20 @@ describe('the Host header', () => {
     '::1:4380',
     'box',
     '0.0.0.0',
-  ])('%s is foreign on loopback', (host) => expect(local(host)).toBe(false))
+  ])('rejects %s on loopback', (host) => expect(local(host)).toBe(false))
 
   it.each(['192.168.1.10:4380', '[2001:db8::1]:4380', 'box', 'BOX:80', 'localhost', '0.0.0.0'])(
-    '%s is ours beyond loopback',
+    'accepts %s beyond loopback',
     (host) => expect([open(host), tunnelled(host)]).toEqual([true, true]),
   )
 
-  it.each(['evil.example', 'box.evil.example', 'scope.internal.evil.example'])('%s is foreign even then', (host) =>
+  it.each(['evil.example', 'box.evil.example', 'scope.internal.evil.example'])('rejects %s beyond loopback', (host) =>
     expect(open(host) || named(host)).toBe(false),
   )
 
-  it('the HOST that was asked for is ours', () => expect(named('scope.internal:80')).toBe(true))
+  it('accepts the configured HOST', () => expect(named('scope.internal:80')).toBe(true))
 
-  it('an external address is ours under its name, and only that', () => {
+  it('accepts the host of an external URL, but no similar name', () => {
     for (const host of ['scope.example', 'SCOPE.example:443', '10.1.2.3:8080', 'localhost:4380']) {
       expect([host, external.isOwnHost(host)]).toEqual([host, true])
     }
@@ -56,7 +56,7 @@ describe('the Host header', () => {
   })
 })
 
-describe('a page that wants to change something', () => {
+describe('isOwnOrigin', () => {
   it.each<[origin: string, host: string, own: boolean]>([
     ['http://localhost:4380', 'localhost:4380', true],
     ['https://scope.example', 'scope.example', true],
@@ -65,5 +65,7 @@ describe('a page that wants to change something', () => {
     ['https://scope.example:8443', '127.0.0.1:4380', false],
     ['https://evil.example', 'scope.example', false],
     ['null', 'scope.example', false],
-  ])('from %s, asked at %s: %s', (origin, host, own) => expect(external.isOwnOrigin(origin, host)).toBe(own))
+  ])('for origin %s and host %s returns %s', (origin, host, own) =>
+    expect(external.isOwnOrigin(origin, host)).toBe(own),
+  )
 })

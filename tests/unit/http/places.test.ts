@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Places } from '@/lib/http/places'
 
-it('places are kept apart by caller, bounded in all, and free again once', () => {
+it('limits slots per caller and in total, and releases each slot only once', () => {
   const places = new Places('exports', { ofCaller: 2, inAll: 3 })
   const leave = places.enter('ann')
   places.enter('ann')

@@ -20,33 +20,33 @@ const statuses: Record<(typeof errorCodes)[number], number> = {
   INTERNAL: 500,
 }
 
-describe('every error code has one HTTP status', () => {
-  it.each(errorCodes)('%s', (code) => {
+describe('the HTTP status', () => {
+  it.each(errorCodes)('is defined for %s', (code) => {
     const made = problemOf(new ScopeError(code, 'One sentence.', { subject: 'thing' }))
     expect(problem.parse(made)).toMatchObject({ status: statuses[code], code })
   })
 })
 
 describe('a problem', () => {
-  it('tells nothing of an unexpected error', () => {
+  it('hides the message of an unexpected error', () => {
     const made = problemOf(new TypeError('Unexpected token s in {"password":"secret"}'))
     expect(JSON.stringify(made)).not.toContain('secret')
     expect(made).toMatchObject({ status: 500, code: 'INTERNAL' })
   })
-  it('hides the message of a bug of ours too', () => {
+  it('hides the message of an INTERNAL error', () => {
     expect(JSON.stringify(problemOf(new ScopeError('INTERNAL', 'row 17 of table x')))).not.toContain('row 17')
   })
-  it('knows an error of another bundle, whose class is not ours', () => {
+  it('recognizes a ScopeError from another bundle', () => {
     const foreign = Object.assign(new Error('No such key.'), { name: 'ScopeError', code: 'NOT_FOUND', subject: 'key' })
     expect(problemOf(foreign)).toMatchObject({ status: 404, detail: 'No such key.', parameter: 'key' })
   })
-  it('carries the nearest range when a moment is not covered', () => {
+  it('includes the nearest recorded range for NOT_COVERED', () => {
     const nearest = { epoch: 1, fromRevision: '5', toRevision: '9', from: null, to: null }
     expect(problem.parse(problemOf(new ScopeError('NOT_COVERED', 'Gone.', { detail: { nearest } })))).toMatchObject({
       nearest,
     })
   })
-  it('says which methods are answered', () => {
+  it('has status 405 for a method that is not allowed', () => {
     expect(problem.parse(methodProblem('POST'))).toMatchObject({ status: 405, code: 'METHOD_NOT_ALLOWED' })
   })
 })

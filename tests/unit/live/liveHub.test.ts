@@ -21,7 +21,7 @@ function setup(): { record: FakeRecord; hub: LiveHub; clock: FakeClock; write: t
   return { record, hub, clock, write }
 }
 
-/** Reads without end into a list. */
+/** Collects all frames until the subscription ends. */
 function drain(subscription: Subscription, clock: FakeClock): { frames: Frame[]; over: () => boolean } {
   const frames: Frame[] = []
   let over = false
@@ -40,7 +40,7 @@ const subscribe = (hub: LiveHub, cluster: string | null = null, lastEventId: str
   hub.subscribe({ cluster, isVisible: () => true, lastEventId })
 
 describe('LiveHub', () => {
-  it('polls while somebody listens, and not before or after', async () => {
+  it('polls only while it has subscribers', async () => {
     const { hub, clock } = setup()
     expect(clock.sleepers).toBe(0)
     const subscription = await subscribe(hub)
@@ -57,7 +57,7 @@ describe('LiveHub', () => {
     expect(hub.subscribers).toBe(0)
   })
 
-  it('tells a write within one poll', async () => {
+  it('sends a write within one poll', async () => {
     const { hub, clock, write } = setup()
     const { frames } = drain(await subscribe(hub), clock)
     await clock.advance(100)
@@ -66,7 +66,7 @@ describe('LiveHub', () => {
     expect(frames).toEqual([{ event: 'changed', id: 1, data: { topic: 'changes', cluster: 'prod', cursor: '1:1' } }])
   })
 
-  it('coalesces a burst: the first at once, then four a second, the last one with the newest cursor', async () => {
+  it('coalesces a burst to four frames per second, ending with the newest cursor', async () => {
     const { hub, clock, write } = setup()
     const { frames } = drain(await subscribe(hub), clock)
     await clock.advance(100)
@@ -94,7 +94,7 @@ describe('LiveHub', () => {
     expect(frames.at(-1)?.data).toMatchObject({ topic: 'members' })
   })
 
-  it('tells each client only of the cluster it watches', async () => {
+  it('sends each client only the updates of its cluster', async () => {
     const { hub, clock, write } = setup()
     const { frames } = drain(await subscribe(hub, 'prod'), clock)
     await clock.advance(20)
@@ -106,7 +106,7 @@ describe('LiveHub', () => {
     expect(frames).toHaveLength(1)
   })
 
-  it('resumes: one frame for every topic that moved since, none for the rest', async () => {
+  it('resumes with one frame per topic that has changed', async () => {
     const { hub, clock, write } = setup()
     write('changes')
     const seen = write('members')
@@ -117,24 +117,24 @@ describe('LiveHub', () => {
     expect(frames).toEqual([{ event: 'changed', id: 4, data: { topic: 'changes', cluster: 'prod', cursor: '1:4' } }])
   })
 
-  it('an id is reached only when nothing before it is untold', async () => {
+  it('advances the event ID only when all earlier updates were sent', async () => {
     const { hub, clock, write } = setup()
     const { frames } = drain(await subscribe(hub), clock)
     await clock.advance(20)
     write('members')
     await clock.advance(20)
-    write('members') // waits for its spacing of 500 ms
+    write('members') // This update is throttled for 500 ms.
     write('changes')
     await clock.advance(20)
     const second = frames.at(-1)
     expect(second?.data).toMatchObject({ topic: 'changes', cursor: '1:3' })
-    // A reconnect with this id must still hear of the second members write.
+    // A client that reconnects with this ID must still get the second members write.
     expect(second?.id).toBe(1)
     await clock.advance(600)
     expect(frames.at(-1)).toMatchObject({ id: 3, data: { topic: 'members', cursor: '1:2' } })
   })
 
-  it.each(['99', 'abc', '-1', ''])('an id that this record has not handed out, %j, leads to a resync', async (id) => {
+  it.each(['99', 'abc', '-1', ''])('sends a resync for the unknown event ID %j', async (id) => {
     const { hub, clock, write } = setup()
     write()
     const { frames } = drain(await subscribe(hub, null, id), clock)
@@ -142,7 +142,7 @@ describe('LiveHub', () => {
     expect(frames).toMatchObject([{ event: 'resync', id: 1 }])
   })
 
-  it('drops a client that takes nothing: one resync, then the end, and bounded memory before', async () => {
+  it('disconnects a stalled client after one resync', async () => {
     const { hub, clock, write } = setup()
     const slow = await subscribe(hub)
     for (let passedMs = 0; passedMs <= stalledAfterMs + 1000; passedMs += 100) {
@@ -156,7 +156,7 @@ describe('LiveHub', () => {
     expect(over()).toBe(true)
   })
 
-  it('resyncs a client for which too much waits', async () => {
+  it('resyncs a client with too many waiting frames', async () => {
     const { hub, clock, write } = setup()
     const subscription = await subscribe(hub)
     for (let i = 0; i <= waitingLimit; i++) write('changes', `c${i}`)
@@ -166,7 +166,7 @@ describe('LiveHub', () => {
     expect(frames.map((frame) => frame.event)).toEqual(['resync'])
   })
 
-  it('outlives a database that cannot be read for a while, and then misses nothing', async () => {
+  it('misses no update after the database was temporarily unreadable', async () => {
     const { record, hub, clock, write } = setup()
     const { frames } = drain(await subscribe(hub), clock)
     await clock.advance(20)
@@ -179,14 +179,14 @@ describe('LiveHub', () => {
     expect(frames).toHaveLength(1)
   })
 
-  it('refuses to subscribe while the record cannot be read, before any stream opens', async () => {
+  it('rejects a subscription while the database cannot be read', async () => {
     const { record, hub } = setup()
     record.broken = new Error('disk I/O error')
     await expect(subscribe(hub)).rejects.toThrow('disk I/O error')
     expect(hub.subscribers).toBe(0)
   })
 
-  it('close ends every subscription', async () => {
+  it('ends every subscription on close', async () => {
     const { hub, clock } = setup()
     const reading = drain(await subscribe(hub), clock)
     hub.close()

@@ -38,8 +38,8 @@ function channel(given: Partial<Channel> = {}, health: Partial<Channel['health']
   }
 }
 
-describe('the form of a channel', () => {
-  it('sends back what it was shown as the same channel, without the secrets that it never knew', () => {
+describe('the channel form', () => {
+  it('round-trips a channel without its secrets', () => {
     const shown = channel({
       target: { kind: 'email', host: 'm.example', port: 25, tls: 'none', from: 'a@b.org', to: ['c@d.org', 'e@f.org'] },
       quietHours: [{ days: [1], from: '22:00', to: '07:00', timeZone: 'Europe/Berlin', exceptCritical: false }],
@@ -50,7 +50,7 @@ describe('the form of a channel', () => {
     expect(channelInput.parse(bodyOf(draftOf(shown)))).toEqual(input)
   })
 
-  it('leaves out empty fields and lines, and those of other kinds', () => {
+  it('omits empty fields, empty matchers and the fields of other kinds', () => {
     const target = { url: 'https://a.example', secret: '', host: 'm.example' }
     expect(bodyOf({ ...newChannel, target, matchers: [{ name: '', op: '=', value: '' }] })).toMatchObject({
       target: { kind: 'webhook', url: 'https://a.example' },
@@ -61,7 +61,7 @@ describe('the form of a channel', () => {
     })
   })
 
-  it('sends what it cannot read, for the server to name the field', () => {
+  it('sends unparsable values, so that the server reports the field', () => {
     const parsed = channelInput.safeParse(
       bodyOf({ ...newChannel, name: 'x', target: { url: 'https://a.example' }, groupWait: 'soon' }),
     )
@@ -77,18 +77,15 @@ describe('the form of a channel', () => {
     ['2 d', 172_800_000],
     ['5', null],
     ['soon', null],
-  ])('%s is %s milliseconds', (text, ms) => {
+  ])('parses %s as %s milliseconds', (text, ms) => {
     expect(spanMs(text)).toBe(ms)
   })
 
-  it.each([0, 1_000, 90_000, 300_000, 14_400_000, 172_800_000])(
-    '%s ms are written so that they read the same',
-    (ms) => {
-      expect(spanMs(spanText(ms))).toBe(ms)
-    },
-  )
+  it.each([0, 1_000, 90_000, 300_000, 14_400_000, 172_800_000])('round-trips an interval of %s ms', (ms) => {
+    expect(spanMs(spanText(ms))).toBe(ms)
+  })
 
-  it('shows a refusal at its field and the parts of it', () => {
+  it('shows an error at its field and at the parents of that field', () => {
     const problem = { parameter: 'target.url', detail: 'no' }
     expect(['target.url', 'target', 'name', 'target.u'].map((field) => wrongAt(problem, field))).toEqual([
       'no',
@@ -119,12 +116,12 @@ describe('a channel in the list', () => {
       'Failing',
       'a.example refuses, 2 messages queued, retry in 9 s, 1 message dropped',
     ],
-  ])('%s', (_what, one, word, trouble) => {
+  ])('shows the state when it is %s', (_what, one, word, trouble) => {
     expect(stateOf(one).word).toBe(word)
     if (one.enabled) expect(troubleWords(one, nowMs)).toBe(trouble)
   })
 
-  it('says what it is told and where it goes', () => {
+  it('shows its filters and destination', () => {
     expect(wantedWords(channel())).toBe('warning and up')
     expect(wantedWords(channel({ minSeverity: 'critical', quietHours: [newHoursOf()] }))).toBe(
       'critical only, quiet hours',
@@ -134,7 +131,7 @@ describe('a channel in the list', () => {
     expect(sentWords(channel({}, { lastSentAt: null }), nowMs)).toBe('nothing sent yet')
   })
 
-  it('is named in the sentence over all when it cannot be reached', () => {
+  it('is named in the summary if it is failing', () => {
     expect(verdictOf([])).toMatchObject({ tone: 'warn', sentence: 'No channel is enabled' })
     expect(verdictOf([channel()])).toMatchObject({ tone: 'ok', sentence: '1 channel is enabled', reasons: '' })
     const failing = channel({}, { state: 'failing', lastError: 'a.example refuses.', waiting: 1 })
@@ -164,7 +161,7 @@ describe('a silence', () => {
     matched: 2,
   }
 
-  it('that is edited keeps its times to the second, whatever the time zone', () => {
+  it('keeps its times to the second when edited, in any time zone', () => {
     expect(silenceInput.parse(bodyOfSilence(draftOfSilence(silence)))).toEqual({
       matchers: silence.matchers,
       author: 'ann',
@@ -174,7 +171,7 @@ describe('a silence', () => {
     })
   })
 
-  it('of an alert takes its labels, except those that say nothing', () => {
+  it('matches the labels of an alert, except for empty ones and member_id', () => {
     const draft = newSilence({ alertname: 'etcdNoLeader', member: 'etcd-1', member_id: 'abc', zone: '' })
     expect(matcherWords(draft.matchers)).toBe('alertname="etcdNoLeader" member="etcd-1"')
     expect(bodyOfSilence(draft)).toMatchObject({ endsAt: '+1h' })
@@ -186,11 +183,11 @@ describe('a silence', () => {
     ['[1]', {}],
     ['null', {}],
     ['{', {}],
-  ])('labels out of the address %s', (text, labels) => {
+  ])('parses the labels in the URL parameter %s', (text, labels) => {
     expect(labelsOfParam(text)).toEqual(labels)
   })
 
-  it('says how long and how many', () => {
+  it('shows the remaining time and the number of silenced alerts', () => {
     expect(timeWords(silence, nowMs)).toBe('1 h left')
     expect(timeWords({ ...silence, state: 'expired' }, nowMs)).toBe('')
     expect(heldWords(0)).toBe('none')

@@ -1,6 +1,6 @@
 import { type Alert, type AlertRule, alert, alertRule, type BacktestAnswer } from '@/lib/contract'
 
-/** Alerts and rules as the API answers them; each is checked against the contract. */
+/** Alerts and rules as the API returns them. Each is validated against the contract. */
 
 export function alertOf(overrides: Partial<Alert> = {}): Alert {
   return alert.parse({

@@ -12,7 +12,7 @@ const failed = (name: string, startsAt: string) =>
     startsAt,
   })
 
-it('one trouble in many places is one group, the gravest group first', () => {
+it('groups alerts by rule, most severe group first', () => {
   const places = ['cart', 'checkout', 'search', 'web', 'admin'].map((name, i) =>
     failed(name, `2026-11-28T12:0${i}:00.000Z`),
   )

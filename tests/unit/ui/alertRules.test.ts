@@ -33,7 +33,7 @@ describe('a threshold as text', () => {
     ['five', 'count', null],
     ['1e400', 'count', null],
     ['NaN', 'count', null],
-  ])('%j in %s is %j', (text, unit, value) => {
+  ])('parses %j in %s as %j', (text, unit, value) => {
     expect(parseFigure(text, unit)).toBe(value)
   })
 
@@ -45,33 +45,33 @@ describe('a threshold as text', () => {
     [8 * 1024 ** 3, 'bytes', '8 GiB'],
     [90, 'seconds', '1 min 30 s'],
     [4, 'count', '4'],
-  ])('%d %s is written as %j, which reads back as the same', (value, unit, text) => {
+  ])('formats %d %s as %j and parses it back', (value, unit, text) => {
     expect(figureText(value, unit)).toBe(text)
     expect(parseFigure(text, unit)).toBe(value)
   })
 })
 
 describe('a draft', () => {
-  it('of a stored rule is a rule that can be written, and the same until something changes', () => {
+  it('is valid and unchanged when created from a stored rule', () => {
     const draft = draftOf(ruleOf())
     expect(alertRuleInput.parse(draft)).toEqual(draft)
     expect(isSame(draft, draftOf(ruleOf()))).toBe(true)
     expect(isSame(draft, { ...draft, enabled: false })).toBe(false)
   })
 
-  it('that is new needs only a name', () => {
+  it('needs only a name when it is new', () => {
     expect(alertRuleInput.safeParse(newRule).success).toBe(false)
     expect(alertRuleInput.safeParse({ ...newRule, name: 'Slow disk' }).success).toBe(true)
   })
 
-  it('has one threshold a severity', () => {
+  it('allows one threshold per severity', () => {
     expect(freeSeverity(newRule)).toBe('critical')
     expect(
       freeSeverity({ ...newRule, thresholds: ['info', 'warning', 'critical'].map((s) => threshold(s)) }),
     ).toBeNull()
   })
 
-  it('reads lists and pairs as they are typed', () => {
+  it('parses lists and pairs leniently', () => {
     expect(listOf(' a, b ,,c')).toEqual(['a', 'b', 'c'])
     expect(listOf('  ')).toBeUndefined()
     expect(pairsOf('team=db\n\n url = http://x?a=b \nonly')).toEqual({ team: 'db', url: 'http://x?a=b', only: '' })
@@ -83,8 +83,8 @@ function threshold(severity: string) {
   return alertRuleInput.shape.thresholds.element.parse({ severity, value: 1 })
 }
 
-describe('a rule in words', () => {
-  it('says what it measures', () => {
+describe('the text of a rule', () => {
+  it('describes the measure', () => {
     expect(measureWords(ruleOf().measure, '')).toBe('etcd_disk_wal_fsync_duration_seconds p99 over 5 min, each member')
     const changes = {
       kind: 'changes' as const,
@@ -96,11 +96,11 @@ describe('a rule in words', () => {
     expect(measureWords({ kind: 'state', state: 'alarm' }, '')).toBe('Alarm raised by etcd')
   })
 
-  it('names what a template fills in', () => {
+  it('marks the placeholders of a template', () => {
     expect(templateWords('{{ labels.member }}: {{value}} of {{ cluster }}')).toBe('‹member›: ‹value› of ‹cluster›')
   })
 
-  it('says when it fires', () => {
+  it('describes the thresholds', () => {
     expect(thresholdWords(ruleOf())).toBe('> 500 ms for 10 min (warning), > 1 s for 10 min (critical)')
   })
 })
@@ -117,14 +117,14 @@ describe('a backtest', () => {
     ...more,
   })
 
-  it('tries the rule on this cluster whatever it is called, switched to or meant for', () => {
+  it('runs on the current cluster even if the draft is unnamed, disabled or limited to others', () => {
     const asked = backtestQuestion({ ...newRule, enabled: false, clusters: ['other'] }, 'prod', span)
     expect(asked.rule).toMatchObject({ name: 'New rule', enabled: true, clusters: [] })
     expect(asked.intervalMs).toBe(30_000)
     expect(backtestQuestion(newRule, 'prod', lookbackSpan('30d', span.toMs)).intervalMs).toBe(60_000)
   })
 
-  it('looks at round thresholds around the present one', () => {
+  it('compares round thresholds around the current one', () => {
     expect(otherThresholds(ruleOf())).toEqual([0.1, 0.25, 0.5, 1, 2])
     expect(otherThresholds({ thresholds: [{ severity: 'info', value: 0, forMs: 0 }] })).toEqual([])
   })
@@ -133,12 +133,12 @@ describe('a backtest', () => {
     [0, 'Would not have fired in the last 7 days'],
     [1, 'Would have fired once in the last 7 days'],
     [3, 'Would have fired 3 times in the last 7 days'],
-  ])('with %d firings says so', (count, sentence) => {
+  ])('summarizes %d firings', (count, sentence) => {
     const firings = Array.from({ length: count }, () => firing('2026-11-28T01:00:00.000Z', '2026-11-28T01:05:00.000Z'))
     expect(backtestWords(backtestOf({ firings }), '7d').sentence).toBe(sentence)
   })
 
-  it('says since when anything was measured where the record is younger than the range', () => {
+  it('notes when the data starts later than the range', () => {
     const from = (ms: number) =>
       backtestOf({
         series: [
@@ -156,7 +156,7 @@ describe('a backtest', () => {
     expect(backtestWords(backtestOf(), '24h').note).not.toContain('measured')
   })
 
-  it('draws a line a series while they can be told apart, else the one nearest to firing', () => {
+  it('draws one line per series, or only the values closest to firing if there are too many', () => {
     const series = (count: number) =>
       Array.from({ length: count }, (_, i) => ({
         labels: { member: `etcd-${i}` },
@@ -174,14 +174,14 @@ describe('a backtest', () => {
     expect(backtestSeries(backtestOf({ series: series(9) }), true)[0]?.points[0]).toEqual([span.fromMs, 0])
   })
 
-  it('draws a firing that goes on to the end of the range', () => {
+  it('extends an ongoing firing to the end of the range', () => {
     const answer = backtestOf({ firings: [firing('2026-11-28T11:00:00.000Z', null, { severity: 'critical' })] })
     expect(firingBands(answer, span)).toEqual([
       { fromMs: Date.parse('2026-11-28T11:00:00.000Z'), toMs: span.toMs, tone: 'critical' },
     ])
   })
 
-  it('numbers firings as they came, newest first, with the leader change that came before', () => {
+  it('lists firings newest first, numbered chronologically, with their leader change', () => {
     const answer = backtestOf({
       firings: [
         firing('2026-11-28T05:00:00.000Z', '2026-11-28T05:10:00.000Z'),
@@ -215,8 +215,8 @@ describe('a backtest', () => {
   })
 })
 
-describe('a threshold that is dragged', () => {
-  it('becomes what a person would have typed', () => {
+describe('a dragged threshold', () => {
+  it('is rounded to two significant digits', () => {
     expect([487.3, 0.04871, 0, 1_234_567, -56.7].map(roundFigure)).toEqual([490, 0.049, 0, 1_200_000, -57])
   })
 })

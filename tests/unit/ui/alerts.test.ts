@@ -15,19 +15,19 @@ const nowMs = Date.parse('2026-11-28T12:20:00.000Z')
 const verdictOf = (input: Partial<Parameters<typeof prepareVerdict>[0]>) =>
   prepareVerdict({ cluster: 'prod', firing: [], pending: 0, silences: [], channels: undefined, nowMs, ...input })
 
-describe('the verdict', () => {
-  it('is quiet when nothing fires', () => {
+describe('the alerts summary', () => {
+  it('is ok when nothing fires', () => {
     expect(verdictOf({})).toEqual({ tone: 'ok', sentence: 'No alerts are firing on prod', reasons: '' })
   })
 
-  it('takes the tone of the gravest alert and counts each severity', () => {
+  it('takes the tone of the most severe alert and counts each severity', () => {
     const verdict = verdictOf({ firing: [alertOf(), alertOf({ id: 'a2', severity: 'critical' })] })
     expect(verdict.tone).toBe('critical')
     expect(verdict.sentence).toBe('2 alerts fire on prod')
     expect(verdict.reasons).toMatch(/1 critical since .*, 1 warning since /)
   })
 
-  it('counts what is silenced or superseded apart, and never as firing', () => {
+  it('does not count silenced or inhibited alerts as firing', () => {
     const verdict = verdictOf({
       firing: [alertOf({ silencedBy: 's1' }), alertOf({ id: 'a2', supersededBy: 'a3' })],
     })
@@ -35,14 +35,14 @@ describe('the verdict', () => {
     expect(verdict.reasons).toContain('1 silenced')
   })
 
-  it('says when nobody is told', () => {
+  it('notes when no channel is enabled', () => {
     expect(verdictOf({ channels: [] }).reasons).toContain('No notification channel is enabled')
     expect(verdictOf({ channels: undefined }).reasons).not.toContain('Nobody')
   })
 })
 
 describe('the order of alerts', () => {
-  it('is the gravest first, of equals the newest, what is held back last', () => {
+  it('is by severity, then newest first, with suppressed alerts last', () => {
     const alerts = [
       alertOf({ id: 'old', startsAt: '2026-11-28T10:00:00.000Z' }),
       alertOf({ id: 'silenced', severity: 'critical', silencedBy: 's' }),
@@ -54,7 +54,7 @@ describe('the order of alerts', () => {
   })
 })
 
-describe('words about one alert', () => {
+describe('the texts of an alert', () => {
   const sent = (channel: string, at: string) => ({ channel, at, state: 'sent' as const })
   it.each<[string, Parameters<typeof alertOf>[0], RegExp]>([
     ['nothing sent', {}, /^not sent$/],
@@ -70,7 +70,7 @@ describe('words about one alert', () => {
       /^queued for pager$/,
     ],
     [
-      'a failure before all else',
+      'a failure takes precedence',
       {
         notified: [
           sent('a', '2026-11-28T12:11:00.000Z'),
@@ -79,22 +79,22 @@ describe('words about one alert', () => {
       },
       /^could not be sent to pager$/,
     ],
-  ])('%s', (_what, overrides, words) => {
+  ])('describe the delivery status: %s', (_what, overrides, words) => {
     expect(notifiedWords(alertOf(overrides))).toMatch(words)
   })
 
-  it('tell how long it fires, or fired', () => {
+  it('give the firing duration', () => {
     expect(openWords(alertOf(), nowMs)).toBe('10 min')
     expect(openWords(alertOf({ endsAt: '2026-11-28T12:12:30.000Z' }), nowMs)).toBe('2 min 30 s')
   })
 
-  it('name the subject without what is said elsewhere', () => {
+  it('omit the labels that are shown elsewhere', () => {
     expect(subjectWords({ alertname: 'x', cluster: 'prod', severity: 'warning', member: 'etcd-1', To: '8f' })).toBe(
       'etcd-1, To 8f',
     )
   })
 
-  it('lead to where the cause is seen', () => {
+  it('link to the screen that shows the cause', () => {
     const href = (labels: Record<string, string>) => causeHref('prod eu', alertOf({ labels }))?.href
     expect(href({ kind: 'Deployment', namespace: 'shop', name: 'web' })).toBe(
       '/c/prod%20eu/workloads/Deployment/shop/web',
@@ -109,14 +109,14 @@ describe('words about one alert', () => {
 })
 
 describe('the chart of an alert', () => {
-  it('shows at least half an hour, more of it before than since, and asks the same question for a minute', () => {
+  it('covers at least 30 minutes, mostly before the alert, and is stable for a minute', () => {
     const span = chartSpan(alertOf(), nowMs)
     expect(span.toMs - span.fromMs).toBe(50 * 60_000)
     expect(chartSpan(alertOf(), nowMs - 30_000)).toEqual(span)
     expect(chartSpan(alertOf({ activeAt: '2026-11-28T12:19:00.000Z' }), nowMs).fromMs).toBe(nowMs - 30 * 60_000)
   })
 
-  it('draws the series that the alert is about, and no other', () => {
+  it('draws only the series of the alert', () => {
     const answer = backtestOf({
       series: [
         { labels: { member: 'etcd-1' }, points: [[1, 2]] },

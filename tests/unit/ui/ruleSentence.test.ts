@@ -80,7 +80,7 @@ describe('the rule editor', () => {
     ])
   })
 
-  it('is tried on the record’s own time', () => {
+  it('limits the backtest to the recorded history', () => {
     const nowMs = Date.parse('2026-03-01T12:00:00Z')
     const firstMs = nowMs - 20 * 60_000
     expect(usualLookback(nowMs, firstMs)).toBe('1h')
@@ -92,12 +92,12 @@ describe('the rule editor', () => {
     [{ parameter: 'name', detail: 'name: give a name' }, 'name', 'Give a name'],
     [{ parameter: 'thresholds.0.value', detail: 'Too large.' }, 'thresholds', 'Too large.'],
     [{ parameter: 'name', detail: 'name: give a name' }, 'labels', null],
-  ])('has what is wrong beside its field: %j', (problem, field, words) => {
+  ])('shows a server error at its field: %j', (problem, field, words) => {
     expect(wrongAt(problem, field)).toBe(words)
   })
 })
 
-it('knows which built-in rules need Kubernetes', () => {
+it('identifies the built-in rules that need Kubernetes', () => {
   const names = builtInRules.filter(({ measure }) => needsKubernetes(measure)).map(({ name }) => name)
   expect(names).toEqual(expect.arrayContaining(['ConfigurationChanged', 'SecretNotRotated']))
   expect(names.filter((name) => /Leader|Member|^Application/.test(name))).toEqual([])

@@ -4,7 +4,7 @@ import { checkedAddresses, pinned } from '@/lib/alerts/notify/checkedTarget'
 
 const strict = compilePolicy({ allowPrivate: false, allow: [] })
 
-describe('without a setting, a target', () => {
+describe('the default address policy', () => {
   it.each([
     '0.0.0.0',
     '0.1.2.3',
@@ -49,7 +49,7 @@ describe('without a setting, a target', () => {
     'ff02::1',
     'not an address',
     '',
-  ])('at %j is refused', (address) => {
+  ])('blocks %j', (address) => {
     expect(strict('host.test', address)).toBe(false)
   })
 
@@ -65,34 +65,34 @@ describe('without a setting, a target', () => {
     '::ffff:8.8.8.8',
     '2606:4700::1111',
     '2a00:1450::1',
-  ])('at %s is let through', (address) => {
+  ])('allows %s', (address) => {
     expect(strict('host.test', address)).toBe(true)
   })
 })
 
-describe('settings let through', () => {
+describe('an allow list', () => {
   it.each<[string, string[], string, string, boolean]>([
-    ['a network', ['10.0.0.0/8'], 'host.test', '10.9.8.7', true],
-    ['a network in mapped form', ['10.0.0.0/8'], 'host.test', '::ffff:10.9.8.7', true],
-    ['no other network', ['10.0.0.0/8'], 'host.test', '192.168.0.1', false],
-    ['one address', ['127.0.0.1'], 'host.test', '127.0.0.1', true],
-    ['not its neighbour', ['127.0.0.1'], 'host.test', '127.0.0.2', false],
-    ['a network of IPv6', ['fd00::/8'], 'host.test', 'fd12::1', true],
-    ['a host', ['alerts.internal'], 'ALERTS.internal.', '10.0.0.1', true],
-    ['not a host under it', ['alerts.internal'], 'evil.alerts.internal', '10.0.0.1', false],
-    ['hosts under a name', ['*.corp.example'], 'am.corp.example', '10.0.0.1', true],
-    ['not a host that only ends alike', ['*.corp.example'], 'evilcorp.example', '10.0.0.1', false],
+    ['allows a network', ['10.0.0.0/8'], 'host.test', '10.9.8.7', true],
+    ['allows an IPv4-mapped address in a network', ['10.0.0.0/8'], 'host.test', '::ffff:10.9.8.7', true],
+    ['blocks other networks', ['10.0.0.0/8'], 'host.test', '192.168.0.1', false],
+    ['allows a single address', ['127.0.0.1'], 'host.test', '127.0.0.1', true],
+    ['blocks the neighbouring address', ['127.0.0.1'], 'host.test', '127.0.0.2', false],
+    ['allows an IPv6 network', ['fd00::/8'], 'host.test', 'fd12::1', true],
+    ['allows a host', ['alerts.internal'], 'ALERTS.internal.', '10.0.0.1', true],
+    ['blocks a subdomain of a host', ['alerts.internal'], 'evil.alerts.internal', '10.0.0.1', false],
+    ['allows subdomains of a wildcard', ['*.corp.example'], 'am.corp.example', '10.0.0.1', true],
+    ['blocks a host that only shares the suffix', ['*.corp.example'], 'evilcorp.example', '10.0.0.1', false],
   ])('%s', (_what, allow, host, address, through) => {
     expect(compilePolicy({ allowPrivate: false, allow })(host, address)).toBe(through)
   })
 
-  it('everything, when all private targets are allowed', () => {
+  it('is bypassed by allowPrivate', () => {
     expect(compilePolicy({ allowPrivate: true, allow: [] })('host.test', '127.0.0.1')).toBe(true)
   })
 })
 
-describe('a name', () => {
-  it('is refused when any of its addresses is', async () => {
+describe('checkedAddresses', () => {
+  it('rejects a name if any of its addresses is blocked', async () => {
     const resolve = async () => [
       { address: '1.1.1.1', family: 4 },
       { address: '127.0.0.1', family: 4 },
@@ -102,7 +102,7 @@ describe('a name', () => {
     )
   })
 
-  it('is resolved once, and the connection knows the checked addresses only', async () => {
+  it('resolves a name once and pins the connection to the checked addresses', async () => {
     let asked = 0
     const resolve = async () => [{ address: asked++ === 0 ? '1.1.1.1' : '127.0.0.1', family: 4 }]
     const lookup = pinned(await checkedAddresses('rebind.test', strict, resolve))
@@ -118,8 +118,8 @@ describe('a name', () => {
     expect(asked).toBe(1)
   })
 
-  it.each(['127.0.0.1', '[::1]'])('that is an address, %s, is checked as it stands', async (host) => {
-    const resolve = () => Promise.reject(new Error('must not be asked'))
+  it.each(['127.0.0.1', '[::1]'])('checks the IP address %s without a lookup', async (host) => {
+    const resolve = () => Promise.reject(new Error('must not be called'))
     await expect(checkedAddresses(host, strict, resolve)).rejects.toThrow(/private, local or reserved/)
   })
 })

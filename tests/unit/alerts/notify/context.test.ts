@@ -153,7 +153,7 @@ describe('a notification', () => {
     ])
   })
 
-  it('about a group has a finding as its title and gives shared context once', async () => {
+  it('uses a finding as the title of a group, and includes shared context once', async () => {
     const alerts = await Promise.all(['m1', 'm2'].map((id) => withContext({ id, summary: `prod: ${id} is full` })))
     const { title, parts } = messageText(openChannel('hook'), {
       key: 'k',
@@ -165,13 +165,13 @@ describe('a notification', () => {
     expect(parts[1]).toContain('m2 is full')
   })
 
-  it('about the database gives size, quota and prefix instead of a leader change', async () => {
+  it('explains a database alert with size, quota and prefix instead of a leader change', async () => {
     expect((await withContext({ rule: 'etcdExcessiveDatabaseGrowth' })).surroundings).toBe(
       'Database: 60 MiB of 64 MiB used. The busiest prefix is /reports/daily/. The history has never been compacted. Defragmentation would reclaim 10 MiB.',
     )
   })
 
-  it('about stopped recording gives the exact cause', async () => {
+  it('gives the exact cause of stopped recording', async () => {
     const error = 'The client certificate has expired.'
     const stopped = await withContext(
       { rule: 'etcdscopeSourceUnreachable' },
@@ -181,7 +181,7 @@ describe('a notification', () => {
     expect(stopped.health).toContain('Not recorded')
   })
 
-  it('about members lists only the events near the start of the alert', async () => {
+  it('lists only the member events near the start of the alert', async () => {
     const record = recordOf()
     record.memberStates.push({
       memberId: 'a3',

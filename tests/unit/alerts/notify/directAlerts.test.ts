@@ -10,11 +10,11 @@ const channel = (name: string, more = {}) => ({
 const disk = (freeGiB: number, sizeGiB: number) =>
   lowSpace({ bsize: 2 ** 30, bavail: freeGiB, blocks: sizeGiB }, '/data')
 
-it('warns when less than a tenth and less than 2 GiB of the disk is free', () => {
+it('warns when less than 10% and less than 2 GiB of the disk is free', () => {
   expect([disk(1, 20), disk(1, 5), disk(50, 1000)].map(({ length }) => length)).toEqual([1, 0, 0])
 })
 
-it('retries with the same key, repeats, resolves, and respects the filters of channels', async () => {
+it('retries with the same key, repeats, resolves, and respects channel filters', async () => {
   const sent: { key: string; text: string }[] = []
   let ok = false
   const deliver = async ({ name }, { key, notification }) => {

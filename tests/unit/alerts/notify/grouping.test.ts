@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest'
 import { minuteMs, notifyWorld, openChannel } from './notifyFixture'
 
-/** One virtual minute after the other: what happens in it, and what the channel is told in the end. */
+/** Each scenario runs minute by minute on a fake clock, and lists the notifications that the channel must receive. */
 type Happening = 'fire' | 'resolve' | 'silence' | 'acknowledge'
 interface Story {
   readonly channel?: Record<string, unknown>
-  /** Minute, what, which alert; all alerts are of one group. */
+  /** Each event is a minute, an action, an alert ID and overrides. All alerts are in one group. */
   readonly events: readonly (readonly [number, Happening, string?, Record<string, unknown>?])[]
   readonly minutes: number
   readonly told: readonly string[]
 }
 
 const five = { groupIntervalMs: 5 * minuteMs }
-/** The world's clock stands at 00:16:40 of the first day. */
+/** The fake clock starts at 00:16:40. */
 const untilTwo = { quietHours: [{ from: '00:00', to: '02:00' }] }
 
 const stories: Record<string, Story> = {
-  'an alert is told at once, and its end at once when the interval has passed': {
+  'sends an alert immediately, and its resolution too once the interval has passed': {
     channel: five,
     events: [
       [0, 'fire', 'a'],
@@ -25,7 +25,7 @@ const stories: Record<string, Story> = {
     minutes: 20,
     told: ['0m hook firing [a] []', '7m hook resolved [] [a]'],
   },
-  'what follows within the interval is gathered': {
+  'batches the changes within the group interval': {
     channel: five,
     events: [
       [0, 'fire', 'a'],
@@ -36,7 +36,7 @@ const stories: Record<string, Story> = {
     minutes: 20,
     told: ['0m hook firing [a] []', '5m hook firing [b c] [a]'],
   },
-  'a graver alert does not wait for the interval, also behind an acknowledged one': {
+  'sends an escalation immediately, even after an acknowledgement': {
     channel: five,
     events: [
       [0, 'fire', 'a'],
@@ -47,7 +47,7 @@ const stories: Record<string, Story> = {
     minutes: 20,
     told: ['0m hook firing [a] []', '2m hook firing [a b] []', '7m hook firing [a b c] []'],
   },
-  'a grave alert that comes and goes is told once an interval': {
+  'sends a flapping critical alert once per interval': {
     channel: five,
     events: [
       [0, 'fire', 'a'],
@@ -58,7 +58,7 @@ const stories: Record<string, Story> = {
     minutes: 20,
     told: ['0m hook firing [a] []', '1m hook firing [a b] []', '6m hook firing [a c] [b]'],
   },
-  'the first message waits for what comes with it': {
+  'delays the first message by the group wait': {
     channel: { ...five, groupWaitMs: 2 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -67,7 +67,7 @@ const stories: Record<string, Story> = {
     minutes: 4,
     told: ['2m hook firing [a b] []'],
   },
-  'an alert that came and went while the first message waited is told': {
+  'sends an alert that resolved during the group wait': {
     channel: { ...five, groupWaitMs: 2 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -76,7 +76,7 @@ const stories: Record<string, Story> = {
     minutes: 4,
     told: ['2m hook resolved [] [a]'],
   },
-  'some ended, others fire on': {
+  'reports a partial resolution as changed': {
     events: [
       [0, 'fire', 'a'],
       [0, 'fire', 'b'],
@@ -86,7 +86,7 @@ const stories: Record<string, Story> = {
     minutes: 6,
     told: ['0m hook firing [a b] []', '3m hook changed [b] [a]', '5m hook resolved [] [b]'],
   },
-  'what fires on is repeated': {
+  'repeats an alert that keeps firing': {
     channel: { repeatIntervalMs: 10 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -95,7 +95,7 @@ const stories: Record<string, Story> = {
     minutes: 60,
     told: ['0m hook firing [a] []', '10m hook repeat [a] []', '20m hook repeat [a] []', '25m hook resolved [] [a]'],
   },
-  'an acknowledgement stops the repeats, not the end': {
+  'stops repeats after an acknowledgement, but sends the resolution': {
     channel: { repeatIntervalMs: 10 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -105,7 +105,7 @@ const stories: Record<string, Story> = {
     minutes: 60,
     told: ['0m hook firing [a] []', '10m hook repeat [a] []', '45m hook resolved [] [a]'],
   },
-  'without messages of the end nothing is told of it': {
+  'sends no resolution if sendResolved is off': {
     channel: { sendResolved: false },
     events: [
       [0, 'fire', 'a'],
@@ -115,7 +115,7 @@ const stories: Record<string, Story> = {
     minutes: 10,
     told: ['0m hook firing [a] []', '5m hook firing [b] []'],
   },
-  'the interval outlives the group: what flaps does not ring each time': {
+  'keeps the interval of an empty group, so that flapping is throttled': {
     channel: { ...five, sendResolved: false },
     events: [
       [0, 'fire', 'a'],
@@ -126,7 +126,7 @@ const stories: Record<string, Story> = {
     minutes: 10,
     told: ['0m hook firing [a] []', '5m hook resolved [] [b]'],
   },
-  'alerts below the wanted severity are not told': {
+  'skips alerts below the minimum severity': {
     channel: { minSeverity: 'critical' },
     events: [
       [0, 'fire', 'a'],
@@ -135,7 +135,7 @@ const stories: Record<string, Story> = {
     minutes: 3,
     told: ['1m hook firing [b] []'],
   },
-  'only alerts that match are told': {
+  'sends only alerts that match the channel': {
     channel: { matchers: [{ name: 'member', op: '=~', value: 'a|c' }] },
     events: [
       [0, 'fire', 'a'],
@@ -145,7 +145,7 @@ const stories: Record<string, Story> = {
     minutes: 3,
     told: ['0m hook firing [a] []', '2m hook firing [a c] []'],
   },
-  'the labels of a channel divide its groups': {
+  'splits groups by the groupBy labels of the channel': {
     channel: { groupBy: ['member'], ...five },
     events: [
       [0, 'fire', 'a'],
@@ -154,7 +154,7 @@ const stories: Record<string, Story> = {
     minutes: 3,
     told: ['0m hook firing [a] []', '1m hook firing [b] []'],
   },
-  'a graver alert of the same series is told instead': {
+  'inhibits an alert while a more severe one of its series fires': {
     channel: five,
     events: [
       [0, 'fire', 'a', { supersededBy: 'b' }],
@@ -165,7 +165,7 @@ const stories: Record<string, Story> = {
     minutes: 20,
     told: ['0m hook firing [b] []', '8m hook resolved [] [b]', '13m hook firing [a] []'],
   },
-  'a silence holds back, and at its end what still fires is told': {
+  'sends the alerts that are still firing when a silence ends': {
     events: [
       [0, 'silence'],
       [1, 'fire', 'a'],
@@ -175,7 +175,7 @@ const stories: Record<string, Story> = {
     minutes: 40,
     told: ['30m hook firing [a] []'],
   },
-  'a silence holds the end back as well, and repeats': {
+  'mutes resolutions and repeats during a silence': {
     channel: { repeatIntervalMs: 4 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -185,7 +185,7 @@ const stories: Record<string, Story> = {
     minutes: 60,
     told: ['0m hook firing [a] []', '31m hook resolved [] [a]'],
   },
-  'after quiet hours everything is told that happened in them': {
+  'sends all changes when quiet hours end': {
     channel: untilTwo,
     events: [
       [1, 'fire', 'a'],
@@ -195,7 +195,7 @@ const stories: Record<string, Story> = {
     minutes: 120,
     told: ['103m hook firing [a] [b]'],
   },
-  'quiet hours let critical alerts through': {
+  'sends critical alerts during quiet hours': {
     channel: untilTwo,
     events: [
       [1, 'fire', 'a'],
@@ -204,7 +204,7 @@ const stories: Record<string, Story> = {
     minutes: 120,
     told: ['2m hook firing [b] []', '103m hook firing [a b] []'],
   },
-  'quiet hours hold repeats and ends back': {
+  'mutes resolutions and repeats during quiet hours': {
     channel: { quietHours: [{ from: '00:20', to: '01:00' }], repeatIntervalMs: 10 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -213,7 +213,7 @@ const stories: Record<string, Story> = {
     minutes: 90,
     told: ['0m hook firing [a] []', '43m hook resolved [] [a]'],
   },
-  'Alertmanager hears of everything at once and each minute, whatever the channel says': {
+  'sends to Alertmanager immediately and every minute, ignoring the intervals': {
     channel: { target: { kind: 'alertmanager', url: 'http://am.test' }, ...five, groupWaitMs: minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -231,13 +231,13 @@ const stories: Record<string, Story> = {
       '2m hook repeat [a b] []',
       '3m hook changed [b] [a]',
       '4m hook resolved [] [a b]',
-      // It may have been away.
+      // The resolution is resent, in case Alertmanager was down.
       '5m hook repeat [] [a b]',
       '6m hook repeat [] [a b]',
       '7m hook repeat [] [a b]',
     ],
   },
-  'Alertmanager is told on of what a silence holds back: it would take its end for resolved': {
+  'keeps refreshing a silenced alert in Alertmanager, which would otherwise expire it': {
     channel: { target: { kind: 'alertmanager', url: 'http://am.test' } },
     events: [
       [0, 'fire', 'a'],
@@ -247,7 +247,7 @@ const stories: Record<string, Story> = {
     minutes: 3,
     told: ['0m hook firing [a] []', '1m hook repeat [a] []', '2m hook repeat [a] []', '3m hook repeat [a] []'],
   },
-  'PagerDuty is told that everything was acknowledged': {
+  'notifies PagerDuty once all alerts are acknowledged': {
     channel: { target: { kind: 'pagerduty', routingKey: 'k' }, repeatIntervalMs: 10 * minuteMs },
     events: [
       [0, 'fire', 'a'],
@@ -268,7 +268,7 @@ const stories: Record<string, Story> = {
   },
 }
 
-describe('a channel', () => {
+describe('notification grouping', () => {
   it.each(Object.entries(stories))('%s', async (_name, { channel = {}, events, minutes, told }) => {
     const world = await notifyWorld([openChannel('hook', channel)])
     world.start()

@@ -9,7 +9,7 @@ import { FakeClock } from '@/tests/support/fakeReaderClock'
 import { seededRandom } from '@/tests/support/seededRandom'
 import { testRecord } from '../../store/recordFixture'
 
-/** Alerts as an engine would write them, a notifier over a real database, and receivers that can be down. */
+/** Runs a notifier on a real database, with alerts written as the engine would and with fake receivers. */
 export interface Received extends Delivery {
   readonly channel: string
   readonly atMs: number
@@ -19,19 +19,19 @@ export interface NotifyWorld {
   readonly clock: FakeClock
   readonly received: Received[]
   readonly startMs: number
-  /** Answers of a channel by its name; sent otherwise. */
+  /** Overrides the delivery outcome by channel name. Other channels always succeed. */
   readonly answers: Map<string, (delivery: Delivery) => SendOutcome | Promise<SendOutcome>>
   readonly databaseUrl: string
   readonly operator: Awaited<ReturnType<typeof openOperatorWriter>>
   readonly reader: Awaited<ReturnType<typeof testRecord>>['reader']
-  /** Writes an alert with the step that it makes. */
+  /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, given?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
-  /** The channels from now on. */
+  /** Replaces the channels. */
   setChannels(channels: readonly OpenChannel[]): Promise<void>
   silence(given: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
   start(): Notifier
-  /** What was received: minutes since the start, channel, reason, and the ids that fire and that ended. */
+  /** Formats the received messages: minutes since the start, channel, reason, firing IDs and resolved IDs. */
   told(): string[]
 }
 
@@ -49,7 +49,7 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
   const startMs = clock.nowMs()
   const record = await testRecord(clock)
   const { databaseUrl } = record
-  // Prisma is loaded in real time, which the test's clock knows nothing of.
+  // Prisma loads in real time, which the fake clock does not wait for.
   await record.reader.memberStates(record.cluster, 0, 0)
   const store = await openAlertStore({ databaseUrl, clock })
   const operator = await openOperatorWriter({ databaseUrl, clock })
@@ -119,7 +119,7 @@ export async function notifyWorld(channels: readonly OpenChannel[] = [openChanne
     alerts: (ids, kind) => write(ids.map((id) => alertOf(id, kind))),
     async setChannels(next) {
       current = next
-      // Any change of what people set makes the planner look at all of it.
+      // Changing a silence makes the planner reload the channels.
       await operator.deleteSilence('none')
       await operator.saveSilence({ ...silenceRow('touch', clock.nowMs()), endsMs: clock.nowMs() })
     },

@@ -4,7 +4,7 @@ import { notSent } from '@/lib/alerts/notify/sendOutcome'
 import { down, minuteMs, notifyWorld, openChannel } from './notifyFixture'
 
 describe('the outbox', () => {
-  it('gives a receiver that was down for a minute everything once it is back, in order', async () => {
+  it('delivers everything in order after a receiver was down for a minute', async () => {
     const world = await notifyWorld()
     world.answers.set('hook', down)
     world.start()
@@ -25,7 +25,7 @@ describe('the outbox', () => {
     expect(new Set(world.received.map(({ key }) => key)).size).toBe(60)
   })
 
-  it('tries with the same key until it is taken, later and later, with chance in the delay', async () => {
+  it('retries with the same key, using exponential backoff with jitter', async () => {
     const world = await notifyWorld()
     const tries: { key: string; atMs: number }[] = []
     world.answers.set('hook', ({ key }) => {
@@ -45,7 +45,7 @@ describe('the outbox', () => {
     expect(delays.length).toBeGreaterThan(20)
   })
 
-  it('gives up after a day, keeps the message as failed and goes on with the next', async () => {
+  it('marks a message as failed after a day and continues with the next', async () => {
     const world = await notifyWorld([openChannel('hook', { repeatIntervalMs: 30 * 24 * 60 * minuteMs })])
     world.answers.set('hook', ({ notification }) => (notification.groupKey === 'old' ? down() : notSent('later')))
     const before = world.start()
@@ -63,7 +63,7 @@ describe('the outbox', () => {
     expect(world.received.map(({ notification }) => notification.groupKey)).toEqual(['new'])
   })
 
-  it('does not try again what the receiver refuses for itself, and sends the next at once', async () => {
+  it('does not retry a rejected message, and sends the next one immediately', async () => {
     const world = await notifyWorld()
     let tries = 0
     world.answers.set('hook', ({ notification }) => {
@@ -79,7 +79,7 @@ describe('the outbox', () => {
     expect(world.received.map(({ notification }) => notification.groupKey)).toEqual(['good'])
   })
 
-  it('sets aside the one message that its receiver cannot take, and sends all others', async () => {
+  it('backs off a message that keeps failing, and sends all others', async () => {
     const world = await notifyWorld()
     let tries = 0
     world.answers.set('hook', ({ notification }) => {
@@ -96,7 +96,7 @@ describe('the outbox', () => {
     expect(world.received).toHaveLength(60)
     const delays = world.received.map(({ atMs }, i) => atMs - (world.startMs + i * minuteMs))
     expect(Math.max(...delays)).toBeLessThan(20_000)
-    // It is tried on, and seldom.
+    // The failing message is still retried, but rarely.
     expect(tries).toBeGreaterThan(5)
     expect(tries).toBeLessThan(25)
     expect(await world.reader.outboxCounts()).toMatchObject([{ waiting: 1 }])
@@ -105,8 +105,8 @@ describe('the outbox', () => {
 
   it.each([
     ['alone', 0],
-    ['beside other groups', 1],
-  ])('tells the news of a group whose older message its receiver cannot take, %s', async (_what, others) => {
+    ['with other groups', 1],
+  ])('sends the newer message of a group whose older message keeps failing, %s', async (_what, others) => {
     const world = await notifyWorld()
     world.answers.set('hook', ({ notification: { groupKey, alerts } }) =>
       groupKey === 'down' && alerts.length < 3
@@ -122,7 +122,7 @@ describe('the outbox', () => {
     await world.clock.advance(2 * minuteMs)
     const told = world.received.filter(({ notification }) => notification.groupKey === 'down')
     expect(told.map(({ notification }) => notification.alerts.map(({ id }) => id).sort())).toEqual([['m1', 'm2', 'm3']])
-    // What it cannot take is over, and must not come after it.
+    // The overtaken messages are outdated and must not be sent later.
     expect(await world.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 0, failed: 2 }])
     await world.alert('m1', 'resolved')
     await world.alert('m2', 'resolved')
@@ -131,7 +131,7 @@ describe('the outbox', () => {
     expect(world.received.at(-1)?.notification).toMatchObject({ reason: 'resolved' })
   })
 
-  it('keeps the order of a group, and its distance, with a receiver that answers everything with an error', async () => {
+  it('keeps the order of a group and backs off while the receiver fails every request', async () => {
     const world = await notifyWorld()
     let tries = 0
     world.answers.set('hook', () => {
@@ -144,7 +144,7 @@ describe('the outbox', () => {
       await world.clock.advance(1_000)
     }
     await world.clock.advance(20 * minuteMs)
-    // Two at a time, each 7 to 15 s.
+    // There are two attempts every 7 to 15 s.
     expect(tries).toBeLessThan((2 * 20 * 60) / 7)
     world.answers.delete('hook')
     await world.clock.advance(minuteMs)
@@ -152,7 +152,7 @@ describe('the outbox', () => {
     expect(told).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])
   })
 
-  it('waits as long as the receiver asks', async () => {
+  it('respects Retry-After', async () => {
     const world = await notifyWorld()
     world.answers.set('hook', () => {
       if (world.clock.nowMs() < world.startMs + 30_000) return notSent('429', { status: 429, retryAfterMs: 45_000 })
@@ -166,7 +166,7 @@ describe('the outbox', () => {
     expect(world.received).toHaveLength(1)
   })
 
-  it('lets neither a dead nor a slow channel delay another', async () => {
+  it('does not let a dead or slow channel delay another', async () => {
     const world = await notifyWorld([openChannel('dead'), openChannel('fast'), openChannel('slow')])
     world.answers.set('dead', down)
     world.answers.set('slow', async () => {
@@ -188,7 +188,7 @@ describe('the outbox', () => {
     expect(health.find(({ channelId }) => channelId === 'fast')).toMatchObject({ failures: 0, lastError: null })
   })
 
-  it('is bounded: what happens while it is full is told together afterwards', async () => {
+  it('is bounded, and sends the changes that happened while it was full afterwards', async () => {
     const world = await notifyWorld([openChannel('hook', { groupBy: ['member'] })])
     world.answers.set('hook', down)
     world.start()
@@ -202,7 +202,7 @@ describe('the outbox', () => {
     expect(told.size).toBe(ids.length)
   })
 
-  it('takes each step once over restarts, and tells after one what happened during it', async () => {
+  it('processes each transition once across a restart, including those during the downtime', async () => {
     const world = await notifyWorld()
     const first = world.start()
     await world.alert('a', 'firing')
@@ -212,11 +212,11 @@ describe('the outbox', () => {
     await world.alert('a', 'resolved')
     world.start()
     await world.clock.advance(2_000)
-    // Messages of different groups go side by side.
+    // Different groups are sent concurrently, so their order varies.
     expect(world.told().sort()).toEqual(['0m hook firing [a] []', '0m hook firing [b] []', '0m hook resolved [] [a]'])
   })
 
-  it('ends an alert in the group that it was told in, however it is grouped since', async () => {
+  it('resolves an alert in its original group after the grouping has changed', async () => {
     const world = await notifyWorld()
     const first = world.start()
     await world.alert('a', 'firing', { groupKey: 'one' })
@@ -234,7 +234,7 @@ describe('the outbox', () => {
     ])
   })
 
-  it('tells a new channel what fires already, and forgets one that is gone', async () => {
+  it('sends the firing alerts to a new channel, and removes the state of a deleted one', async () => {
     const world = await notifyWorld([])
     world.start()
     await world.alert('a', 'firing')

@@ -18,7 +18,7 @@ it.each([
   ['https://private.test', ['10.0.0.0/8']],
   ['http://private.test', ['private.test']],
   ['https://unknown.corp.test', ['*.corp.test']],
-])('a proxy may be asked for %s with allowTargets %j', async (url, allow) => {
+])('allows %s through a proxy with allowTargets %j', async (url, allow) => {
   await expect(check(url, allow)).resolves.toBeUndefined()
 })
 
@@ -29,6 +29,6 @@ it.each([
   ['https://unknown.test', 'cannot be resolved on this machine'],
   ['https://hooks.slack.com.unknown.test', 'cannot be resolved on this machine'],
   ['http://public.test', 'does not use HTTPS'],
-])('a proxy is not asked for %s', async (url, reason) => {
+])('blocks %s through a proxy', async (url, reason) => {
   await expect(check(url)).rejects.toThrow(new RegExp(`${reason}.*alerts.allowTargets`))
 })

@@ -18,8 +18,8 @@ interface Message {
   readonly groupKey: string
 }
 
-describe('a notifier in a process of its own', () => {
-  it(`loses nothing and tells twice only with the same key, killed ${kills} times while it sends`, async () => {
+describe('a notifier process', () => {
+  it(`loses no message and resends only with the same key when killed ${kills} times while sending`, async () => {
     const random = seededRandom(17)
     const record = await testRecord()
     const { databaseUrl, cluster } = record
@@ -52,14 +52,14 @@ describe('a notifier in a process of its own', () => {
       const before = receiver.requests.length
       const child = start()
       const killAfter = 1 + Math.floor(random() * alertsARound)
-      await until('messages to be under way', () => receiver.requests.length >= before + killAfter, 60_000)
+      await until('messages to be sent', () => receiver.requests.length >= before + killAfter, 60_000)
       child.kill('SIGKILL')
       await once(child, 'close')
     }
     start()
-    await until('every alert to be told', () => toldOf(receiver, 'firing').size === all.length, 60_000)
+    await until('every alert to be delivered', () => toldOf(receiver, 'firing').size === all.length, 60_000)
     await write(all, 'resolved')
-    await until('every end to be told', () => toldOf(receiver, 'resolved').size === all.length, 60_000)
+    await until('every resolution to be delivered', () => toldOf(receiver, 'resolved').size === all.length, 60_000)
 
     const messages = messagesOf(receiver)
     const keys = new Map<string, string>()
@@ -67,7 +67,7 @@ describe('a notifier in a process of its own', () => {
       expect(keys.get(key) ?? `${reason} ${groupKey}`).toBe(`${reason} ${groupKey}`)
       keys.set(key, `${reason} ${groupKey}`)
     }
-    // Every message was decided once, however often it was sent.
+    // Each message was queued once, even if it was sent several times.
     expect(new Set(keys.values()).size).toBe(keys.size)
     expect([...keys.values()].sort()).toEqual(all.flatMap((id) => [`firing ${id}`, `resolved ${id}`]).sort())
   })

@@ -59,8 +59,8 @@ function deliver(
 
 const bodyOf = (request: { body: string } | undefined): Record<string, unknown> => JSON.parse(request?.body ?? '{}')
 
-describe('a webhook', () => {
-  it('is a signed POST in the form of Alertmanager’s webhook, with the key in header and body', async () => {
+describe('the webhook sender', () => {
+  it('posts a signed Alertmanager-style payload with the key in the header and the body', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'webhook', url: `${receiver.url}/hook?x=1`, secret: 'sesame' }
     const outcome = await deliver()(openChannel('hook', { target }), delivery({ alerts: [alert, ended] }))
@@ -101,13 +101,13 @@ describe('a webhook', () => {
     })
   })
 
-  it('without a secret carries no signature', async () => {
+  it('sends no signature without a secret', async () => {
     const receiver = await startHttpReceiver()
     await deliver()(openChannel('hook', { target: { kind: 'webhook', url: receiver.url } }), delivery())
     expect(Object.keys(receiver.requests[0]?.headers ?? {})).not.toContain('x-etcdscope-signature')
   })
 
-  it('says its template', async () => {
+  it('applies the channel template', async () => {
     const receiver = await startHttpReceiver()
     const template = { title: '{{ rule }} {{ status }} on {{ cluster }}', body: '{{ labels.member }}: {{ value }}' }
     await deliver()(openChannel('hook', { target: { kind: 'webhook', url: receiver.url }, template }), delivery())
@@ -115,8 +115,8 @@ describe('a webhook', () => {
   })
 })
 
-describe('Alertmanager', () => {
-  it('gets every alert on its API v2, with an end ahead of the next sending', async () => {
+describe('the Alertmanager sender', () => {
+  it('posts every alert to API v2, with an end time after the next resend', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: `${receiver.url}/am/`, bearerToken: 'sesame' }
     await deliver()(openChannel('am', { target }), delivery({ alerts: [alert, ended] }))
@@ -125,7 +125,7 @@ describe('Alertmanager', () => {
     expect(request?.headers.authorization).toBe('Bearer sesame')
     expect(JSON.parse(request?.body ?? '')).toEqual([
       {
-        // An empty label is refused there and means none.
+        // The empty label is omitted, because Alertmanager rejects it.
         labels: { alertname: 'etcdNoLeader', cluster: 'prod', severity: 'critical', member: '<etcd-1>' },
         annotations: {
           summary: 'etcd-1 sees no leader',
@@ -140,14 +140,14 @@ describe('Alertmanager', () => {
     ])
   })
 
-  it('may ask for a user and a password', async () => {
+  it('supports basic authentication', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'alertmanager', url: receiver.url, user: 'scope', password: 'sesame' }
     await deliver()(openChannel('am', { target }), delivery())
     expect(receiver.requests[0]?.headers.authorization).toBe(`Basic ${btoa('scope:sesame')}`)
   })
 
-  it('gets many alerts in several requests', async () => {
+  it('splits many alerts into several requests', async () => {
     const receiver = await startHttpReceiver()
     const alerts = Array.from({ length: 250 }, (_, i) => ({ ...alert, id: `a${i}` }))
     await deliver()(openChannel('am', { target: { kind: 'alertmanager', url: receiver.url } }), delivery({ alerts }))
@@ -155,8 +155,8 @@ describe('Alertmanager', () => {
   })
 })
 
-describe('Slack', () => {
-  it('gets a line and an attachment an alert, with nothing that could call people', async () => {
+describe('the Slack sender', () => {
+  it('sends a title and one escaped attachment per alert', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'slack', url: `${receiver.url}/services/T/B/x`, channel: '#ops' }
     await deliver()(openChannel('slack', { target }), delivery())
@@ -178,7 +178,7 @@ describe('Slack', () => {
   })
 })
 
-describe('services that keep incidents', () => {
+describe('the incident senders', () => {
   const fires = (severity: 'critical' | 'warning') => ({
     stillFiring: true,
     firingSeverities: [severity],
@@ -193,7 +193,7 @@ describe('services that keep incidents', () => {
     return receiver.requests.map(bodyOf)
   }
 
-  it('get an incident for a group, with what fires in it', async () => {
+  it('trigger one incident per group', async () => {
     const [trigger] = await pagerduty(fires('critical'))
     expect(trigger).toMatchObject({
       routing_key: 'sesame',
@@ -209,7 +209,7 @@ describe('services that keep incidents', () => {
     expect(trigger?.dedup_key).toMatch(/^etcdscope-[0-9a-f]{40}$/)
   })
 
-  it('get another one for a graver alert, since an acknowledged one pages nobody', async () => {
+  it('open a new incident for an escalation, because an acknowledged one does not page', async () => {
     const [warning] = await pagerduty(fires('warning'))
     const [acknowledged, ...none] = await pagerduty({ ...fires('warning'), reason: 'acknowledged' })
     expect(acknowledged).toMatchObject({ event_action: 'acknowledge', dedup_key: warning?.dedup_key })
@@ -224,19 +224,19 @@ describe('services that keep incidents', () => {
     )
   })
 
-  it('keep it open while what fires is only held back', async () => {
+  it('keep the incident open while its firing alerts are muted', async () => {
     const [first] = await pagerduty({ reason: 'changed', alerts: [ended], firingSeverities: ['critical'] })
     expect(first?.event_action).toBe('trigger')
   })
 
-  it('take no more than 512 KB', async () => {
+  it('limit a PagerDuty event to 512 KB', async () => {
     const labels = { ...alert.labels, long: 'x'.repeat(30_000) }
     const alerts = Array.from({ length: 40 }, () => ({ ...alert, labels }))
     const [trigger] = await pagerduty({ ...fires('critical'), alerts })
     expect(JSON.stringify(trigger).length).toBeLessThan(512_000)
   })
 
-  it('are found by their alias at Opsgenie', async () => {
+  it('identify an Opsgenie alert by its alias', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'opsgenie', apiKey: 'sesame', url: receiver.url }
     const to = openChannel('og', { target })
@@ -258,10 +258,10 @@ describe('services that keep incidents', () => {
   })
 })
 
-describe('chats', () => {
+describe('the chat senders', () => {
   const many = Array.from({ length: 30 }, () => ({ ...alert, summary: 's'.repeat(900) }))
 
-  it('of Teams get a card of at most 28 KB', async () => {
+  it('limit a Teams card to 28 KB', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'teams', url: `${receiver.url}/workflows/x` }
     for (const alerts of [[alert], many]) {
@@ -281,7 +281,7 @@ describe('chats', () => {
     expect(cut?.body).toMatch(/and \d+ more/)
   })
 
-  it('of Discord get embeds within its limits, and wait as long as it asks', async () => {
+  it('keep Discord embeds within its limits and report its retry delay', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'discord', url: `${receiver.url}/api/webhooks/1/t0ken` }
     receiver.answers.push({ status: 429, body: '{"message":"You are being rate limited.","retry_after":1.5}' })
@@ -300,7 +300,7 @@ describe('chats', () => {
     ['http://10.0.0.7:4380', true],
     ['http://ops1:4380', false],
     ['http://localhost:4380', false],
-  ])('of Discord get an embed URL only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
+  ])('set a Discord embed URL only if Discord accepts the host: %s', async (externalUrl, isLinked) => {
     const receiver = await startHttpReceiver()
     await deliver()(openChannel('d', { target: { kind: 'discord', url: receiver.url } }), {
       ...delivery(),
@@ -312,7 +312,7 @@ describe('chats', () => {
     expect(embed?.description).toContain(url)
   })
 
-  it('of Telegram can be given as a number, with a topic', async () => {
+  it('accept a numeric Telegram chat ID and a topic', async () => {
     const receiver = await startHttpReceiver()
     const written = { kind: 'telegram', botToken: '1:a', chat: -1001234567890, url: receiver.url }
     for (const topic of [42, '42', undefined]) {
@@ -326,7 +326,7 @@ describe('chats', () => {
     expect(channelTarget.safeParse({ ...written, topic: 'alerts' }).error?.issues).toMatchObject([{ path: ['topic'] }])
   })
 
-  it('of Telegram get text, and their token stands in no error', async () => {
+  it('send Telegram plain text and keep the token out of errors', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'telegram', botToken: '123:s3same', chat: '@ops', url: receiver.url }
     const channel = openChannel('tg', { target })
@@ -341,7 +341,7 @@ describe('chats', () => {
     expect(bodyOf(request)).toMatchObject({ chat_id: '@ops', link_preview_options: { is_disabled: true } })
   })
 
-  it('and telephones with ntfy get the priority, and open the alert at a touch', async () => {
+  it('set the ntfy priority and click URL', async () => {
     const receiver = await startHttpReceiver()
     const target = { kind: 'ntfy', topic: 'etcd', token: 'tk_sesame', url: `${receiver.url}/etcd` }
     await deliver()(openChannel('n', { target }), delivery())
@@ -354,7 +354,7 @@ describe('chats', () => {
   })
 })
 
-describe('e-mail', () => {
+describe('the e-mail sender', () => {
   const target = {
     kind: 'email',
     host: 'mail.test',
@@ -363,7 +363,7 @@ describe('e-mail', () => {
     to: ['a@example.org', 'b@example.org'],
   }
 
-  it('is sent over SMTP, the key in its Message-ID', async () => {
+  it('sends over SMTP with the key in the Message-ID', async () => {
     const sink = await startSmtpSink()
     const channel = openChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
     expect(await deliver()(channel, delivery())).toEqual({
@@ -380,7 +380,7 @@ describe('e-mail', () => {
     expect(mail?.data).toContain('since 2026-11-28T11:59:00.000Z')
   })
 
-  it('goes again only to the recipients that put it off', async () => {
+  it('retries only the recipients that were deferred', async () => {
     const sink = await startSmtpSink()
     const channel = openChannel('mail', { target: { ...target, port: sink.port } })
     const told = { ...delivery(), key: 'greylisted' }
@@ -392,7 +392,7 @@ describe('e-mail', () => {
     expect(sink.greetings[0]).not.toBe('etcdscope')
   })
 
-  it('has no header that a label wrote', async () => {
+  it('prevents header injection through alert text', async () => {
     const sink = await startSmtpSink()
     const evil = { ...alert, summary: 'x\r\nBcc: c@example.org\r\n\r\nhello' }
     await deliver()(openChannel('mail', { target: { ...target, port: sink.port } }), delivery({ alerts: [evil] }))
@@ -401,12 +401,12 @@ describe('e-mail', () => {
   })
 
   it.each<[string, string, string, boolean, RegExp]>([
-    ['a refused login', 'AUTH', '535 no', false, /authentication failed \(535\)/],
-    ['a refused recipient', 'RCPT', '550 unknown', true, /the sender or a recipient was rejected \(550\)/],
-    ['a recipient to try later', 'RCPT', '450 busy', false, /\(450\)/],
-    ['a refused message', 'DATA', '554 spam', true, /the message was rejected \(554\)/],
-    ['a server that is closed', 'GREETING', '421 closed', false, /421/],
-  ])('%s is told as such', async (_what, command, answer, refused, detail) => {
+    ['a rejected login', 'AUTH', '535 no', false, /authentication failed \(535\)/],
+    ['a rejected recipient', 'RCPT', '550 unknown', true, /the sender or a recipient was rejected \(550\)/],
+    ['a deferred recipient', 'RCPT', '450 busy', false, /\(450\)/],
+    ['a rejected message', 'DATA', '554 spam', true, /the message was rejected \(554\)/],
+    ['an unavailable server', 'GREETING', '421 closed', false, /421/],
+  ])('reports %s', async (_what, command, answer, refused, detail) => {
     const sink = await startSmtpSink()
     sink.refusals.set(command, answer)
     const channel = openChannel('mail', { target: { ...target, port: sink.port, user: 'ann', password: 'sesame' } })
@@ -415,7 +415,7 @@ describe('e-mail', () => {
     expect(outcome.detail).not.toContain('sesame')
   })
 
-  it('never goes out in clear where STARTTLS is wanted', async () => {
+  it('does not fall back to plain text if STARTTLS is required', async () => {
     const sink = await startSmtpSink()
     const login = { tls: 'starttls', port: sink.port, user: 'ann', password: 'sesame' }
     const outcome = await deliver()(openChannel('mail', { target: { ...target, ...login } }), delivery())
@@ -436,29 +436,26 @@ describe('TLS', () => {
 
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  it.each(['starttls', 'implicit'])(
-    'of mail, %s: only to a server that is trusted, and encrypted then',
-    async (tls) => {
-      const sink = await startSmtpSink(certificate, tls === 'implicit')
-      const target = {
-        kind: 'email',
-        host: 'etcd.test',
-        from: 'a@b.org',
-        to: ['c@d.org'],
-        user: 'ann',
-        password: 'sesame',
-      }
-      const channel = openChannel('mail', { target: { ...target, tls, port: sink.port } })
-      for (const ca of [null, made.otherCa.toString()]) {
-        expect(await deliver(undefined, 2_000, ca)(channel, delivery())).toMatchObject({ ok: false, refused: false })
-      }
-      expect(sink.mails).toEqual([])
-      expect(await deliver(undefined, 2_000, made.ca.toString())(channel, delivery())).toMatchObject({ ok: true })
-      expect(sink.mails).toMatchObject([{ encrypted: true, login: ':ann:sesame' }])
-    },
-  )
+  it.each(['starttls', 'implicit'])('sends encrypted mail only to a trusted server with %s', async (tls) => {
+    const sink = await startSmtpSink(certificate, tls === 'implicit')
+    const target = {
+      kind: 'email',
+      host: 'etcd.test',
+      from: 'a@b.org',
+      to: ['c@d.org'],
+      user: 'ann',
+      password: 'sesame',
+    }
+    const channel = openChannel('mail', { target: { ...target, tls, port: sink.port } })
+    for (const ca of [null, made.otherCa.toString()]) {
+      expect(await deliver(undefined, 2_000, ca)(channel, delivery())).toMatchObject({ ok: false, refused: false })
+    }
+    expect(sink.mails).toEqual([])
+    expect(await deliver(undefined, 2_000, made.ca.toString())(channel, delivery())).toMatchObject({ ok: true })
+    expect(sink.mails).toMatchObject([{ encrypted: true, login: ':ann:sesame' }])
+  })
 
-  it('of the web: only to a server that is trusted, by the name that was written', async () => {
+  it('posts only to a trusted server whose certificate matches the hostname', async () => {
     const receiver = await startHttpReceiver(certificate)
     const { port } = new URL(receiver.url)
     const to = (host: string) => openChannel('hook', { target: { kind: 'webhook', url: `https://${host}:${port}/` } })
@@ -474,39 +471,39 @@ describe('TLS', () => {
   })
 })
 
-describe('whatever the receiver does', () => {
+describe('a failed delivery', () => {
   const hook = (url: string) => openChannel('hook', { target: { kind: 'webhook', url, secret: 'sesame' } })
 
   it.each<[string, { status: number; headers?: Record<string, string>; body?: string }, object]>([
     [
-      'an error of the server is tried again',
+      'is retried after a server error',
       { status: 503, headers: { 'retry-after': '30' } },
       { refused: false, retryAfterMs: 30_000 },
     ],
     [
-      'a time from which on it may be tried is waited for',
+      'respects a Retry-After date',
       { status: 503, headers: { 'retry-after': new Date(nowMs + 90_000).toUTCString() } },
       { refused: false, retryAfterMs: 90_000 },
     ],
-    ['too many requests as well', { status: 429 }, { refused: false, retryAfterMs: null }],
-    ['credentials may be mended', { status: 401 }, { refused: false }],
+    ['is retried after 429', { status: 429 }, { refused: false, retryAfterMs: null }],
+    ['is retried after 401', { status: 401 }, { refused: false }],
     [
-      'a message that is wrong stays wrong',
+      'is not retried after 400',
       { status: 400, body: 'bad\nfield' },
       { refused: true, detail: '127.0.0.1 returned HTTP 400: bad field.' },
     ],
     [
-      'a redirect is not followed',
+      'does not follow a redirect',
       { status: 307, headers: { location: 'http://127.0.0.1:1/' } },
       { detail: expect.stringContaining('Redirects are not followed') },
     ],
     [
-      'what echoes the secret does not show it',
+      'redacts a secret that the response echoes',
       { status: 500, body: 'you sent sesame' },
       { detail: '127.0.0.1 returned HTTP 500: you sent ….' },
     ],
     [
-      'a long answer is cut',
+      'truncates a long response',
       { status: 500, body: 'x'.repeat(200_000) },
       { detail: expect.stringMatching(/^.{1,260}$/) },
     ],
@@ -517,14 +514,14 @@ describe('whatever the receiver does', () => {
     expect(receiver.requests).toHaveLength(1)
   })
 
-  it('one that never answers is left after the time that it has', async () => {
+  it('times out if the receiver never responds', async () => {
     const receiver = await startHttpReceiver()
     receiver.answers.push({ hang: true })
     const outcome = await deliver(undefined, 100)(hook(receiver.url), delivery())
     expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 did not respond within 0.1 s.' })
   })
 
-  it('one that is not there is named without the rest of its address', async () => {
+  it('names only the host of an unreachable receiver', async () => {
     const outcome = await deliver()(hook('http://127.0.0.1:9/token-in-the-path'), delivery())
     expect(outcome).toMatchObject({ ok: false, detail: '127.0.0.1 cannot be reached: connection refused.' })
   })
@@ -535,12 +532,12 @@ describe('whatever the receiver does', () => {
     ['slack', { kind: 'slack', url: 'http://127.0.0.1/x' }],
     ['pagerduty', { kind: 'pagerduty', routingKey: 'k', url: 'http://[::1]/v2/enqueue' }],
     ['email', { kind: 'email', host: 'inside.test', tls: 'none', from: 'a@b.org', to: ['c@d.org'] }],
-  ])('%s: a private address is not connected to', async (_kind, target) => {
+  ])('blocks a private address for %s', async (_kind, target) => {
     const outcome = await deliver({ allowPrivate: false, allow: [] })(openChannel('x', { target }), delivery())
     expect(outcome).toMatchObject({ ok: false, detail: expect.stringContaining('private, local or reserved') })
   })
 
-  it('the name that was checked is the address that is called', async () => {
+  it('connects to the checked address and sends the original Host header', async () => {
     const receiver = await startHttpReceiver()
     const port = new URL(receiver.url).port
     const outcome = await deliver({ allowPrivate: false, allow: ['inside.test'] })(
