@@ -238,9 +238,7 @@ export type ChannelTarget = {
 
 export const fieldsOf = (kind: ChannelKind): readonly ChannelField[] => channelKinds[kind].fields
 
-/**
- * Returns the name of the first required field that is missing, including secrets, which the schema lets callers omit.
- */
+/** Returns the first missing required field. Unlike the schema, this also requires secrets. */
 export function missingField(target: ChannelTarget): string | null {
   const given = new Map<string, unknown>(Object.entries(target))
   return fieldsOf(target.kind).find(({ name, optional }) => !optional && given.get(name) === undefined)?.name ?? null

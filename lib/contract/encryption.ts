@@ -1,8 +1,6 @@
 import { z } from 'zod'
 
-/**
- * The objects of a resource that share an encryption provider and key. Only resources with encrypted objects appear.
- */
+/** The objects that share an encryption provider and key, in a resource that has encrypted objects. */
 export const encryptionUse = z.object({
   resource: z.string(),
   state: z

@@ -130,7 +130,7 @@ export function causeHref(
   if (resource !== undefined) {
     return { href: screenHref(cluster, 'history', { resource, namespace, name }), words: 'Changes' }
   }
-  if (prefix !== undefined) return { href: screenHref(cluster, 'revisions'), words: 'What grows' }
+  if (prefix !== undefined) return { href: screenHref(cluster, 'revisions'), words: 'Growth' }
   if (member !== undefined) return { href: screenHref(cluster, 'members'), words: 'Members' }
   return null
 }

@@ -17,9 +17,7 @@ const storedMembership = z.object({
 })
 export type StoredMembership = z.infer<typeof storedMembership>
 
-/**
- * The collector's current view of a cluster. It is written at least every two seconds and read by every web process.
- */
+/** The collector's view of a cluster, written at least every two seconds for the web processes. */
 export const clusterSnapshot = z.object({
   state: collectorState,
   since: time,

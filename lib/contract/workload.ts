@@ -320,9 +320,7 @@ export const workloadEvent = z.object({
   revision: int64,
 })
 
-/**
- * The configuration that a container started with, aggregated over all Pods. The pod-config endpoint lists each Pod.
- */
+/** A container's startup configuration, aggregated over all Pods. The pod-config endpoint lists each Pod. */
 export const workloadConfig = z.object({
   container: z.string(),
   kind: z.enum(['ConfigMap', 'Secret']),

@@ -39,9 +39,7 @@ function isLeave(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
-/**
- * Parser messages can quote their input, so only the message of a ScopeError is logged, along with the stack frames.
- */
+/** Logs the stack frames, and the message only for a ScopeError, because parser messages can quote input. */
 function logFault(error: unknown, endpoint: string): void {
   const own = error instanceof ScopeError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error

@@ -8,9 +8,7 @@ const bodyBytesLimit = 1024 * 1024
 /** Rule expressions have at most twelve levels. Unbounded nesting would overflow the stack during validation. */
 const depthLimit = 64
 
-/**
- * Parses and validates the JSON body. Rejects with a BAD_REQUEST that names the field, such as `thresholds.0.value`.
- */
+/** Validates the JSON body. Rejects with a BAD_REQUEST that names the field, such as `thresholds.0.value`. */
 export async function parseBody<B extends z.ZodType>(schema: B, request: Request): Promise<z.output<B>> {
   const parsed = schema.safeParse(jsonOf(await readText(request)))
   if (parsed.success) return parsed.data

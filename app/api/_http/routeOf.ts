@@ -97,10 +97,7 @@ async function servedFor(endpoint: Rights & { path: string }, request: Request):
   })
 }
 
-/**
- * Returns the key for rate and concurrency limits: the user, or else the client address that the server put in the
- * header.
- */
+/** Limits apply per user, or else per client address, which the server puts in X-Forwarded-For. */
 function keyOf({ via, name }: Caller, request: Request): string {
   return name === null ? (request.headers.get('x-forwarded-for') ?? '') : `${via} ${name}`
 }

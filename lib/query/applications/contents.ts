@@ -18,10 +18,7 @@ interface Kept {
 }
 const kept = new WeakMap<RecordReader, Map<number, Kept>>()
 
-/**
- * Whether a cluster's history contains Kubernetes objects and applications. Cached, because every cluster list needs
- * it.
- */
+/** Whether a cluster has Kubernetes objects and applications. Cached, because every cluster list needs it. */
 export async function contentsOf(reader: RecordReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
   if (cluster.source === 'apiserver') return { kubernetes: true, applications: false }
   if (cluster.epochs.every(({ storedRevision }) => storedRevision === 0n))

@@ -99,9 +99,7 @@ interface Pair {
   readonly to: KeyAtRow | undefined
 }
 
-/**
- * Pairs two sorted batches by key. Stops at the last key of a full batch, because later keys may be in the next one.
- */
+/** Pairs two sorted batches by key. Stops where a full batch ends, because its next batch may have matches. */
 export function sideBySide(
   from: readonly KeyAtRow[],
   to: readonly KeyAtRow[],

@@ -12,9 +12,7 @@ import {
   signalSources,
 } from './signals'
 
-/**
- * Reads the signals for one leader change: each scrape of the last minute, and one value per minute of the hour before.
- */
+/** Reads a leader change's signals: each scrape of the last minute, and per-minute values of the hour before. */
 
 const minuteMs = 60_000
 const usualMs = 60 * minuteMs

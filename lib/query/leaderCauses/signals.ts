@@ -1,8 +1,6 @@
 import type { LeaderChangeInput, RecordReader } from '../../store/store'
 
-/**
- * The inputs for ranking the causes of a leader change. Values are in etcd's units, and times in epoch milliseconds.
- */
+/** The inputs for ranking a leader change's causes. Values are in etcd's units and times in epoch ms. */
 
 type Agg = Parameters<RecordReader['series']>[1]['agg']
 
@@ -64,10 +62,7 @@ export interface MemberSignals {
   readonly name: string
   /** The intervals in which the member did not respond. */
   readonly down: readonly Span[]
-  /**
-   * The intervals in which it responded but followed no leader, including as a leader that was unaware of its
-   * successor.
-   */
+  /** The intervals in which it responded but followed no leader. This includes a deposed, unaware leader. */
   readonly leaderless: readonly Span[]
   /** When the member was first seen responding at or after the change. Null if it was not. */
   readonly respondedMs: number | null

@@ -26,9 +26,7 @@ const recorded = clusterSnapshot.pick({ profiles: true }).extend({
     .optional(),
 })
 
-/**
- * Returns the redaction rules for reads. A cluster that is not configured keeps the rules it was last recorded with.
- */
+/** Returns the redaction rules for reads. An unconfigured cluster keeps the rules it was last recorded with. */
 export async function redactionForReading(
   reader: Pick<RecordReader, 'cluster'>,
   clusters: readonly ClusterSettings[],

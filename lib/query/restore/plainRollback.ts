@@ -8,9 +8,7 @@ import type { KeyRange } from '../common/keyBytes'
 import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 
-/**
- * Restores `value`, or deletes the key if it is null. `modRevision` is the key's current one, or 0n if it is absent.
- */
+/** Restores `value`, or deletes the key if it is null. `modRevision` is the current one, or 0n if absent. */
 export interface Write {
   readonly key: Uint8Array
   readonly value: Uint8Array | null

@@ -76,9 +76,7 @@ export async function liveOf(scope: Scope, { cluster }: Pick<Then, 'cluster'>, r
   return { isThere: true, object: recordedObject(newest) }
 }
 
-/**
- * Selects a namespace, its objects, and the volumes bound to its claims. Rejects with NOT_FOUND if it has no objects.
- */
+/** Selects a namespace, its objects and the volumes of its claims. Rejects with NOT_FOUND if it is empty. */
 export async function placeOfNamespace(
   scope: Scope,
   cluster: ClusterRow,

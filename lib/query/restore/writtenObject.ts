@@ -11,9 +11,7 @@ export function writtenObject({ encoding, object }: Pick<PresentedValue, 'encodi
   return restorableObject(object, null)?.object ?? object
 }
 
-/**
- * Returns null for an object created by an owner or the control plane, because its name rarely matches across clusters.
- */
+/** Returns null for an object created by an owner or the control plane, whose name differs per cluster. */
 export function ownWords(object: JsonObject): JsonObject | null {
   const restorable = restorableObject(object, null)
   return restorable === null || restorable.leftOut !== null ? null : restorable.object

@@ -79,10 +79,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   }
 }
 
-/**
- * A collector that cannot write to the database cannot store snapshots either, so report the write error if there is
- * one.
- */
+/** An unwritable database also stops snapshots, so report its error instead if there is one. */
 async function explained({ reader }: Scope, silence: string | null): Promise<string | null> {
   return silence === null ? null : ((await reader.writeTrouble()) ?? silence)
 }

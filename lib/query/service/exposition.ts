@@ -43,9 +43,7 @@ export async function exposedFamilies(scope: Scope, serving: Serving): Promise<r
 /** Bounds the number of series. More active alerts than this indicate one large incident, which a subset shows too. */
 const alertsLimit = 5_000
 
-/**
- * The `ALERTS` series follows Prometheus: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
- */
+/** Mirrors `ALERTS` in https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */
 async function alertFamilies({ reader }: Scope): Promise<Family[]> {
   const [open, engine] = await Promise.all([
     reader.alerts({ phases: ['pending', 'firing'] }, { limit: alertsLimit, after: null }),

@@ -1,6 +1,4 @@
-/**
- * Counts HTTP responses by endpoint and status for `/metrics`. The size is bounded, because endpoint names are fixed.
- */
+/** Counts responses by endpoint and status for `/metrics`. Endpoint names are fixed, so the size is bounded. */
 export class RequestCounts {
   readonly #counts = new Map<string, { endpoint: string; status: number; count: number }>()
 

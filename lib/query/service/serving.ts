@@ -60,10 +60,7 @@ export interface Serving extends ServingInput {
   readonly loopDelay: IntervalHistogram
 }
 
-/**
- * The dependencies of one request. Reads are limited to the caller's permissions, and writes are attributed to the
- * caller.
- */
+/** The dependencies of one request. Reads follow the caller's permissions, and writes use the caller's name. */
 export interface Served extends Serving {
   readonly caller: Caller
   /** Whether the caller still has the same permissions. Long-running responses check this periodically. */

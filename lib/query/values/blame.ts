@@ -23,9 +23,7 @@ interface Origin {
   readonly afterGap: boolean
 }
 
-/**
- * Attributes each line of a value to the change that last modified it. Rejects with NOT_FOUND if the key did not exist.
- */
+/** Finds the change that last modified each line of a value. Rejects with NOT_FOUND if the key did not exist. */
 export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Answer> {
   const cluster = await clusterOf(scope, input.cluster)
   const { row, revision } = await versionAt(scope, cluster, keyOf(input), input.at, { epoch: input.epoch })

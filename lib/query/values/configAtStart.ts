@@ -121,10 +121,7 @@ export class ConfigVersions {
     return since.every(({ op, significance }) => op === 'update' && significance !== 'spec')
   }
 
-  /**
-   * Returns a comparable string for the given entries, or for all if `keys` is null. Labels and annotations are
-   * ignored.
-   */
+  /** Returns a comparable string for the given entries, or for all if `keys` is null. Metadata is ignored. */
   content(row: ChangeRow, keys: readonly string[] | null): Promise<string> {
     const id = `${row.revision} ${Buffer.from(row.key).toString('latin1')} ${stringifyExactJson(keys)}`
     const known = this.#contents.get(id)

@@ -50,9 +50,7 @@ function compareLists(before: readonly unknown[], after: readonly unknown[], pat
   }
 }
 
-/**
- * Kubernetes merge keys, in order of preference. A pair is used if one field alone can repeat, as a port number can.
- */
+/** Kubernetes merge keys, in order of preference. A port number can repeat, so it is paired with its protocol. */
 const mergeKeys = [
   ['name'],
   ['type'],

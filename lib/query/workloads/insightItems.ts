@@ -43,7 +43,7 @@ export function sentenceOf({ kind, count, detail, fromMs }: StoredInsight): stri
     case 'PodsCrashing':
       return `${pods} ${count === 1 ? 'keeps' : 'keep'} crashing${because}`
     case 'PodsUnschedulable':
-      return `${pods} cannot be placed on a node${because}`
+      return `${pods} cannot be scheduled${because}`
     case 'PodsRefused':
       return `Its pods cannot be created${because}`
     case 'PodsGated':
@@ -57,7 +57,7 @@ export function sentenceOf({ kind, count, detail, fromMs }: StoredInsight): stri
     case 'HpaAtLimit':
       return `The autoscaler is at its limit${because}`
     case 'HpaBlind':
-      return `The autoscaler cannot do its work${because}`
+      return `The autoscaler cannot compute a replica count${because}`
     case 'LoadBalancerPending':
       return `The load balancer has no address${because}`
     case 'EndpointsEmpty':
@@ -74,7 +74,7 @@ export function sentenceOf({ kind, count, detail, fromMs }: StoredInsight): stri
     case 'JobLong':
       return `A run takes far longer than the usual ${secondsOf(Number(detail))}`
     case 'Flapping':
-      return `It left the state Current ${count} times or more within 30 minutes`
+      return `Its status left Current at least ${count} times within 30 minutes`
     case 'StaleConfig':
       return `Pods run on configuration that has changed since they started${because}`
   }

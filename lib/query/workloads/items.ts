@@ -136,9 +136,7 @@ function healthMessageOf(
   return condition?.message || textAt(status, 'message')
 }
 
-/**
- * Returns why Pod creation is rejected, such as by a webhook or quota. This explains more than a count of missing Pods.
- */
+/** Returns why Pod creation is rejected, such as by a webhook or quota. Missing Pods are only the symptom. */
 function refusalOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
   const refusal = conditionsOf(object)?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
   return refusal?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null

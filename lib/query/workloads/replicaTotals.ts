@@ -6,9 +6,7 @@ import { type Move, steppedPoints } from './steppedPoints'
 /** Other kinds either run to completion or own one of these, whose replicas would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
-/**
- * Available replicas are capped at the desired count, so that one workload's surplus cannot hide another's shortage.
- */
+/** Caps available replicas at the desired count, so that one workload's surplus cannot hide a shortage. */
 export function replicaTotals(
   lanes: readonly StatusLane[],
   span: Pick<Span, 'fromMs' | 'toMs'>,

@@ -61,7 +61,7 @@ const causes: Readonly<Record<RolloutRow['cause'], string>> = {
   create: 'created',
   template: 'pod template changed',
   scale: 'replicas changed',
-  rollback: 'pod template went back to an earlier one',
+  rollback: 'pod template rolled back',
   other: 'spec changed',
   baseline: '',
   run: '',

@@ -80,10 +80,7 @@ const changes: readonly ChangeInput[] = [
   ...bank(),
 ]
 
-/**
- * A namespace with an application, a claim with its volume, and Jobs. Later, the claim is deleted and a ConfigMap
- * added.
- */
+/** A namespace with an application, a claim, its volume and Jobs, followed by deletions and a new ConfigMap. */
 function bank(): ChangeInput[] {
   const stored = (kind: string, name: string, more: object = {}, metadata: object = {}) =>
     object(kind, name, more, { namespace: 'bank', ...metadata })

@@ -6,7 +6,7 @@ import type { ValueRow } from '@/lib/store'
 
 const root = protobuf.Root.fromJSON(descriptors as protobuf.INamespace)
 
-/** Encodes an object as the API server stores it, with a protobuf field that no descriptor defines. */
+/** Encodes an object as the API server stores it, with an unknown protobuf field. */
 function stored(apiVersion: string, kind: string): ValueRow {
   const [object, unknown] = ['k8s.io.api.core.v1.ConfigMap', 'k8s.io.apimachinery.pkg.runtime.Unknown'].map((name) =>
     root.lookupType(name),
