@@ -49,7 +49,6 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     namespaces === null
       ? page
       : { ...page, namespaces: namespaces.filter((name) => page.namespaces?.includes(name) ?? true) }
-  /** Tests whether a row is in an allowed namespace. */
   const isShown = (one: { readonly namespace: string | null } | null) =>
     namespaces === null || (one?.namespace != null && namespaces.includes(one.namespace))
 

@@ -14,7 +14,6 @@ export type Handle = (request: IncomingMessage, response: ServerResponse) => Pro
 
 export interface Guards {
   readonly names: OwnNames
-  /** Normalizes the forwarded headers of a request. */
   readonly readForwarded: (request: IncomingMessage) => void
   readonly dev: boolean
   readonly limits?: Limits

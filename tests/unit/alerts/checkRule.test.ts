@@ -34,7 +34,7 @@ function faultOf(of: AlertRuleInput, recorded: ReadonlySet<string> = new Set()):
   }
 }
 
-const metric = (overrides: object): AlertMeasure => ({ ...size, ...overrides }) as AlertMeasure // a metric measure with overridden fields
+const metric = (overrides: object): AlertMeasure => ({ ...size, ...overrides }) as AlertMeasure
 const expression = (of: AlertExpression): AlertMeasure => ({ kind: 'expression', expression: of })
 const latest: AlertExpression = { op: 'latest', metric: 'up', where: [] }
 const one: AlertExpression = { op: 'number', value: 1 }

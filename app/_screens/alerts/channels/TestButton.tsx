@@ -8,7 +8,6 @@ import { Button } from '@/app/_ui/Button'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
 
-/** Sends a test notification and shows the result. */
 export function TestButton({ channel, compact = false }: { channel: Channel; compact?: boolean }) {
   const client = useQueryClient()
   const test = useMutation({

@@ -1,8 +1,6 @@
 import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
 import { churnStates, metricCondition, stateCondition, templates } from './templates'
 
-/** The initial draft of a new rule. */
-
 export const newRule: AlertRuleInput = {
   name: '',
   enabled: true,

@@ -21,7 +21,6 @@ import '../alerts.css'
 
 const none: readonly Silence[] = []
 
-/** Lists the silences with their matchers, author and end time. */
 export function SilencesScreen() {
   const { nowMs } = useRange()
   const query = useSilences()

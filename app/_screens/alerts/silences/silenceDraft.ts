@@ -2,8 +2,6 @@ import type { Input } from '@/app/_client/api'
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
 import type { LabelMatcher, Silence } from '@/lib/contract'
 
-/** The preset durations of a silence. */
-
 export const spans = ['1h', '4h', '1d', '1w'] as const
 export type Span = (typeof spans)[number]
 

@@ -2,8 +2,6 @@ import { outsideWords } from '@/lib/kubernetes/describe/outsideWrite'
 import { widened } from '../changeInspection'
 import type { ChangedState } from './state'
 
-/** States that count recorded changes. */
-
 export const outsideWrites: ChangedState = {
   kind: 'changes',
   // A write that bypasses the API server has no field manager.

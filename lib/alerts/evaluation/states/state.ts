@@ -47,7 +47,6 @@ export interface ChangesRead {
   readonly orUnnamedWriter?: boolean
 }
 
-/** A state that counts changes. */
 export interface ChangedState {
   readonly kind: 'changes'
   readonly reads: ChangesRead

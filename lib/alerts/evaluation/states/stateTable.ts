@@ -30,7 +30,6 @@ import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
 
-/** Maps each state name to its implementation. */
 export const stateTable: StateTable = {
   'leader-changes': leaderChanges,
   'unplanned-leader-changes': unplannedLeaderChanges,
