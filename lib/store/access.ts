@@ -1,31 +1,30 @@
 import type { Grant } from '../contract'
 
 /**
- * Users, sessions, links and API tokens as the store keeps them. Secrets are known by their hash alone. Who writes what:
- * - people, through the screens and with a link: users and tokens (OperatorWriter);
- * - signing in and out: sessions, and when something was last used (AccessStore).
+ * Users, sessions, sign-in links and API tokens. Only the hashes of secrets are stored. OperatorWriter changes users
+ * and tokens. AccessStore writes sessions and the times of last use.
  */
 
 export interface UserRow extends Grant {
   readonly id: string
   readonly name: string
-  /** Issuer and subject at a provider of identities; null: a local user. */
+  /** The issuer and subject at the identity provider. Null for a local user. */
   readonly subject: string | null
-  /** As lib/access/password.ts writes it; null: there is none. */
+  /** The password hash, in the format of lib/access/password.ts. Null if the user has no password. */
   readonly password: string | null
   readonly createdMs: number
   readonly seenMs: number | null
 }
 
 export interface SessionRow {
-  /** The hash of its secret. */
+  /** The hash of the session's secret. */
   readonly id: string
   readonly userId: string
   readonly createdMs: number
   readonly usedMs: number
   readonly endsMs: number
   readonly address: string | null
-  /** What the browser says of itself. */
+  /** The browser's User-Agent header. */
   readonly agent: string | null
 }
 
@@ -34,30 +33,30 @@ export interface TokenRow extends Grant {
   readonly name: string
   readonly hash: string
   readonly createdMs: number
-  /** Name of who made it; null: nobody had to sign in. */
+  /** The name of the user who created the token. Null if sign-in was off. */
   readonly createdBy: string | null
-  /** Null: never. */
+  /** Null if the token never expires. */
   readonly endsMs: number | null
   readonly usedMs: number | null
 }
 
-/** What signing in needs to know and keep; never part of what queries are given. */
+/** The data that authentication reads and writes. API queries never receive this store. */
 export interface AccessStore {
   users(): Promise<UserRow[]>
   user(id: string): Promise<UserRow | null>
-  /** A local user, whatever the case of the letters. */
+  /** Finds a local user by name, ignoring case. */
   userNamed(name: string): Promise<UserRow | null>
   userOfSubject(subject: string): Promise<UserRow | null>
 
   sessions(): Promise<SessionRow[]>
   sessionOf(id: string): Promise<{ session: SessionRow; user: UserRow } | null>
-  /** Also forgets those that have ended. */
+  /** Also deletes expired sessions. */
   startSession(session: SessionRow): Promise<void>
   touchSession(id: string, nowMs: number): Promise<void>
-  /** False when there was none. */
+  /** Returns false if the session does not exist. */
   endSession(id: string): Promise<boolean>
 
-  /** Whether a link could be used now. */
+  /** Whether the sign-in link exists and has not expired. */
   isLink(hash: string, nowMs: number): Promise<boolean>
 
   tokens(): Promise<TokenRow[]>
@@ -66,26 +65,26 @@ export interface AccessStore {
   close(): Promise<void>
 }
 
-/** What people change of who may do what. */
+/** Changes to users, sign-in links and API tokens. */
 export interface AccessOperator {
   /**
-   * Creates or replaces. Where password, role or limits change, the user's sessions end. Rejects with BAD_REQUEST naming
-   * `name` when another local user has it.
+   * Creates or replaces a user. Changing the password, role or scope ends the user's sessions. Rejects with BAD_REQUEST
+   * if another local user has the name.
    */
   saveUser(user: UserRow): Promise<void>
-  /** With their sessions. False when there was none. */
+  /** Also deletes the user's sessions. Returns false if the user does not exist. */
   deleteUser(id: string): Promise<boolean>
-  /** Returns how many there were. */
+  /** Returns the number of ended sessions. */
   endSessions(userId: string): Promise<number>
-  /** A link that works once, in place of the one before it; `userId` null: it makes an admin. */
+  /** Adds a single-use link, replacing the user's previous one. A link with a null `userId` creates an admin. */
   addLink(link: { hash: string; userId: string | null; endsMs: number }): Promise<void>
   /**
-   * Uses a link up and sets the password hash of its user. A link without a user creates `newUser`, and rejects with
-   * BAD_REQUEST without one. Null if there is no such link, or if it expired before `nowMs`.
+   * Consumes a link and sets the password hash of its user. A link without a user creates `newUser`, and rejects with
+   * BAD_REQUEST if that is null. Returns null if the link does not exist or has expired.
    */
   useLink(hash: string, nowMs: number, given: { password: string; newUser: UserRow | null }): Promise<UserRow | null>
-  /** Rejects with BAD_REQUEST naming `name` when another token has it. */
+  /** Rejects with BAD_REQUEST if another token has the name. */
   createToken(token: TokenRow): Promise<void>
-  /** False when there was none. */
+  /** Returns false if the token does not exist. */
   deleteToken(id: string): Promise<boolean>
 }

@@ -2,17 +2,16 @@ import type { Severity } from '../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Rules, alerts and what became of them, as the store keeps them. Who writes what:
- * - the engine that holds the lease: alerts, and each step of one, in one transaction;
- * - people, through the web: rules and acknowledgements (OperatorWriter);
- * - notifications read steps on from the last `seq` they took and write their outbox and that `seq` in one
- *   transaction of their own: so each step is taken exactly once, whatever dies in between.
+ * Alert rules, alerts and their state transitions. There are three writers:
+ * - The engine that holds the lease writes alerts and their transitions in one transaction.
+ * - Users change rules and acknowledge alerts through OperatorWriter.
+ * - The notifier commits its outbox together with the last `seq` that it read, so it processes each transition once.
  *
- * Invariants: an alert has one row and one id, made of its fingerprint and the moment it began, so that evaluating
- * the same moment twice writes the same row; `seq` grows with every step and is never used again.
+ * An alert's ID is derived from its fingerprint and start time, so repeating an evaluation writes the same row. `seq`
+ * increases with every transition and is never reused.
  */
 
-/** `cancelled`: the condition ended before it had held long enough; nobody was told. */
+/** `cancelled` means that the condition ended while the alert was pending, so no notification was sent. */
 export type StoredPhase = 'pending' | 'firing' | 'resolved' | 'cancelled'
 export type AlertStepKind = StoredPhase | 'acknowledged'
 
@@ -33,7 +32,7 @@ export interface AlertRow {
   readonly threshold: number
   readonly comparison: string
   readonly unit: string
-  /** Of the measured series and of the rule; without alertname, severity and cluster. */
+  /** The labels of the series and of the rule, without alertname, severity and cluster. */
   readonly labels: Readonly<Record<string, string>>
   readonly summary: string
   readonly annotations: Readonly<Record<string, string>>
@@ -43,7 +42,7 @@ export interface AlertRow {
   readonly leaderChangeTerm: bigint | null
 }
 
-/** An alert as the engine writes it, with what its state machine needs to go on after a restart (JSON-safe). */
+/** An alert with the JSON-serializable state that its state machine needs to resume after a restart. */
 export interface AlertInput extends AlertRow {
   readonly state: unknown
 }
@@ -68,7 +67,7 @@ export interface AlertStepInput {
   readonly summary: string
 }
 
-/** One step of one alert, with the alert as it is now (which may be some steps further). */
+/** A transition and the current state of its alert, which may have changed again since. */
 export interface AlertStepRow extends AlertStepInput {
   readonly seq: number
   readonly by: string | null
@@ -80,22 +79,22 @@ export interface AlertRuleRow {
   readonly id: string
   readonly name: string
   readonly source: 'builtin' | 'database' | 'settings'
-  /** The rule as it was written, unchecked. */
+  /** The rule as it was written, not validated. */
   readonly document: unknown
   readonly updatedMs: number
 }
 
 export interface AlertEngineRow {
   readonly owner: string | null
-  /** Grows whenever a rule changes. */
+  /** Increases whenever a rule changes. */
   readonly rulesRevision: number
-  /** When the rules were last evaluated; null before the first time. */
+  /** When the rules were last evaluated. Null before the first evaluation. */
   readonly evaluatedMs: number | null
-  /** Why the engine as a whole cannot evaluate, in one sentence. */
+  /** An error that prevents the engine from evaluating any rule. */
   readonly error: string | null
 }
 
-/** A rule that cannot be evaluated for a cluster, and why. */
+/** The error of a rule that cannot be evaluated for a cluster. */
 export interface RuleFault {
   readonly ruleId: string
   readonly clusterId: number
@@ -103,7 +102,7 @@ export interface RuleFault {
   readonly sinceMs: number
 }
 
-/** What may be shown of alerts; a namespace is that of the alert's labels. */
+/** Limits which alerts are visible. Namespaces are matched against the alert's labels. */
 export interface AlertsWithin {
   readonly clusters?: readonly string[]
   readonly namespaces?: readonly string[]
@@ -118,7 +117,7 @@ export interface AlertFilter {
 }
 
 export interface AlertReader {
-  /** Newest first by the moment they began; `after` is the last one of the page before. */
+  /** Sorted by start time, newest first. `after` is the last alert of the previous page. */
   alerts(
     filter: AlertFilter,
     page: { limit: number; after: { activeMs: number; id: string } | null },
@@ -126,19 +125,19 @@ export interface AlertReader {
   alert(id: string): Promise<AcknowledgeableAlert | null>
   /** How many alerts of each rule are pending and firing. */
   alertCounts(): Promise<{ ruleId: string; clusterId: number; pending: number; firing: number }[]>
-  /** Newest first; `beforeSeq` is the last one of the page before. */
+  /** Newest first. `beforeSeq` is the last entry of the previous page. */
   alertHistory(
     filter: { within?: AlertsWithin; clusterId?: number; rule?: string; alertId?: string },
     page: { limit: number; beforeSeq: number | null },
   ): Promise<AlertStepRow[]>
-  /** Steps behind `seq`, in order: what notifications read. */
+  /** The transitions after `seq`, in order. The notifier reads these. */
   alertStepsAfter(seq: number, limit: number): Promise<AlertStepRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
   ruleFaults(): Promise<RuleFault[]>
 }
 
-/** The right to evaluate one cluster's rules. */
+/** A lease on evaluating one cluster's rules. */
 export interface AlertLease extends Ownership {
   readonly clusterId: number
 }
@@ -172,40 +171,40 @@ export interface AlertWriter {
     ttlMs: number,
     report: EvaluationReport,
   ): Promise<AlertShare>
-  /** What was pending or firing when the last evaluation ended. */
+  /** The alerts that were pending or firing after the last evaluation. */
   openAlerts(clusterId?: number): Promise<AlertInput[]>
-  /** One evaluation's outcome in one transaction: alerts as they now are, their steps, faults that came and went. */
+  /** Writes the alerts, transitions and rule errors of one evaluation in a single transaction. */
   writeEvaluation(
     ownership: Ownership | AlertLease,
     outcome: {
       alerts: readonly AlertInput[]
       steps: readonly AlertStepInput[]
-      /** Replaces the faults of the lease's cluster, or all faults for the coordinator. Null keeps them. */
+      /** Replaces the rule errors of the lease's cluster, or all of them for the coordinator. Null keeps them. */
       faults: readonly RuleFault[] | null
     },
   ): Promise<void>
-  /** When all rules were last evaluated and why they cannot be: what screens tell of the engine. With `ttlMs` renews the lease. */
+  /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */
   reportEngine(ownership: Ownership, report: EvaluationReport & { ttlMs?: number }): Promise<void>
-  /** Makes the stored settings rules these; what the file no longer holds goes. */
+  /** Replaces the stored rules that come from the configuration file. */
   replaceSettingsRules(
     ownership: Ownership,
     rules: readonly { id: string; name: string; document: unknown }[],
   ): Promise<void>
-  /** Drops alerts that ended before these moments, with their steps; returns how many. Bounded a call. */
+  /** Deletes a limited number of alerts that ended before these times, with their transitions. Returns the count. */
   dropAlerts(ownership: Ownership, before: { resolvedMs: number; cancelledMs: number }): Promise<number>
 }
 
-/** What people at the screens change. */
+/** Changes that users make to rules and alerts. */
 export interface AlertOperator {
-  /** Creates or replaces. Rejects with BAD_REQUEST naming `name` when another rule of that source has it. */
+  /** Creates or replaces a rule. Rejects with BAD_REQUEST if another rule of that source has the name. */
   saveAlertRule(rule: { id: string; name: string; source: 'builtin' | 'database'; document: unknown }): Promise<void>
-  /** False when there was none. */
+  /** Returns false if the rule does not exist. */
   deleteAlertRule(id: string): Promise<boolean>
-  /** The last one counts; each is a step in the alert's history. False when there is no such alert. */
+  /** Replaces any earlier acknowledgement and adds a transition. Returns false if the alert does not exist. */
   acknowledgeAlert(alertId: string, acknowledged: { by: string; note: string }): Promise<boolean>
 }
 
-/** Opened by the process that evaluates. */
+/** Opened by the alerts process. */
 export interface AlertStore extends AlertWriter {
   close(): Promise<void>
 }

@@ -1,10 +1,10 @@
 import type { ClusterRef, Ownership } from './identity'
 
-/** A kind of a cluster, as its apiserver's discovery told it last. */
+/** A resource type, as last reported by the API server's discovery. */
 export interface ApiResourceRow {
-  /** As changes call it: `deployments`, `databases.db.acme.example`. */
+  /** The resource name used in changes, such as `deployments` or `databases.db.acme.example`. */
   readonly resource: string
-  /** `apps/v1`. */
+  /** For example, `apps/v1`. */
   readonly apiVersion: string
   readonly kind: string
   readonly namespaced: boolean
@@ -12,11 +12,11 @@ export interface ApiResourceRow {
 }
 
 export interface ApiResourceWriter {
-  /** Adds and renews; what is no longer served keeps its last name, since the record goes on holding it. */
+  /** Upserts the rows. Resources that are no longer served are kept, because the history still refers to them. */
   saveApiResources(cluster: ClusterRef, ownership: Ownership, rows: readonly ApiResourceRow[]): Promise<void>
 }
 
 export interface ApiResourceReader {
-  /** In the order of `resource`; empty where no apiserver is known. */
+  /** Sorted by `resource`. Empty if the cluster has no API server connection. */
   apiResources(cluster: ClusterRef): Promise<ApiResourceRow[]>
 }

@@ -1,38 +1,38 @@
 import type { ClusterRef } from './identity'
 
-/** Requests to the apiserver as its audit log tells of them, and which change each made. */
+/** API server requests from the audit log, and the changes attributed to them. */
 
 /**
- * One request, without its bodies. The log tells of long ones twice, when they start and when they end: `started` and
- * `complete` of one id are two of these.
+ * A request without its bodies. A long-running request appears twice with the same ID, once in the stage `started` and
+ * once in the stage `complete`.
  */
 export interface AuditRequest {
   readonly id: string
   readonly stage: 'started' | 'complete'
-  /** When the apiserver received it. */
+  /** When the API server received the request. */
   readonly atMs: number
   readonly tookMs: number
   readonly verb: string
-  /** Empty: nobody who was known. */
+  /** Empty if the user is unknown. */
   readonly user: string
   readonly groups: readonly string[]
-  /** As whom the user acted, with `kubectl --as`; empty: as themselves. */
+  /** The impersonated user (`kubectl --as`). Empty without impersonation. */
   readonly actingAs: string
-  /** Addresses, the claimed ones first. */
+  /** The source IP addresses. Those claimed in forwarding headers come first. */
   readonly from: readonly string[]
   readonly agent: string
-  /** As changes call it; empty for a path that is no resource. */
+  /** The resource name used in changes. Empty for a non-resource URL. */
   readonly resource: string
   readonly subresource: string
   readonly namespace: string
   readonly name: string
-  /** Of HTTP; 0: not told. */
+  /** The HTTP status code, or 0 if the event has none. */
   readonly code: number
-  /** Why it was let in. */
+  /** The reason for the authorization decision. */
   readonly reason: string
-  /** The path of what is no resource; the program that was started in a container. */
+  /** The path of a non-resource request, or the command that was executed in a container. */
   readonly detail: string
-  /** What the log itself says of the revision, see lib/audit/claim.ts; empty: nothing. */
+  /** What the audit event states about the revision (see lib/audit/claim.ts). Empty if it states nothing. */
   readonly claim: string
   /** The field manager that the API server records for this write. Empty if unknown. */
   readonly manager: string
@@ -58,7 +58,7 @@ export interface Attribution {
 /** Requests that were stored together, and whose changes still have to be attributed. */
 export interface OpenPage {
   readonly id: number
-  /** When its first and last request ended. */
+  /** The end times of the page's first and last request. */
   readonly firstMs: number
   readonly lastMs: number
   readonly requests: number
@@ -67,12 +67,12 @@ export interface OpenPage {
 export const maxClientLoads = 500
 
 export const notableKinds = ['refused', 'session', 'secret'] as const
-/** Refused; a shell or a tunnel into a container; a Secret that was read. */
+/** A denied request, a shell or tunnel into a container, or a read of a Secret. */
 export type NotableKind = (typeof notableKinds)[number]
 
-/** Written by whoever is given audit events: the web process, an import, a collector that follows a file. */
+/** Used by everything that receives audit events: the web process, imports and collectors that tail a file. */
 export interface AuditStore {
-  /** Stores those that are not there yet, whatever their order. */
+  /** Stores the requests that are not duplicates. They may arrive in any order. */
   append(cluster: ClusterRef, requests: readonly AuditRequest[]): Promise<{ stored: number; doubles: number }>
   /** Newest first. */
   openPages(cluster: ClusterRef, query: { before: OpenPage | null; limit: number }): Promise<OpenPage[]>
@@ -83,7 +83,7 @@ export interface AuditStore {
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Removes pages that hold nothing newer; what they proved stays provable. Answers how many. */
+  /** Deletes pages with no request after `beforeMs` and returns their number. The rest stay verifiable. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
 }
@@ -97,35 +97,35 @@ export interface ChangeAuthor {
   readonly alternatives: readonly AuditRequest[]
 }
 
-/** Requests of one client for one thing, within some time. */
+/** The requests of one client for one verb and resource within a time range. */
 export interface ClientLoad {
   readonly user: string
   readonly agent: string
   readonly verb: string
-  /** With the subresource behind a slash; empty: no resource. */
+  /** Includes the subresource after a slash. Empty for non-resource requests. */
   readonly resource: string
-  /** The list or watch went over all namespaces. */
+  /** Whether the list or watch covered all namespaces. */
   readonly everywhere: boolean
   readonly requests: number
-  /** Answered with 400 or more, and watches that ended within a minute. */
+  /** Counts responses with status 400 or above, and watches that ended within a minute. */
   readonly failed: number
   readonly tookMs: number
-  /** By minute, epoch ms of its start. */
+  /** The request count of each minute, with the minute's start time. */
   readonly minutes: readonly (readonly [atMs: number, requests: number])[]
 }
 
 export interface AuditReader {
-  /** Null: no audit log was ever taken in. */
+  /** Null if no audit events were ever stored. */
   auditSpan(cluster: ClusterRef): Promise<{ requests: number; firstMs: number; lastMs: number } | null>
-  /** Who made the changes of these revisions, as far as it is known. */
+  /** The known authors of these revisions. */
   authorsOf(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]): Promise<ChangeAuthor[]>
-  /** Newest first, before the position. */
+  /** Newest first, starting before the given position. */
   notableRequests(
     cluster: ClusterRef,
     query: { kind: NotableKind; fromMs: number; toMs: number; limit: number; before: NotablePosition | null },
   ): Promise<(NotablePosition & { readonly request: AuditRequest })[]>
   clientLoads(cluster: ClusterRef, fromMs: number, toMs: number): Promise<ClientLoad[]>
-  /** Every page as it was taken in, one behind the other. */
+  /** Verifies the hash chain of the stored pages. */
   verifyAudit(cluster: ClusterRef): Promise<{ pages: number; head: string; firstBad: number | null }>
 }
 

@@ -1,18 +1,18 @@
 import type { ChangeOp, Significance } from '../contract'
 
-/** What goes into the record. int64 values are bigint. */
+/** The input types for writing history. int64 values are bigint. */
 
-/** One change as the collector hands it over: described and redacted already. */
+/** A change that the collector has already described and redacted. */
 export interface ChangeInput {
   readonly revision: bigint
   readonly ordinal: number
   readonly op: ChangeOp
   readonly key: Uint8Array
-  /** The value to keep; null for a delete and for a redacted value. Empty values are an empty array. */
+  /** Null for a delete and for a fully redacted value. An empty value is an empty array. */
   readonly value: Uint8Array | null
-  /** Length of the value in etcd, also when it is redacted; 0 for a delete. */
+  /** The length of the value in etcd, even if it is redacted. 0 for a delete. */
   readonly valueBytes: number
-  /** Keyed fingerprint that stands in place of a redacted value, or beside one of which parts were redacted. */
+  /** A keyed fingerprint of the original value. Set if the value is fully or partly redacted. */
   readonly fingerprint: Uint8Array | null
   readonly createRevision: bigint
   readonly version: bigint
@@ -26,7 +26,7 @@ export interface ChangeInput {
   readonly name: string | null
   readonly manager: string | null
   readonly significance: Significance
-  /** One line for people, at most 300 characters; null when the op says it all. */
+  /** A one-line description of at most 300 characters. Null if it would add nothing to `op`. */
   readonly summary: string | null
 }
 
@@ -35,6 +35,6 @@ export interface GapInput {
   readonly toRevision: bigint
   readonly reason: string
   readonly atMs: number
-  /** What the keys begin with whose changes are missing; all keys when absent. */
+  /** The prefixes of the keys whose changes are missing. If absent, the gap covers all keys. */
   readonly keyPrefixes?: readonly string[] | undefined
 }

@@ -3,7 +3,9 @@ import type { AuditCertainty } from './audit'
 import type { ActivityBy, ChangeInput, SampleInput } from './store'
 import type { PodStepRow, RolloutRow, StepStatus, StoredCause, TrackedRole } from './workloadStore'
 
-/** Words that the tables keep as small numbers. Their numbers are part of the file format: only add at the end. */
+/**
+ * Enum values that are stored as their index in these lists. The indexes are part of the file format, so only append.
+ */
 export const opCodes = ['create', 'update', 'delete'] as const satisfies readonly ChangeOp[]
 export const significanceCodes = [
   'spec',
@@ -23,10 +25,12 @@ export const dimensionCodes = [
   'significance',
 ] as const satisfies readonly Exclude<ActivityBy, 'key'>[]
 /**
- * Links of the hash chain. append, resync and adopted (stored before there was a chain) cover changes in order; late
- * those that a re-sync stored below the cursor; epoch, named and gap are our own actions, and so are horizon (what will
- * not be kept) and retention (what was removed). thinned stands where links stood that retention has been over. purge
- * states the digests of earlier links whose changes were redacted afterwards.
+ * The kinds of hash chain links:
+ * - `append`, `resync` and `adopted` (stored before the chain existed) cover changes in revision order.
+ * - `late` covers changes that a resync stored below the cursor.
+ * - `epoch`, `named`, `gap`, `horizon` (what will be pruned) and `retention` (what was pruned) record actions.
+ * - `thinned` replaces links whose changes retention has pruned.
+ * - `purge` states the digests of earlier links whose changes were redacted afterwards.
  */
 export const linkCodes = [
   'epoch',
@@ -103,24 +107,24 @@ export const insightCodes = [
   'PodsGated',
 ] as const satisfies readonly InsightKind[]
 export const certaintyCodes = ['exact', 'likely', 'oneOf'] as const satisfies readonly AuditCertainty[]
-/** The least important first. */
+/** Ordered from least to most important. */
 export const classCodes = [
   'heartbeats',
   'events',
   'status',
   'configuration',
 ] as const satisfies readonly RetentionClass[]
-/** By significance code; every change of an Event is of the class events. */
+/** Maps a significance code to a class code. Changes to Events are always in the class `events`. */
 export const classOfSignificance = [3, 2, 3, 0, 0] as const
 export const CLASS_EVENTS = 1
 export const eventsResource = 'events'
 
 export const OP_DELETE = 2
-/** Step status codes from here on are no status of an object: gone, unrecorded. */
+/** Status codes from this one on (gone, unrecorded) mean that the object has no status. */
 export const FIRST_NO_STATUS = 5
 export const ORIGIN_WATCH = 0
 export const ORIGIN_RESYNC = 1
-/** Significance codes from here on change nothing that matters: heartbeat, none. */
+/** Significance codes from this one on (heartbeat, none) mark changes with no meaningful effect. */
 export const FIRST_MEANINGLESS = 3
 
 export function codeOf<T extends string>(words: readonly T[], word: T): number {

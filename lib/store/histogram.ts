@@ -1,6 +1,6 @@
 /**
- * Histogram increments as stored bytes, and quantiles from them. Pure. Stored: the sum as a double, then each
- * bucket's increase as a varint; bounds stand once, with the series.
+ * Encodes histogram increases and computes quantiles from them. The encoding is the sum as a double, followed by each
+ * bucket's increase as a varint. The bucket bounds are stored once, with the series.
  */
 
 export interface HistogramIncrease {
@@ -49,8 +49,9 @@ export function addHistograms(a: HistogramIncrease | null, b: HistogramIncrease)
 }
 
 /**
- * As Prometheus' histogram_quantile: linear within a bucket, the first one starting at 0 (when its bound is above),
- * and the highest finite bound when the quantile falls into +Inf. Null when nothing was counted.
+ * Works like Prometheus' histogram_quantile. It interpolates linearly within a bucket, and the first bucket starts at 0
+ * if its bound is positive. A quantile in the +Inf bucket returns the highest finite bound. Returns null if all counts
+ * are zero.
  */
 export function quantileOf(quantile: number, bounds: readonly number[], counts: readonly number[]): number | null {
   const total = counts.reduce((sum, count) => sum + count, 0)

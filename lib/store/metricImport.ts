@@ -2,11 +2,11 @@ import type { ClusterRef } from './identity'
 import type { SampleInput } from './samples'
 
 /**
- * Metrics of the past, brought in from elsewhere. They are kept as they came: upkeep rolls up what is measured here
- * and drops it after a day, and would lose the resolution that rules are tested at.
+ * Imports historical metrics. Collected samples are rolled up and deleted after a day, but imported ones stay raw,
+ * because backtests need the full resolution.
  */
 
-/** What a member was at one look. */
+/** The state of a member at one poll. */
 export interface MemberStateInput {
   readonly memberId: string
   readonly name: string
@@ -20,21 +20,21 @@ export interface MemberStretch extends MemberStateInput {
 }
 
 export interface MetricImporter {
-  /** Before the first sample: what is brought in through that moment is kept raw for good. */
+  /** Call before importing. Raw samples up to `throughMs` are then kept permanently. */
   beginMetricImport(cluster: ClusterRef, throughMs: number): Promise<void>
-  /** Samples of any times in one transaction; what is there already at such a time is written again, as it comes. */
+  /** Writes samples of any time in one transaction. An existing sample at the same time is overwritten. */
   importSamples(
     cluster: ClusterRef,
     scrapes: readonly { readonly atMs: number; readonly samples: readonly SampleInput[] }[],
   ): Promise<void>
-  /** Replaces what was known of the members within the range. */
+  /** Replaces the stored member states within the range. */
   importMemberStates(
     cluster: ClusterRef,
     range: { readonly fromMs: number; readonly toMs: number },
     stretches: readonly MemberStretch[],
   ): Promise<void>
-  /** Ends an import: rolls its time up for charts. */
+  /** Ends an import by computing the rollups that charts use for its range. */
   finishMetricImport(cluster: ClusterRef, range: { readonly fromMs: number; readonly toMs: number }): Promise<void>
-  /** When the collector's own samples of that metric begin; null while there are none. */
+  /** The time of the first sample of this metric that the collector took. Null if there is none. */
   firstSampleMs(cluster: ClusterRef, metric: string): Promise<number | null>
 }

@@ -2,14 +2,11 @@ import type { LabelMatcher } from '../contract'
 import type { Ownership } from './identity'
 
 /**
- * Silences, channels and the outbox, as the store keeps them. Who writes what:
- * - people, through the web: silences and channels (OperatorWriter);
- * - the process that evaluates the rules: how far it has taken the steps of alerts, what each channel was told, the
- *   outbox and the health of channels (NotifyWriter).
+ * Silences, channels and the outbox. Users change silences and channels through OperatorWriter. The alerts process
+ * writes the transition cursor, the state of each group, the outbox and channel health through NotifyWriter.
  *
- * Invariants: the cursor, the groups and the outbox move in one transaction, so each step of an alert is taken exactly
- * once; a notification that was decided stays in the outbox until it was sent or given up; no column holds a secret in
- * clear.
+ * The cursor, groups and outbox commit together, so each alert transition is processed exactly once. A notification
+ * stays in the outbox until it is sent or abandoned. No column contains a secret in plain text.
  */
 
 export interface SilenceRow {
@@ -26,7 +23,7 @@ export interface SilenceRow {
 export interface ChannelRow {
   readonly id: string
   readonly name: string
-  /** The channel without its secrets, unchecked. */
+  /** The channel without its secrets, not validated. */
   readonly document: unknown
   /** The secrets, encrypted. */
   readonly sealed: Uint8Array
@@ -36,7 +33,7 @@ export interface ChannelRow {
 
 export interface ChannelHealthRow {
   readonly channelId: string
-  /** Failures in a row; 0: the last try went out. */
+  /** The number of consecutive failures. 0 if the last attempt succeeded. */
   readonly failures: number
   readonly lastSentMs: number | null
   readonly lastErrorMs: number | null
@@ -44,11 +41,11 @@ export interface ChannelHealthRow {
   readonly nextTryMs: number | null
 }
 
-/** What a channel was told of one group. The document is lib/alerts/notify's own. */
+/** What a channel was last notified of for one alert group. lib/alerts/notify defines the document. */
 export interface NotifyGroupRow {
   readonly channelId: string
   readonly groupKey: string
-  /** When to look at it again; null: when one of its alerts moves. */
+  /** When to check the group again. If null, it is checked when one of its alerts changes state. */
   readonly dueMs: number | null
   readonly document: unknown
 }
@@ -58,7 +55,7 @@ export type NotificationState = 'waiting' | 'sent' | 'failed'
 export interface NotificationInput {
   readonly channelId: string
   readonly groupKey: string
-  /** Unique; every try carries it. */
+  /** A unique key that is sent with every delivery attempt. */
   readonly key: string
   readonly createdMs: number
   readonly document: unknown
@@ -76,27 +73,27 @@ export interface NotificationRow {
 }
 
 export interface NotifyReader {
-  /** Those that end after this moment, the latest end first. */
+  /** The silences that end after `endsAfterMs`, sorted by end time, latest first. */
   silences(endsAfterMs: number): Promise<SilenceRow[]>
   silence(id: string): Promise<SilenceRow | null>
   channels(): Promise<ChannelRow[]>
   channel(id: string): Promise<ChannelRow | null>
   channelHealth(): Promise<ChannelHealthRow[]>
-  /** Notifications of each channel that wait, and that were given up within the kept time. */
+  /** Counts each channel's waiting notifications, and its abandoned ones that are still retained. */
   outboxCounts(): Promise<{ channelId: string; waiting: number; failed: number }[]>
   /** The newest notification of each channel about each of these alerts. */
   notifiedOf(
     alertIds: readonly string[],
   ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
-  /** How far the steps of alerts are taken, and a number that grows whenever a silence or a channel changes. */
+  /** The cursor in the alert transitions, and a revision that increases whenever a silence or channel changes. */
   notifyState(): Promise<{ cursor: number; revision: number }>
 }
 
-/** One decision of the planner, written whole or not at all. */
+/** The output of one planner run. It is written atomically. */
 export interface NotifyPlan {
-  /** The lease of evaluation; the plan is refused with NOT_OWNER once another process has it … */
+  /** The evaluation lease. The plan is rejected with NOT_OWNER if another process has taken it. */
   readonly ownership: Ownership
-  /** … or has moved the cursor from here. */
+  /** The plan is also rejected with NOT_OWNER if the stored cursor differs from this one. */
   readonly fromCursor: number
   readonly cursor: number
   readonly groups: readonly NotifyGroupRow[]
@@ -105,42 +102,44 @@ export interface NotifyPlan {
 }
 
 export interface NotifyWriter {
-  /** The most overdue first. Bounded. */
+  /** Returns a limited number of groups, the most overdue first. */
   dueGroups(channelIds: readonly string[], nowMs: number): Promise<NotifyGroupRow[]>
   groupsOf(channelId: string): Promise<NotifyGroupRow[]>
   group(channelId: string, groupKey: string): Promise<NotifyGroupRow | null>
-  /** The earliest moment at which a group of these channels is due; null: none is. */
+  /** The earliest time at which a group of these channels is due. Null if none is scheduled. */
   nextDueMs(channelIds: readonly string[]): Promise<number | null>
   commitPlan(plan: NotifyPlan): Promise<void>
-  /** Of each group of a channel the oldest waiting notification and the one that was tried least, oldest first. */
+  /** For each group of the channel, the oldest waiting notification and the least attempted one. Oldest first. */
   waiting(channelId: string, limit: number): Promise<NotificationRow[]>
   waitingGroups(channelId: string): Promise<{ groups: ReadonlySet<string>; notifications: number }>
-  /** A try that went out; older ones of its group are given up with it. */
+  /** Records a successful delivery, and abandons older notifications of the same group. */
   recordSent(notification: NotificationRow, atMs: number): Promise<void>
-  /** A try that did not. `giveUp`: it is never tried again. `failures` in a row; the channel rests until `nextTryMs`. */
+  /** Records a failed delivery. `giveUp` abandons the notification. The channel is paused until `nextTryMs`. */
   recordFailure(
     notification: NotificationRow,
     failure: { atMs: number; error: string; giveUp: boolean; failures: number; nextTryMs: number | null },
   ): Promise<void>
-  /** Forgets what belongs to channels that are not among these. */
+  /** Deletes the notification state of all channels except these. */
   dropOtherChannels(channelIds: readonly string[]): Promise<void>
-  /** Drops ended notifications, mere repeats and silences from before these moments; returns how many. Bounded. */
+  /**
+   * Deletes a limited number of finished notifications, repeats and silences older than these times. Returns the count.
+   */
   dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
   close(): Promise<void>
 }
 
-/** What people at the screens change. */
+/** Changes that users make to silences and channels. */
 export interface NotifyOperator {
   /** Creates or replaces. */
   saveSilence(silence: SilenceRow): Promise<void>
-  /** False when there was none. */
+  /** Returns false if the silence does not exist. */
   deleteSilence(id: string): Promise<boolean>
-  /** Creates or replaces, and lets the channel be tried at once. BAD_REQUEST naming `name` when another one has it. */
+  /** Creates or replaces a channel and resets its backoff. Rejects with BAD_REQUEST if another channel has the name. */
   saveChannel(channel: ChannelRow): Promise<void>
-  /** With all that waits for it. False when there was none. */
+  /** Also discards the channel's waiting notifications. Returns false if the channel does not exist. */
   deleteChannel(id: string): Promise<boolean>
-  /** Its secrets under another key. Changes nothing when somebody changed them meanwhile. */
+  /** Stores the secrets encrypted with another key. Does nothing if they were changed in the meantime. */
   resealChannel(id: string, sealed: { from: Uint8Array; to: Uint8Array }): Promise<void>
-  /** A message that a person sent through the channel: its outcome is the channel's health too. */
+  /** Records the result of a test message in the channel's health. */
   recordChannelTest(channelId: string, outcome: { atMs: number; error: string | null }): Promise<void>
 }

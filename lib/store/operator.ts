@@ -5,9 +5,9 @@ import type { NotifyOperator } from './notify'
 import type { RetentionOperator } from './retention'
 
 /**
- * What people at the screens change: policies, rules, silences, channels. Written by the web process while the
- * collector writes the record, so every verb is one short transaction and none touches a change; each leaves an entry in
- * the log (operatorLog.ts). Each capability declares its verbs in an interface of its own, which this one extends.
+ * Changes that users make to policies, rules, silences, channels, clusters and accounts. The web process writes these
+ * while the collector writes history, so each method is one short transaction and never modifies a recorded change.
+ * Each method adds an entry to the operator log (operatorLog.ts).
  */
 export interface OperatorWriter
   extends AccessOperator,
@@ -15,7 +15,7 @@ export interface OperatorWriter
     ClusterOperator,
     NotifyOperator,
     RetentionOperator {
-  /** The same verbs, in whose entries of the log this name stands; null: nobody had to sign in. */
+  /** Returns a writer that logs its changes under this user name. The name is null if sign-in is off. */
   as(name: string | null): OperatorWriter
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** The log of what people changed. Appended to by every verb of an operator, in the verb's own transaction. */
+/** The log of changes made by users. Every OperatorWriter method appends to it in the same transaction. */
 
 export const operatorKinds = [
   'alert rule',
@@ -11,30 +11,30 @@ export const operatorKinds = [
   'purge',
   'cluster',
 ] as const
-/** What was changed. */
+/** The kind of object that was changed. */
 export type OperatorKind = (typeof operatorKinds)[number]
 
 export interface OperatorLogRow {
-  /** From 1 on, without holes. */
+  /** Starts at 1 and has no gaps. */
   readonly seq: number
   readonly atMs: number
-  /** Null: nobody had to sign in. */
+  /** Null if sign-in was off. */
   readonly by: string | null
   readonly kind: OperatorKind
   readonly name: string
-  /** What the two documents do not show, such as that a password was set. */
+  /** Describes what `before` and `after` do not show, such as a password change. */
   readonly note: string | null
-  /** Without secrets; null: it was not there. */
+  /** The object without secrets. Null if it did not exist. */
   readonly before: unknown
   readonly after: unknown
 }
 
 export interface OperatorLogReader {
-  /** Newest first; `beforeSeq` is the last one of the page before. */
+  /** Newest first. `beforeSeq` is the last entry of the previous page. */
   operatorLog(page: { limit: number; beforeSeq: number | null }): Promise<OperatorLogRow[]>
   /**
-   * Recomputes the hash of every entry. `head` is the newest one's in hex, empty while there is none; `holdsKnownHead`
-   * says whether one that was written down earlier is still there, null when none was given.
+   * Recomputes the hash of every entry. `head` is the newest hash in hex, or empty if the log is empty.
+   * `holdsKnownHead` is whether the log still contains the previously saved `knownHead`, or null if none was given.
    */
   verifyOperatorLog(knownHead?: string): Promise<{
     entries: number

@@ -3,7 +3,7 @@ import type { ValueRow } from './rows'
 
 /** Removing credentials from stored history. docs/adr/0023-redaction-and-purge.md explains the method. */
 
-/** What a stored change becomes. Nothing else about it can be replaced. */
+/** The fields of a stored change that a purge can replace. */
 export type Replacement = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>
 
 export type StoredChange = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & Replacement
@@ -11,9 +11,9 @@ export type StoredChange = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 
 export interface PurgeOptions {
   /** Called for each change in order. Null keeps the change as it is. */
   readonly replace: (change: StoredChange) => Promise<Replacement | null>
-  /** False: nothing is written. */
+  /** If false, this is a dry run. */
   readonly apply: boolean
-  /** For the operator log. */
+  /** The user name for the operator log. */
   readonly by: string
   readonly signal: AbortSignal
 }

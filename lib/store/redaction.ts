@@ -1,28 +1,28 @@
 import type { ClusterRef } from './identity'
 
-/** Keys of these resources, as changes call them, and those that begin with one of these. */
+/** Selects the keys that belong to one of these resources or start with one of these prefixes. */
 export interface KeySelection {
   readonly resources: readonly string[]
   readonly prefixes: readonly Uint8Array[]
 }
 
 export interface StoredValues {
-  /** Keys that live now. */
+  /** The number of live keys. */
   readonly keys: number
-  /** The first of them. */
+  /** The first few of those keys. */
   readonly examples: readonly Uint8Array[]
-  /** Stored versions, deleted keys' included, whose value is there, in part or whole. */
+  /** The number of versions whose value is fully or partly stored, including those of deleted keys. */
   readonly versions: number
-  /** Of keys whose newest version is redacted in part: those where nothing is. */
+  /** The number of unredacted versions of keys whose newest version is partly redacted. */
   readonly unredacted: number
-  /** Counting stopped at its bound: there are more. */
+  /** Whether counting stopped at its limit. */
   readonly more: boolean
 }
 
-/** What the record holds of values that a rule of redaction is meant for. */
+/** Counts the stored values that a redaction rule applies to. */
 export interface RedactionReader {
-  /** What the keys of the cluster are called by their resources, each once. */
+  /** The distinct resource names of the cluster's keys. */
   resourcesOf(cluster: ClusterRef): Promise<string[]>
-  /** Counted in short steps, up to 50,000 keys or 500,000 versions. */
+  /** Counts in short batches, up to 50,000 keys or 500,000 versions. */
   storedValues(cluster: ClusterRef, selection: KeySelection, signal?: AbortSignal): Promise<StoredValues>
 }

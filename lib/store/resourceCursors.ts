@@ -1,10 +1,10 @@
 import type { ClusterRef, Ownership } from './identity'
 
-/** How far each resource of an apiserver source is complete in the record; they are watched one by one. */
+/** An API server source watches each resource separately, so each resource has its own cursor. */
 export interface ResourceCursorWriter {
-  /** By resource (`deployments.apps`). One that is missing was never read in this epoch. */
+  /** Keyed by resource, such as `deployments.apps`. A missing resource was never read in this epoch. */
   resourceCursors(cluster: ClusterRef, epoch: number): Promise<ReadonlyMap<string, bigint>>
-  /** Replaces them all. Each says: every change of the resource up to here is stored or inside a gap. */
+  /** Replaces all cursors. Every change of a resource up to its cursor must be stored or covered by a gap. */
   saveResourceCursors(
     cluster: ClusterRef,
     epoch: number,

@@ -2,21 +2,20 @@ import type { RetentionClass, RetentionPolicy } from '../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Retention: what is no longer kept, and what the record says of it. Invariants that every engine keeps:
- * - the newest change of a live key is never removed, and for every class the whole state at its horizon and after it
- *   stays exact;
- * - what is removed is declared in the transaction that removes it: a stretch of its key, a link of the hash chain;
- * - what does not prove itself against the chain is never removed: evidence stays.
+ * Retention prunes old changes and records what it pruned. Its invariants are:
+ * - The newest change of a live key is never removed. The state of each class stays exact from its horizon on.
+ * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
+ * - Changes that fail verification against the chain are never removed, because they are evidence.
  */
 
-/** Time before which a class is not kept, epoch milliseconds; null: it is kept. */
+/** For each class, the time in epoch milliseconds before which changes are pruned. Null keeps them all. */
 export type Cutoffs = Readonly<Record<RetentionClass, number | null>>
 
 export interface RetainOptions {
   readonly ownership: () => Ownership
   readonly cutoffs: Cutoffs
   readonly nowMs: () => number
-  /** Awaited between two steps, each of which is one short transaction. */
+  /** Awaited between batches. Each batch is one short transaction. */
   readonly pause: () => Promise<void>
   readonly signal: AbortSignal
 }
@@ -24,7 +23,7 @@ export interface RetainOptions {
 export interface Retained {
   readonly removedChanges: number
   readonly removedKeys: number
-  /** One sentence: why it stopped before its end; null when it did not. */
+  /** The reason why retention stopped early. Null if it finished. */
   readonly problem: string | null
 }
 
@@ -35,32 +34,32 @@ export interface HorizonRow {
   readonly atMs: number
 }
 
-/** Bytes of the database file, and of them in use. */
+/** The size of the database and the part of it that is in use. */
 export interface StoreUsage {
-  /** False where space that is freed still counts as used: no size can be reached by removing. */
+  /** False if freed space still counts as used. Pruning then cannot reach a size limit. */
   readonly tellsFreed?: boolean
   readonly databaseBytes: number
   readonly usedBytes: number
 }
 
 export interface RetentionWriter {
-  /** Removes what lies before the cutoffs, in short steps. */
+  /** Prunes changes older than the cutoffs, in short transactions. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<Retained>
-  /** Deletes values that no change needs any more; returns their bytes. For all clusters. */
+  /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
   /** Every cluster, with the policy that was set in Settings. Both other fields are null without one. */
   screenPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
-  /** atMs of the oldest change of each class behind its horizon; null when there is none. */
+  /** The time of each class's oldest change after its horizon. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
-  /** What is in force and what was done last: a JSON document that `lib/query` checks. */
+  /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>
 }
 
-/** Changes of one key that were removed, between two that are kept. */
+/** A range of one key's changes that was pruned between two retained changes. */
 export interface RemovedStretch {
   readonly epoch: number
-  /** The kept change behind them. */
+  /** The revision of the retained change that follows the range. */
   readonly beforeRevision: bigint
   readonly firstRevision: bigint
   readonly lastRevision: bigint
@@ -69,39 +68,39 @@ export interface RemovedStretch {
 
 export interface RetentionReader {
   horizons(cluster: ClusterRef): Promise<HorizonRow[]>
-  /** Stretches of the key, newest first. */
+  /** The key's pruned ranges, newest first. */
   removedOf(cluster: ClusterRef, key: Uint8Array, limit: number): Promise<RemovedStretch[]>
-  /** Present cost of each class, and what cutoffs would free, counted over the whole record in short steps. */
+  /** Scans the history in short batches for the size of each class and the space that the cutoffs would free. */
   retentionCost(
     cluster: ClusterRef,
     cutoffs: Cutoffs,
     signal?: AbortSignal,
   ): Promise<Readonly<Record<RetentionClass, ClassCost>>>
-  /** What a change of each resource in the range takes on average; from a sample. */
+  /** The average stored size of a change of each resource in the range, estimated from a sample. */
   storedSizes(cluster: ClusterRef, range: { fromMs: number; toMs: number }): Promise<ResourceSize[]>
   usage(): Promise<StoreUsage>
-  /** As set on the screen, unchecked. */
+  /** The policy that was set in the UI, not validated. */
   screenPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>
-  /** As the collector wrote it, unchecked. */
+  /** The document that the collector wrote, not validated. */
   retentionState(cluster: ClusterRef): Promise<unknown>
 }
 
 export interface ResourceSize {
-  /** Empty: keys that are of none. */
+  /** Empty for keys that belong to no resource. */
   readonly resource: string
   readonly bytesEach: number
 }
 
 export interface ClassCost {
   readonly changes: number
-  /** From the sizes of a sample, indexes included. */
+  /** Estimated from a sample. Includes indexes. */
   readonly bytes: number
   readonly oldestMs: number | null
   /** What the cutoffs would remove. */
   readonly freed: { readonly changes: number; readonly bytes: number }
 }
 
-/** What people set on the screen: written by the web process. */
+/** Stores the policy that a user sets in the UI. */
 export interface RetentionOperator {
   setRetentionPolicy(cluster: ClusterRef, policy: RetentionPolicy, nowMs: number): Promise<void>
 }

@@ -3,7 +3,7 @@ import type { RecordingScope } from '../core/recordingScope'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
 
-/** What comes out of the record. int64 values are bigint; times are epoch milliseconds. */
+/** The result types for reading history. int64 values are bigint, and times are epoch milliseconds. */
 
 /** The newest stored version of a key. */
 export interface KeyVersion {
@@ -16,27 +16,27 @@ export interface KeyVersion {
   readonly leaseId: bigint
 }
 
-/** A key that was looked for by words. */
+/** A key that matched a text search. */
 export interface FoundKey {
   readonly key: Uint8Array
-  /** In the present epoch. */
+  /** Whether the key exists in the current epoch. */
   readonly isLive: boolean
   readonly resource: string | null
   readonly namespace: string | null
   readonly name: string | null
 }
 
-/** A key as its newest change at or below some revision left it. */
+/** The newest change of a key at or below a given revision. */
 export interface LastChange {
   readonly key: Uint8Array
   readonly revision: bigint
   readonly createRevision: bigint
   readonly version: bigint
   readonly isDelete: boolean
-  /** Length of the value in the cluster, whatever is stored of it. */
+  /** The length of the value in the cluster, regardless of redaction. */
   readonly valueBytes: number
   readonly value: Uint8Array | null
-  /** Of a value that is redacted, whole or in part. */
+  /** Set if the value is fully or partly redacted. */
   readonly fingerprint: Uint8Array | null
 }
 
@@ -48,7 +48,7 @@ export interface EpochRow {
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
   readonly storedRevision: bigint
-  /** First revision that the record holds or declares. */
+  /** The first revision that is stored or covered by a gap. */
   readonly firstRevision: bigint | null
   readonly firstMs: number | null
   readonly lastMs: number | null
@@ -56,7 +56,7 @@ export interface EpochRow {
 
 export interface GapRow extends GapInput {
   readonly epoch: number
-  /** atMs of the neighbours in the record; null when there is none on that side. */
+  /** The times of the stored changes on either side of the gap. Null if there is no change on that side. */
   readonly beforeMs: number | null
   readonly afterMs: number | null
 }
@@ -71,7 +71,7 @@ export interface ClusterRow extends ClusterRef {
   /** Newest last. Never empty. */
   readonly epochs: readonly EpochRow[]
   readonly gaps: readonly GapRow[]
-  /** The snapshot document, unchecked, and when it was written. */
+  /** The cluster's status document, not validated, and the time when it was written. */
   readonly snapshot: { readonly document: unknown; readonly atMs: number } | null
 }
 
@@ -86,14 +86,14 @@ export interface ChangeFilter {
   /** [from, to) over raw key bytes. */
   readonly keyRange?: { from: Uint8Array; to: Uint8Array }
   readonly resources?: readonly string[]
-  /** Left out, of whatever else is asked for. */
+  /** Resources to exclude, even if the other conditions match. */
   readonly notResources?: readonly string[]
-  /** Beside those of `resources`: updates of Kubernetes objects that name no writer. */
+  /** In addition to `resources`, also matches updates of Kubernetes objects that have no field manager. */
   readonly orUnnamedWriter?: boolean
   readonly namespaces?: readonly string[]
   readonly name?: string
   readonly managers?: readonly string[]
-  /** Whose request the audit log names: people by a part of their name. */
+  /** A substring of the user that the change is attributed to. */
   readonly user?: string
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
@@ -119,19 +119,19 @@ export interface KeyAtRow {
   readonly version: bigint
   readonly leaseId: bigint
   readonly valueBytes: number
-  /** Retention removed what the key was at this revision: the row is of a change before that. */
+  /** Set if retention pruned the key's state at this revision. The row then describes an earlier change. */
   readonly unknown?: true
 }
 
 export interface KeyPage {
   readonly limit: number
   readonly afterKey: Uint8Array | null
-  /** Only keys that are recorded as of these; absent: all, also those of none. */
+  /** Limits the page to keys in these namespaces. If absent, keys without a namespace are included too. */
   readonly namespaces?: readonly string[]
 }
 
 export interface ValueRow extends ChangeRow {
-  /** Reconstructed and checked against its hash; null when redacted. */
+  /** The decoded value, checked against its hash. Null if it is redacted. */
   readonly value: Uint8Array | null
   /** The database still has the value in clear text, and a newer rule hides it. */
   readonly isMasked?: true
@@ -143,13 +143,13 @@ export interface RevisionAt {
   readonly revision: bigint
 }
 
-/** A key whose content differs between two revisions: its newest change at either, deletes included. */
+/** A key whose content differs between two revisions, with its newest change at each. Deletes are included. */
 export interface DifferenceRow {
   readonly before: ChangeRow | null
   readonly after: ChangeRow | null
-  /** Whether `after` is the one and only change of the key between the two. */
+  /** Whether `after` is the key's only change between the two revisions. */
   readonly single: boolean
-  /** Retention removed what the key was at one of the two revisions: whether it differs is not known. */
+  /** Set if retention pruned the key's state at either revision, so a difference cannot be determined. */
   readonly unknown?: true
 }
 
@@ -157,6 +157,8 @@ export type ActivityBy = 'resource' | 'namespace' | 'manager' | 'op' | 'key' | '
 
 export interface SeriesPoints {
   readonly labels: Readonly<Record<string, string>>
-  /** [bucket start epoch ms, value]; buckets without a sample are left out (the query layer makes them null). */
+  /**
+   * Pairs of bucket start time and value. Buckets without a sample are omitted, and `lib/query` fills them with null.
+   */
   readonly points: readonly (readonly [number, number])[]
 }

@@ -2,25 +2,23 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { readVarint, varintsOf } from './value/varint'
 
 /**
- * Samples of one series that follow each other, column by column and deflated as one: a tenth of what they take as rows.
- * Pure.
+ * Encodes consecutive samples of one series in columns and deflates them, to a tenth of their size as rows.
  *
- * Format: deflate over varint rows ‖ varint columns ‖ column … ‖ histograms. A column is a byte for its kind and the
- * numbers: as varints, as varints of what each adds to the one before, or as doubles, of which first all first bytes
- * stand, then all second ones. Histograms are a column of their lengths plus one, 0 for none, then the rest of each, and
- * their sums as a column of doubles.
+ * Format: deflate(varint row count ‖ varint column count ‖ columns ‖ histograms). A column starts with a byte for its
+ * kind: varints, varint deltas, or doubles split into byte planes. The histograms are a column of their lengths plus
+ * one (0 for none), a column of their sums, and then the remaining bytes of each.
  */
 
 export interface SamplePage {
   readonly columns: readonly (readonly number[])[]
-  /** As `encodeHistogram` makes them: a double and varints. */
+  /** Each is the output of `encodeHistogram`: a double followed by varints. */
   readonly histograms: readonly (Uint8Array | null)[]
 }
 
-/** A page of a damaged database must not fill the memory. */
+/** Keeps a corrupt page from exhausting memory. */
 const largestPageBytes = 64 * 1024 * 1024
 const kinds = { whole: 0, steps: 1, doubles: 2 } as const
-/** Twice the step between two of them still is a varint. */
+/** Below this limit, the zigzag encoding of the difference of two values still fits in a varint. */
 const greatestWhole = 2 ** 33
 const sumBytes = 8
 
@@ -90,11 +88,11 @@ function unpackNumbers(bytes: Buffer, from: number, count: number): { numbers: n
 }
 
 const isWhole = (value: number) => Number.isInteger(value) && Math.abs(value) < greatestWhole && !Object.is(value, -0)
-/** Small numbers of either sign are short. */
+/** Zigzag encoding keeps small numbers of either sign short. */
 const folded = (value: number) => (value < 0 ? -2 * value - 1 : 2 * value)
 const unfolded = (value: number) => (value % 2 === 0 ? value / 2 : -(value + 1) / 2)
 
-/** Bytes of the same place are alike, so they are deflated beside each other. */
+/** Groups the doubles' bytes by position. Bytes at the same position are similar, so they compress better. */
 function planesOf(numbers: readonly number[]): Buffer {
   const doubles = Buffer.alloc(numbers.length * 8)
   for (const [at, value] of numbers.entries()) doubles.writeDoubleLE(value, at * 8)

@@ -1,11 +1,11 @@
 import type { ClusterRef } from './identity'
 
-/** Samples: as they are measured, and as they are stored for what must evaluate them exactly and not draw them. */
+/** Metric samples as they are scraped and stored. Rules read these exact samples, while charts read buckets. */
 
-/** One scrape's value of one series. Counters carry the increase over `spanMs`; histograms their bucket increases. */
+/** The value of one series in one scrape. Counters and histograms contain their increase over `spanMs`. */
 export interface SampleInput {
   readonly metric: string
-  /** With `member` (name) and `member_id`; sorted by name. */
+  /** Sorted by name. Includes `member` (the member's name) and `member_id`. */
   readonly labels: Readonly<Record<string, string>>
   readonly kind: 'gauge' | 'counter' | 'histogram'
   /** Gauge: its value. Counter: increase. Histogram: increase of the count. */
@@ -22,20 +22,20 @@ export interface SampleInput {
 }
 
 export interface StoredSample {
-  /** When it was measured; of a roll-up the end of its bucket. */
+  /** The time of the scrape. For a rollup, the end of its bucket. */
   readonly atMs: number
   /** Gauge: its (last) value. Counter: the increase. Histogram: increase of the count. */
   readonly value: number
   /** Time that the increase covers; 0 for gauges. */
   readonly spanMs: number
-  /** Only of a roll-up: what the samples of its bucket were. */
+  /** Aggregates of the samples in the bucket. Only rollups have this. */
   readonly bucket?: { readonly min: number; readonly max: number; readonly sum: number; readonly count: number }
-  /** Of a histogram: increase of each bucket, not cumulative. */
+  /** The increase of each histogram bucket, not cumulative. */
   readonly counts?: readonly number[]
 }
 
 export interface StoredSeries {
-  /** The store's own, stable: a series keeps it. */
+  /** A stable ID that the store assigns. */
   readonly id: number
   readonly metric: string
   readonly labels: Readonly<Record<string, string>>
@@ -48,8 +48,8 @@ export interface StoredSeries {
 
 export interface SampleReader {
   /**
-   * Every sample of these metrics with afterMs < atMs <= toMs: raw ones as far back as they are kept, roll-ups before.
-   * Series without any in that time are left out.
+   * Returns the samples of these metrics with afterMs < atMs <= toMs. Rollups replace raw samples that have expired.
+   * Series with no sample in the range are omitted.
    */
   samples(
     cluster: ClusterRef,
@@ -57,7 +57,7 @@ export interface SampleReader {
       metrics: readonly string[]
       afterMs: number
       toMs: number
-      /** Of series by their ids: the newest sample that is known. Only newer ones are read. */
+      /** Maps a series ID to the time of the newest sample that the caller already has. Only newer ones are read. */
       held?: ReadonlyMap<number, number>
     },
     signal?: AbortSignal,

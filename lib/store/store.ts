@@ -39,29 +39,27 @@ export type * from './rows'
 export type { SampleInput } from './samples'
 
 /**
- * The record's interface: what the collector writes and what queries read. It lies in SQLite or in PostgreSQL; callers
- * never see in which. Every method may be called while others run; every write is one
- * transaction. int64 values are bigint.
+ * The history interface: what the collector writes and what queries read. README.md in this directory describes the
+ * file format. Methods may be called concurrently, every write is one transaction, and int64 values are bigint.
  *
- * Invariants that every engine keeps:
- * - exactly once: primary key (cluster, epoch, revision, ordinal), and a key changes at most once per revision;
- * - changes and cursor move in one transaction, whole revisions only;
- * - append-only: nothing here updates or deletes a change, except retention (retention.ts) and purge (purge.ts),
- *   which both record it in the hash chain;
- * - within an epoch, `atMs` never decreases as the revision grows, so a time is found by bisection over revisions.
+ * Both SQLite and PostgreSQL maintain these invariants:
+ * - Each change is stored once, keyed by (cluster, epoch, revision, ordinal). A key changes at most once per revision.
+ * - Complete revisions and the cursor commit together.
+ * - Only retention (retention.ts) and a purge (purge.ts) modify changes, and both record that in the hash chain.
+ * - Within an epoch, `atMs` never decreases as the revision increases, so a lookup by time is a binary search.
  */
 
-/** Where the record of an epoch stands: everything up to `revision` is stored or inside a gap. */
+/** The recording position of an epoch. Every revision up to `revision` is stored or covered by a gap. */
 export interface Cursor {
   readonly epoch: number
   readonly revision: bigint
-  /** Hex cluster id that etcd reported for this epoch; null before the first contact. */
+  /** The cluster ID that etcd reported for this epoch, in hex. Null before the first connection. */
   readonly etcdClusterId: string | null
-  /** atMs of the newest stored change, the floor for the next one; null when the epoch is empty. */
+  /** The time of the newest stored change, which is the lower bound for the next one. Null if the epoch is empty. */
   readonly lastAtMs: number | null
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
-  /** After a change of scope: the previous epoch has the history up to this revision. */
+  /** Set after a change of scope. The previous epoch has the history up to this revision. */
   readonly resumesAfter?: bigint
 }
 
@@ -69,14 +67,14 @@ export interface AppendBatch {
   readonly cluster: ClusterRef
   readonly epoch: number
   readonly ownership: Ownership
-  /** Ascending by (revision, ordinal); whole revisions only; all above the cursor. */
+  /** Complete revisions above the cursor, sorted by (revision, ordinal). */
   readonly changes: readonly ChangeInput[]
   /**
-   * Where the record ended for whoever appends. Refused as UNREACHABLE where the database ends earlier, as a standby does
-   * that took over without the newest transactions: what lies between has to be read again.
+   * The cursor that the caller expects. If the stored cursor is lower, as after a failover that lost commits, the batch
+   * is rejected with UNREACHABLE and the missing revisions must be read again.
    */
   readonly after?: bigint
-  /** The cursor after this batch: the last change's revision, or a genuine progress revision. */
+  /** The cursor after this batch: the last change's revision, or the revision of a trusted progress notification. */
   readonly through: bigint
 }
 
@@ -101,14 +99,14 @@ export interface LeaderChangeInput {
 }
 
 /**
- * What the collector knows *now* of a cluster: state, leader, members, alarms, lag. One JSON document, replaced each
- * second; `lib/collector` makes it and `lib/query` checks it with the schema in `lib/contract/snapshot`.
+ * The current status of a cluster (state, leader, members, alarms and lag) as one JSON document. `lib/collector`
+ * replaces it every second, and `lib/query` validates it with the schema in `lib/contract/snapshot`.
  */
 export interface SnapshotInput {
   readonly state: CollectorState
   readonly document: unknown
   readonly atMs: number
-  /** False: only numbers moved, which no reader needs to hear of at once. */
+  /** False if only numbers changed, so that readers do not have to be notified. */
   readonly isNews?: boolean
 }
 
@@ -122,8 +120,8 @@ export interface RecordWriter
   /** Finds or creates the cluster, whose first epoch is 1. Rejects with NOT_FOUND for the old name of a renamed cluster. */
   ensureCluster(name: string, source: 'etcd' | 'apiserver', demo: boolean): Promise<ClusterRef>
   /**
-   * Takes or renews the cluster's lease; null while another owner's lease is alive. `isGone` may say that an owner is
-   * certainly dead (its process on this machine has ended), so that its lease need not run out first.
+   * Takes or renews the cluster's lease. Returns null while another owner's lease is valid. `isGone` can report that
+   * the owner's process on this machine has exited, so that its lease does not have to expire first.
    */
   acquire(
     cluster: ClusterRef,
@@ -136,15 +134,15 @@ export interface RecordWriter
   renew(cluster: ClusterRef, ownership: Ownership, ttlMs: number, nowMs: number): Promise<boolean>
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
-   * Whether secrets are fingerprinted as in the rest of the record, whose first key counts; `check` is made of the key.
-   * Always, where the key lies beside the record.
+   * Whether this process uses the database's fingerprint key. `check` is derived from the key, and the first one is
+   * stored. Always true on SQLite, where the key file is stored with the database.
    */
   isKeyOfRecord(check: number): Promise<boolean>
   /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
   presentCollectors(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
-  /** Names the etcd cluster of the present epoch; only while it is unnamed. */
+  /** Sets the etcd cluster ID of the current epoch, unless it already has one. */
   nameEpoch(cluster: ClusterRef, ownership: Ownership, etcdClusterId: string): Promise<void>
   /** Starts the next epoch (restore or replacement) with cursor 0 and returns it. */
   openEpoch(
@@ -153,24 +151,24 @@ export interface RecordWriter
     epoch: { etcdClusterId: string; reason: string; atMs: number },
   ): Promise<Cursor>
 
-  /** An epoch has one scope, so this starts the next epoch unless the present one is still empty. */
+  /** An epoch has one scope, so this starts the next epoch unless the current one is still empty. */
   changeScope(
     cluster: ClusterRef,
     ownership: Ownership,
     change: { scope: RecordingScope | null; reason: string; atMs: number },
   ): Promise<Cursor>
 
-  /** Appends whole revisions and moves the cursor. Rejects with INTERNAL when the batch breaks an invariant. */
+  /** Appends complete revisions and advances the cursor. Rejects with INTERNAL if the batch violates an invariant. */
   append(batch: AppendBatch): Promise<AppendResult>
 
   /**
-   * Stores one page of a re-sync: keys as they are at the pinned revision, each at its own mod_revision, and deletes
-   * for keys that vanished, at the pinned revision. Rows that the record already has are left alone, so a re-sync
-   * that was cut off can simply run again. The cursor does not move. Their `atMs` is what each object tells of its
-   * time, and 0 where it tells none; `finishResync` finds the times that fit together.
+   * Stores one page of a resync without moving the cursor. Keys as of the pinned revision are stored at their own
+   * mod_revision, and deletes of vanished keys at the pinned revision. Existing rows are skipped, so an interrupted
+   * resync can run again. `atMs` is the object's own timestamp, or 0 if it has none. `finishResync` makes the times
+   * consistent.
    */
   appendResync(batch: Omit<AppendBatch, 'through'>): Promise<{ appended: number }>
-  /** Ends a re-sync: finds its times, then declares the gap and moves the cursor to `through` in one transaction. */
+  /** Ends a resync. Computes its times, then records the gap and moves the cursor to `through` in one transaction. */
   finishResync(
     cluster: ClusterRef,
     epoch: number,
@@ -178,7 +176,7 @@ export interface RecordWriter
     end: { through: bigint; gap: GapInput | null },
   ): Promise<void>
 
-  /** Keys alive at the cursor in [fromKey, toKey) in key order; toKey empty = to the end. For the re-sync's merge. */
+  /** The live keys in [fromKey, toKey), in key order, for the resync's merge. An empty `toKey` means no upper bound. */
   liveKeys(
     cluster: ClusterRef,
     epoch: number,
@@ -186,37 +184,35 @@ export interface RecordWriter
     toKey: Uint8Array,
   ): Promise<{ key: Uint8Array; modRevision: bigint; createRevision: bigint; version: bigint }[]>
   /**
-   * The keys that changed last at or below the revision, newest first: up to `count` that it left alive and as many that
-   * it deleted. Only the newest 500 changes are looked at.
+   * The keys that changed last at or below the revision, newest first. Returns up to `count` live keys and up to
+   * `count` deleted keys, from the newest 500 changes.
    */
   lastChanged(cluster: ClusterRef, epoch: number, through: bigint, count: number): Promise<LastChange[]>
-  /** The newest stored versions of these keys (missing and deleted ones left out), to describe their next change. */
+  /** The newest stored versions of these keys, for describing their next change. Omits missing and deleted keys. */
   newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[]): Promise<KeyVersion[]>
 
-  /** Extends each member's open stretch to `atMs`, or starts a new one when state or term moved or observation paused. */
+  /** Extends each member's interval to `atMs`. Starts a new one if its state or term changed, or if polling paused. */
   observeMembers(
     cluster: ClusterRef,
     members: readonly MemberStateInput[],
     atMs: number,
     pausedAfterMs: number,
   ): Promise<void>
-  /** Exactly once per (cluster, term, to); a repeat is ignored. */
+  /** Stored once per cluster, term and new leader. Duplicates are ignored. */
   recordLeaderChange(cluster: ClusterRef, change: LeaderChangeInput): Promise<void>
-  /** The newest recorded one, so that a restarted collector goes on from it. */
+  /** The last recorded leader, from which a restarted collector continues. */
   newestLeader(cluster: ClusterRef): Promise<{ term: bigint; memberId: string; lastSeenMs: number } | null>
-  /** `isNews` false: they say what the last ones said, and nobody needs to look because of them. */
+  /** Set `shouldNotify` to false if the samples equal the previous ones, so that readers are not notified. */
   writeSamples(cluster: ClusterRef, atMs: number, samples: readonly SampleInput[], isNews?: boolean): Promise<void>
   /** The document of the last snapshot, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
   writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>
-  /** Rolls raw samples up and drops those past their keeping time; returns what it did. Cheap to call each minute. */
+  /** Rolls up raw samples and deletes expired ones. It is cheap enough to call every minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Adds to summaries of earlier versions what makes searches quick; once that is done, nothing. */
+  /** Adds search filters to summary pages that older versions wrote. Does nothing once all pages have one. */
   maintainSummaries(): Promise<void>
   close(): Promise<void>
 }
-
-// ---------------------------------------------------------------------------------------------------------- reading
 
 export interface RecordReader
   extends AlertReader,
@@ -230,14 +226,14 @@ export interface RecordReader
     WorkloadReader {
   readonly engine: 'sqlite' | 'postgresql'
   sizeBytes(): Promise<number>
-  /** Why nothing can be stored at present (a full disk), as one sentence; null while it can. Costs a small write. */
+  /** Returns why the database cannot be written, such as a full disk, or null if it can. Performs a small write. */
   writeTrouble(alsoCheck?: 'locks'): Promise<string | null>
   clusters(): Promise<ClusterRow[]>
   cluster(name: string): Promise<ClusterRow | null>
 
-  /** The newest revision with atMs <= `atMs`; null when the epoch starts later. By bisection. */
+  /** The newest revision at or before `atMs`. Null if the epoch starts later. */
   revisionAt(cluster: ClusterRef, epoch: number, atMs: number): Promise<bigint | null>
-  /** atMs of the newest change at or below the revision. */
+  /** The time of the newest change at or below the revision. */
   timeOf(cluster: ClusterRef, epoch: number, revision: bigint): Promise<number | null>
 
   changes(
@@ -245,7 +241,7 @@ export interface RecordReader
     filter: ChangeFilter,
     page: { order: 'asc' | 'desc'; limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
-  /** Keys alive at the revision in [from, to), key order, after `afterKey`. */
+  /** The keys in [from, to) that exist at the revision, in key order, starting after `afterKey`. */
   keysAt(
     cluster: ClusterRef,
     epoch: number,
@@ -253,7 +249,9 @@ export interface RecordReader
     range: { from: Uint8Array; to: Uint8Array },
     page: KeyPage,
   ): Promise<KeyAtRow[]>
-  /** The same range grouped by the part up to and including the next delimiter; leaves as their own keys. */
+  /**
+   * The keys under `prefix`, grouped by their path up to and including the next delimiter. Leaves are listed as keys.
+   */
   treeAt(
     cluster: ClusterRef,
     epoch: number,
@@ -263,18 +261,18 @@ export interface RecordReader
     page: KeyPage,
   ): Promise<({ prefix: Uint8Array; count: number; valueBytes: number } | KeyAtRow)[]>
   /**
-   * The newest change of the key at or below the revision, its value included; null when there is none. Rejects with
-   * NOT_COVERED where retention has removed what it was. Calls side by side share their ways to the database.
+   * The key's newest change at or below the revision with its value, or null if there is none. Rejects with NOT_COVERED
+   * if retention has pruned that state. Concurrent calls share round trips.
    */
   valueAt(cluster: ClusterRef, epoch: number, key: Uint8Array, revision: bigint): Promise<ValueRow | null>
   /** The newest hash of the cluster's chain, in hex and not verified. Null if nothing is recorded. */
   chainHead(cluster: ClusterRef): Promise<string | null>
-  /** What a change from `differences` wrote; null for a delete, and where only a fingerprint is kept. */
+  /** The value of a change that `differences` returned. Null for a delete and for a fully redacted value. */
   valueWritten(cluster: ClusterRef, change: ChangeRow): Promise<Uint8Array | null>
   /**
-   * Keys in [from, to) whose existence or content differs between two revisions, key order. Equal content is no
-   * difference, whatever happened in between. Bounded: a page may end before its limit is reached. `fromKey` is where
-   * it begins, `nextKey` where the next one does; null when the range is done.
+   * The keys in [from, to) whose existence or content differs between two revisions, in key order. Changes in between
+   * are ignored if the content is equal. A page can end before its limit. It starts at `fromKey`, and the next page
+   * starts at `nextKey`, which is null at the end of the range.
    */
   differences(
     cluster: ClusterRef,
@@ -288,19 +286,19 @@ export interface RecordReader
     page: { limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 
-  /** Counts (or value bytes) per bucket for the `top` labels by total, the rest under null. */
+  /** Change counts or value bytes per bucket for the `top` labels. All other labels are summed under the label null. */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
   ): Promise<{ series: { label: string | null; points: [number, number][] }[]; labels: number }>
-  ledger(
+  /** The top writers: the labels with the most written bytes in the range. */ ledger(
     cluster: ClusterRef,
     query: { by: Exclude<ActivityBy, 'op' | 'significance'>; fromMs: number; toMs: number; limit: number },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
 
   /**
-   * Keys that have all of these words, in lower case, or are of one of the resources that a word stands for: the ones
-   * that live, and of these the shortest, before the others. Bounded: not every key of a large cluster that matches.
+   * Finds keys that match all terms. A key matches a term if it contains the lowercase text or belongs to one of the
+   * term's resources. Live keys are preferred, and then shorter ones. In a large cluster, not all matches are returned.
    */
   findKeys(
     cluster: ClusterRef,
@@ -318,14 +316,14 @@ export interface RecordReader
     options: { limit: number; liveAt?: RevisionAt },
   ): Promise<{ key: Uint8Array; resource: string | null }[]>
 
-  /** Live keys and their bytes at two revisions of an epoch, by label: each label that has any at either. */
+  /** The number and size of live keys at two revisions of an epoch, for each label that has keys at either. */
   growth(
     cluster: ClusterRef,
     between: { by: 'resource' | 'namespace'; epoch: number; from: bigint; to: bigint },
   ): Promise<{ label: string; keys: number; bytes: number; keysBefore: number; bytesBefore: number }[]>
 
   metricNames(cluster: ClusterRef): Promise<{ metric: string; kind: 'gauge' | 'counter' | 'histogram' }[]>
-  /** One value a bucket and series, aggregated from raw samples or roll-ups, whichever fits the step. */
+  /** One value per bucket and series, aggregated from the raw samples or rollups that suit the step. */
   series(
     cluster: ClusterRef,
     query: {
@@ -351,10 +349,9 @@ export interface RecordReader
   leaderChanges(cluster: ClusterRef, fromMs: number, toMs: number): Promise<LeaderChangeInput[]>
 
   /**
-   * Checks the record of a cluster as it is when this begins: every link of its hash chain follows from the one
-   * before and from the stored changes, versions of each key count without holes outside gaps, nothing stands above
-   * the cursor. `signal` stops it early. `knownHead` (hex) is a head that was written down earlier: while it is still
-   * in the chain, nothing up to it was taken away.
+   * Verifies a snapshot of a cluster's history. Every chain link must match the previous link and the stored changes,
+   * each key's versions must be consecutive outside gaps, and no change may be above the cursor. `knownHead` is a
+   * previously saved head in hex. If the chain still contains it, the history up to it was not truncated or rewritten.
    */
   verify(
     cluster: ClusterRef,
@@ -363,7 +360,7 @@ export interface RecordReader
   ): Promise<{
     checkedChanges: number
     checkedValues: number
-    /** `toRevision` differs from `revision` when only the stretch is known; `key` when the very change is. */
+    /** `toRevision` differs from `revision` if only a range is known. `key` is set if the exact change is known. */
     firstBad: {
       epoch: number
       revision: bigint
@@ -377,15 +374,13 @@ export interface RecordReader
     chain: { links: number; head: string; holdsKnownHead: boolean | null }
   }>
 
-  /**
-   * What moved: one row a cluster and topic, with a sequence that grows with every write of that topic. The sequence
-   * is one for the whole database (max + 1 at each write), so that its greatest value is a cursor over all topics.
-   * `version()` is cheap (no table read) and differs soon after any process has committed since the last call.
-   */
+  /** A cheap number that changes soon after any process commits. It reads no table. */
   version(): number
-  /** Resolves when `version()` is no longer `seen`, after `ms` at the latest, or on abort. Waiting costs next to nothing. */
+  /** Resolves when `version()` differs from `seen`, after `ms` at the latest, or on abort. Waiting is nearly free. */
   nextCommit(seen: number, ms: number, signal: AbortSignal): Promise<void>
-  pulses(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
+  /** The change counter of each cluster and topic. All share one sequence, so the highest `seq` is a global cursor. */ pulses(): Promise<
+    { cluster: string; topic: StreamTopic; seq: number; cursor: string }[]
+  >
   close(): Promise<void>
 }
 

@@ -10,28 +10,28 @@ import type {
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * What was derived about workloads: steps of their state, rollouts, who belonged to whom. All of it follows from the
- * changes, in their order; `derivedThrough` says how far. The changes stay the truth, these rows may be made anew.
+ * State that is derived from changes: workload transitions (steps), rollouts and ownership. `derivedThrough` is the
+ * progress. The changes are the source of truth, so these rows can be derived again.
  */
 
-/** Why an object has steps: it is listed, or what it says is asked for over time. */
+/** Why an object's state is tracked: it is listed as a workload, or its state over time is queried. */
 export type TrackedRole = 'workload' | 'service' | 'node'
 
-/** gone: deleted. unrecorded: the record has a gap from here on. */
+/** `gone` means deleted. `unrecorded` means that a gap in the history starts here. */
 export type StepStatus = WorkloadStatus | 'gone' | 'unrecorded'
 
-/** An insight as it is stored: codes and keys, no sentence. It holds in [fromMs, untilMs) of the step that carries it. */
+/** An insight stored as codes and key IDs, without its message. It applies during [fromMs, untilMs). */
 export interface StoredInsight {
   readonly kind: InsightKind
   readonly fromMs: number | null
   readonly untilMs: number | null
-  /** How many objects it is about; `keyIds` names at most ten of them. */
+  /** The number of affected objects. `keyIds` lists at most ten of them. */
   readonly count: number
   readonly detail: string
   readonly keyIds: readonly number[]
 }
 
-/** Pod counts as the object states them; a Service: current its endpoints, ready those that are. */
+/** The object's Pod counts. For a Service, `current` counts its endpoints and `ready` the ready ones. */
 export interface StepFigures {
   readonly desired: number | null
   readonly current: number | null
@@ -51,17 +51,17 @@ export interface WorkloadStepRow extends StepFigures, StepHealth {
   readonly keyId: number
   readonly revision: bigint
   readonly atMs: number
-  /** From when on it has this status. */
+  /** When the object entered this status. */
   readonly sinceMs: number
   readonly status: StepStatus
   readonly reason: string | null
   readonly generation: number | null
   readonly observedGeneration: number | null
-  /** What holds at this step or, where it is the newest of a range, at the range's end. */
+  /** The insights at this transition. For the newest transition in a range, those at the end of the range. */
   readonly insights: readonly StoredInsight[]
 }
 
-/** From this revision on these are the insights on the workload; a row only where they differ from the row before. */
+/** A workload's insights from this revision on. A row is stored only when they change. */
 export interface InsightRow {
   readonly keyId: number
   readonly revision: bigint
@@ -86,7 +86,7 @@ export interface RolloutFailure {
   readonly message: string | null
 }
 
-/** baseline: the template that was there when the record began. run: one Job, from its start to its end. */
+/** `baseline` is the template that existed when recording began. `run` is one Job from start to end. */
 export type StoredCause = RolloutCause | 'baseline' | 'run'
 
 export interface RolloutRow {
@@ -98,11 +98,11 @@ export interface RolloutRow {
   readonly outcome: RolloutOutcome
   readonly endedRevision: bigint | null
   readonly endedMs: number | null
-  /** Null also where a gap of the record lies within. */
+  /** Also null if the rollout spans a gap. */
   readonly convergedMs: number | null
-  /** When a Pod was deleted that was there at the start, ascending. */
+  /** The revisions at which Pods that existed at the start were deleted, in ascending order. */
   readonly replacedAt: readonly bigint[]
-  /** A hash of the pod template as this generation wants it. */
+  /** A hash of this generation's Pod template. */
   readonly template: number | null
   readonly failures: readonly RolloutFailure[]
 }
@@ -122,12 +122,12 @@ export interface TrackedInput {
   readonly role: TrackedRole
   readonly kind: string
   readonly group: string
-  /** Of its present life: an object of the same name may have lived before. */
+  /** The first revision of this object. An earlier object may have had the same name. */
   readonly firstRevision: bigint
   readonly endedRevision: bigint | null
 }
 
-/** A key by its id, as the change log describes it. */
+/** A key with its ID and its stored description. */
 export interface KeyName {
   readonly keyId: number
   readonly key: Uint8Array
@@ -146,12 +146,12 @@ export interface ObjectRow extends KeyName {
   readonly value: Uint8Array | null
 }
 
-/** Which changes the derivation reads; everything else costs it nothing. */
+/** Selects the changes that derivation reads. Other changes cost it nothing. */
 export interface ObjectFilter {
   readonly resources: ReadonlySet<string>
-  /** Resources with a dot in their name are custom. */
+  /** Whether to include custom resources, which have a dot in their name. */
   readonly custom: boolean
-  /** Resources of which also heartbeats are read. */
+  /** The resources whose heartbeats are read too. */
   readonly withHeartbeats: ReadonlySet<string>
   /** Identifies the health rules. An epoch that was derived with others is derived again. */
   readonly rules: string
@@ -161,9 +161,9 @@ export interface DerivationGap {
   readonly fromRevision: bigint
   readonly toRevision: bigint
   readonly atMs: number
-  /** Of the newest change before it. */
+  /** The time of the newest change before the gap. */
   readonly beforeMs: number | null
-  /** Which it is about; null: all of them. */
+  /** The affected resources, or null for all. */
   readonly resources: readonly string[] | null
 }
 
@@ -172,33 +172,33 @@ export interface DerivationEpoch {
   readonly storedRevision: bigint
   /** Null before the first derivation. */
   readonly derivedThrough: bigint | null
-  /** Ascending; those that overlap as one. */
+  /** In ascending order. Overlapping gaps are merged. */
   readonly gaps: readonly DerivationGap[]
-  /** Where the record has changed below what was there: a row that came late or a gap; null when nowhere. */
+  /** The lowest revision at which a late change or a gap was added since the last derivation, or null. */
   readonly lateFrom: bigint | null
   /** The epoch was derived with other health rules, and `lateFrom` is its oldest revision that can be derived again. */
   readonly isOutdated: boolean
-  /** The newest link of the cluster's chain, which tells what came late from what does later. */
+  /** The cluster's newest chain link. It separates the late changes reported here from those that arrive afterwards. */
   readonly chainSeq: number
 }
 
-/** One of those that live: what its derivation goes on from. */
+/** The state from which the derivation of a live object resumes. */
 export interface TrackedRest extends TrackedInput {
-  /** Its newest step and those of the time before it that was asked for, oldest first; none after a deletion. */
+  /** Its transitions within the requested time, and at least the newest, oldest first. Empty after a deletion. */
   readonly recent: readonly WorkloadStepRow[]
-  /** Of the newest row of its insights; null without one. */
+  /** The revision of its newest insight row, or null if it has none. */
   readonly insightRevision: bigint | null
-  /** The rollout without an end. */
+  /** The rollout that is in progress. */
   readonly open: RolloutRow | null
   readonly templates: readonly number[]
-  /** How long its last runs took, oldest first. */
+  /** The durations of its latest runs, oldest first. */
   readonly runs: readonly number[]
 }
 
-/** What a derivation that was interrupted goes on from, beside the state of the objects. */
+/** The state from which an interrupted derivation resumes, in addition to the objects themselves. */
 export interface DerivationRest {
   readonly tracked: readonly TrackedRest[]
-  /** Those without an end. */
+  /** The ownerships that have not ended. */
   readonly owned: readonly OwnedRow[]
 }
 
@@ -207,14 +207,14 @@ export interface DerivedBatch {
   readonly epoch: number
   readonly ownership: Ownership
   readonly through: bigint
-  /** What came late up to this link is in these rows or above `through`. */
+  /** Late changes up to this link are either reflected in these rows or above `through`. */
   readonly chainSeq: number
   readonly rules: string
   readonly tracked: readonly TrackedInput[]
   readonly steps: readonly WorkloadStepRow[]
   readonly insights: readonly InsightRow[]
   readonly podSteps: readonly PodStepRow[]
-  /** Written anew under the same key when something of it has changed. */
+  /** A rollout that changed replaces its earlier row. */
   readonly rollouts: readonly RolloutRow[]
   readonly owned: readonly OwnedRow[]
 }
@@ -222,24 +222,24 @@ export interface DerivedBatch {
 export type DerivedStepBack = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
 
 export interface WorkloadWriter {
-  /** Clusters of which not everything that is stored is derived. */
+  /** The clusters that have stored changes that are not derived yet. */
   underived(): Promise<ClusterRef[]>
-  /** `taken`: what came late is taken in up to that link, where that is further than what is stored says. */
+  /** `taken` is the link up to which the caller has handled late changes, if that is ahead of the stored progress. */
   derivation(
     cluster: ClusterRef,
     filter: ObjectFilter,
     taken: { readonly epoch: number; readonly chainSeq: number } | null,
   ): Promise<DerivationEpoch[]>
-  /** `recentMs`: of how long before the newest derived change steps are wanted. */
+  /** `recentMs` is how far before the newest derived change to return transitions. */
   derivationRest(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationRest>
-  /** The objects alive at the revision, in pages. */
+  /** The objects that exist at the revision, in pages. */
   objectsAt(
     cluster: ClusterRef,
     epoch: number,
     revision: bigint,
     filter: ObjectFilter,
   ): AsyncIterable<readonly ObjectRow[]>
-  /** Versions after `after` up to `through` in order, whole revisions, about `limit` of them; `through` says how far. */
+  /** About `limit` versions in (after, through], as complete revisions. The returned `through` is the progress. */
   objectChanges(
     cluster: ClusterRef,
     epoch: number,
@@ -248,7 +248,7 @@ export interface WorkloadWriter {
     limit: number,
   ): Promise<{ rows: ObjectRow[]; through: bigint }>
   writeDerived(batch: DerivedBatch): Promise<void>
-  /** Takes back what was derived of later revisions, so that it is derived anew with what came late. */
+  /** Deletes the state derived from later revisions, so that it is derived again with the late changes. */
   stepBackDerived(to: DerivedStepBack): Promise<void>
 }
 
@@ -259,7 +259,7 @@ export interface StatusStepRow extends StepHealth {
   readonly reason: string | null
 }
 
-/** An object's changes of status: what held at the start of a range, then each. */
+/** An object's status at the start of a range, followed by each change of status. */
 export interface StatusLane {
   readonly keyId: number
   readonly kind: string
@@ -274,7 +274,7 @@ export interface StatusLane {
   }[]
 }
 
-/** A tracked object at a revision: who it is and the step that holds. */
+/** A tracked object and its state at a revision. */
 export interface TrackedRow extends KeyName {
   readonly kind: string
   readonly group: string
@@ -285,35 +285,35 @@ export interface WorkloadReader {
   derivedThrough(cluster: ClusterRef, epoch: number): Promise<bigint | null>
   /** True until an epoch's history has been derived again with the current health rules. */
   isRebuilding(cluster: ClusterRef, epoch: number): Promise<boolean>
-  /** Those alive at the revision, with the newest step at or below it. No order. */
+  /** The objects that exist at the revision, with their newest transition at or below it, in no particular order. */
   trackedAt(cluster: ClusterRef, epoch: number, revision: bigint, role: TrackedRole): Promise<TrackedRow[]>
-  /** The step that holds at the revision; null before the first, after a deletion, and in a gap. */
+  /** The transition in effect at the revision. Null before the first one, after a deletion and in a gap. */
   trackedStep(cluster: ClusterRef, epoch: number, keyId: number, revision: bigint): Promise<WorkloadStepRow | null>
-  /** The object by its name, also one that is deleted. */
+  /** Finds an object by name, even if it was deleted. */
   findTracked(
     cluster: ClusterRef,
     epoch: number,
     wanted: { kind: string; group: string | null; namespace: string | null; name: string },
   ): Promise<(KeyName & { readonly kind: string; readonly group: string }) | null>
-  /** Oldest first: what holds at `from`, then each step up to `to`; the newest `limit` of them. */
+  /** The transition in effect at `from` and all later ones up to `to`, oldest first. Keeps the newest `limit`. */
   workloadSteps(
     cluster: ClusterRef,
     epoch: number,
     keyId: number,
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<WorkloadStepRow[]>
-  /** Of every object of the role that was there in the range. */
+  /** The status changes of every object with this role that existed during the range. */
   statusSteps(
     cluster: ClusterRef,
     epoch: number,
     role: TrackedRole,
     range: { from: bigint; to: bigint },
   ): Promise<StatusLane[]>
-  /** Of all workloads: those that ended in the range or had not ended at its end. */
+  /** The rollouts of all workloads that overlap the range. */
   rolloutsWithin(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<RolloutRow[]>
-  /** Of these keys up to the revision of their start, by key and start. */
+  /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
   rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
-  /** Everything that began up to `to` and ended, if it did, at or after `from`; by start, the newest `limit`. */
+  /** The ownerships that overlap the range, sorted by start. Keeps the newest `limit`. */
   ownedBy(
     cluster: ClusterRef,
     epoch: number,
@@ -321,8 +321,8 @@ export interface WorkloadReader {
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<OwnedRow[]>
   /**
-   * The newest version of each key in the range that changed between two revisions, newest first, deletions passed
-   * over: what it said last. For events, which outlive nothing.
+   * The last version, ignoring deletes, of each key that changed between two revisions, newest first. This is for
+   * Events, which expire quickly.
    */
   lastVersions(
     cluster: ClusterRef,
@@ -330,7 +330,7 @@ export interface WorkloadReader {
     keys: { from: Uint8Array; to: Uint8Array },
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<ObjectRow[]>
-  /** All steps up to the revision, by key and revision. */
+  /** All transitions up to the revision, sorted by key and revision. */
   podSteps(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<PodStepRow[]>
   keyNames(keyIds: readonly number[]): Promise<Map<number, KeyName>>
 }

@@ -4,11 +4,12 @@ import type { AuditRequest } from '../audit'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
- * Requests of an audit log, column by column, each word once, deflated as one: a quarter of what gzip makes of the log.
+ * Encodes audit requests in columns with a string dictionary and deflates them. The result is a quarter of the size of
+ * the gzipped log.
  *
- * Format: deflate over varints (count, words, bytes of each word …) ‖ the words ‖ varints of each column in turn. Ids do
- * not deflate and stand apart: 17 bytes each, the last one 1 where the request had only started. Pages written before
- * format 6 end before the `manager` column.
+ * Format: deflate(varints of the request count, string count and each string's length ‖ strings ‖ varints of each
+ * column). IDs do not compress and are stored separately in 17 bytes each. The last byte is 1 for the stage `started`.
+ * Pages written before format 6 end before the `manager` column.
  */
 
 const largestPageBytes = 64 * 1024 * 1024
@@ -17,12 +18,12 @@ export const bytesAnId = 17
 const texts = ['verb', 'user', 'actingAs', 'agent', 'resource', 'subresource', 'namespace', 'name', 'reason'] as const
 const moreTexts = ['detail', 'claim'] as const
 const lists = ['groups', 'from'] as const
-/** No name, address or group has one. */
+/** Names, addresses and groups never contain this character. */
 const separator = '\n'
 
 export const endOf = ({ atMs, tookMs }: Pick<AuditRequest, 'atMs' | 'tookMs'>): number => atMs + tookMs
 
-/** In the order of their ends, of which the first is `firstMs`. */
+/** `requests` must be sorted by end time. `firstMs` is the end time of the first one. */
 export function packRequests(requests: readonly AuditRequest[], firstMs: number): { ids: Buffer; packed: Buffer } {
   const words = new Map<string, number>()
   const numberOf = (word: string) => {
@@ -97,7 +98,7 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
 
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/
 
-/** Clients may choose an id of their own, of any length: of such a one its hash stands for it. */
+/** Clients can choose their own audit ID of any length. An ID that is not a UUID is replaced by its hash. */
 export function idOf({ id, stage }: Pick<AuditRequest, 'id' | 'stage'>): Buffer {
   const bytes = uuid.test(id) ? Buffer.from(id.replaceAll('-', ''), 'hex') : createHash('sha256').update(id).digest()
   return Buffer.concat([bytes.subarray(0, 16), Buffer.of(stage === 'started' ? 1 : 0)])

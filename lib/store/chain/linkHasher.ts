@@ -2,8 +2,9 @@ import { createHash, type Hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 
 /**
- * The canonical bytes of a link and its hash: the one place that knows them, for the writer and for verify. Format 1,
- * integers big-endian, `text` and `bytes` as a u32 length (2^32 - 1: null) and what it counts, text in UTF-8:
+ * Defines the canonical bytes of a chain link and its hash, for both writing and verification. README.md in this
+ * directory gives an overview of the chain. In format 1, integers are big-endian. `text` (UTF-8) and `bytes` have a u32
+ * length prefix, where 2^32 - 1 means null.
  *
  *     hash = SHA-512/256( previous hash (32 bytes; zeros before the first) ‖ u8 format ‖ change … ‖ end )
  *     change = u8 1 ‖ i64 revision ‖ u32 ordinal ‖ u8 op ‖ u8 significance ‖ u8 origin ‖ u8 at_source ‖ f64 at_ms
@@ -11,17 +12,17 @@ import { crc32 } from 'node:zlib'
  *            ‖ text resource ‖ text namespace ‖ text name ‖ text manager ‖ text summary ‖ bytes value
  *     end    = u8 0 ‖ u8 kind ‖ u32 epoch ‖ i64 through revision ‖ i64 through ordinal (-1: all) ‖ u32 changes ‖ text body
  *
- * A change's checksum is the CRC-32 of its bytes before the value's own, begun with the CRC-32 of the value, which the
- * store computes anyway. It finds the row that was altered; only the hash proves anything.
+ * A change's checksum is the CRC-32 of its bytes up to the value's content, seeded with the value's CRC-32, which the
+ * store already computes. Checksums only locate an altered row. The hash is what detects tampering.
  */
 
-/** FIPS 180-4; without the processor's own instructions for SHA-256 it takes two fifths of its time. */
+/** FIPS 180-4. On a CPU without SHA instructions, it takes 40% of the time of SHA-256. */
 const algorithm = 'sha512-256'
 export const formatOfLinks = 1
 export const firstPrevious: Uint8Array = new Uint8Array(32)
 export const bytesAChecksum = 4
 
-/** A change as the chain sees it: codes and words, never ids. */
+/** The hashed fields of a change. They include codes and strings, but never database IDs. */
 export interface ChainedChange {
   readonly revision: bigint
   readonly ordinal: number
@@ -42,7 +43,7 @@ export interface ChainedChange {
   readonly manager: string | null
   readonly summary: string | null
   readonly value: Uint8Array | null
-  /** `hashOf(value)`: its low half is the CRC-32. */
+  /** `hashOf(value)`. Its low 32 bits are the CRC-32. */
   readonly valueHash: bigint | null
 }
 
@@ -57,15 +58,15 @@ export interface LinkEnd {
 
 export interface LinkHasher {
   begin(previous: Uint8Array): void
-  /** Returns the change's checksum. Throws RangeError for a number that no writer ever writes. */
+  /** Returns the change's checksum. Throws RangeError if a number is out of range for its field. */
   add(change: ChainedChange): number
   end(end: LinkEnd): Buffer
 }
 
-/** Few large updates: each call into the hash costs as much as hashing hundreds of bytes. */
+/** Input is buffered, because each hash update call costs as much as hashing hundreds of bytes. */
 const scratchBytes = 256 * 1024
 const nothing = 0xffffffff
-/** The numbers of a change and the lengths of its eight texts and bytes. */
+/** The size of a change's numeric fields and its eight length prefixes. */
 const fixedBytes = 53 + 8 * 4
 const bytesAUtf16Unit = 3
 const shortText = 48
@@ -110,7 +111,7 @@ export function createLinkHasher(): LinkHasher {
     scratch.set(value, used)
     used += value.length
   }
-  /** Most words are: a loop beats the call into native code. */
+  /** Most strings are short and ASCII. For those, a loop is faster than a call into native code. */
   function putShortAscii(text: string): boolean {
     if (text.length > shortText) return false
     for (let i = 0; i < text.length; i++) {

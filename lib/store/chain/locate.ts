@@ -1,6 +1,6 @@
 import { bytesAChecksum } from './linkHasher'
 
-/** Which change of a link is not what it was: found by the checksums that the link keeps of its changes. Pure. */
+/** Finds the altered change in a link that failed verification, using the link's per-change checksums. */
 
 export interface LinkedRow {
   readonly checksum: number
@@ -16,7 +16,7 @@ export interface Located {
   readonly reason: string
 }
 
-/** The first difference; null when every change has its checksum. `from` and `through` bound what may be missing. */
+/** Returns the first difference, or null if all checksums match. `bounds` limit the range reported as missing. */
 export function locate(
   checksums: Uint8Array,
   rows: readonly LinkedRow[],

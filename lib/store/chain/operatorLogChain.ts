@@ -1,6 +1,6 @@
 import { createLinkHasher, firstPrevious } from './linkHasher'
 
-/** An entry of the operator log as its hash covers it. The documents are the stored JSON texts. */
+/** The hashed fields of an operator log entry. `before` and `after` are the stored JSON texts. */
 export interface LogEntry {
   readonly atMs: number
   readonly by: string | null
@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly after: string | null
 }
 
-/** No cluster's chain uses this kind, so a link cannot pass for an entry. */
+/** No cluster's chain uses this kind, so a link cannot be mistaken for a log entry. */
 const linkKind = 255
 const hasher = createLinkHasher()
 

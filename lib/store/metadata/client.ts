@@ -12,16 +12,16 @@ import { connectSqlite } from './sqliteAdapter'
 /** Both clients are generated from one schema, so their models have the same types. */
 export type Models = Prisma.TransactionClient
 
-/** Prisma, for the small tables that people edit (ADR 0026). */
+/** Prisma, for the small tables that users edit (ADR 0026). */
 export interface MetadataClient {
   readonly engine: 'sqlite' | 'postgresql'
   read<T>(work: (db: Models) => Promise<T>): Promise<T>
-  /** Transactions follow each other, also across processes. Rejects with UNREACHABLE if the database stays busy. */
+  /** Transactions are serialized, also across processes. Rejects with UNREACHABLE if the database stays busy. */
   write<T>(work: (db: Models) => Promise<T>): Promise<T>
   close(): Promise<void>
 }
 
-/** A person is waiting for the response. */
+/** The timeout is short because a user is waiting for the response. */
 const lockTimeoutMs = 2_000
 const transactionLimits = { maxWait: 15_000, timeout: 60_000 }
 

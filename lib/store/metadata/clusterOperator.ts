@@ -24,7 +24,7 @@ async function checkExists(db: Models, { id, name }: ClusterRef) {
   throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
 }
 
-/** Every instance that collects registers the clusters that it lists in `alert_lease`, even while it stands by. */
+/** Every collecting instance registers its configured clusters in `alert_lease`, even while it is on standby. */
 async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Promise<void> {
   await checkExists(db, cluster)
   const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }

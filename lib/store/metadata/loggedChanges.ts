@@ -19,7 +19,7 @@ export interface Subject {
   readonly note?: string | undefined
 }
 
-/** Tells open pages about the change. Without a cluster, it concerns all of them. */
+/** Notifies open pages of the change. Without `clusterId`, the notification applies to all clusters. */
 export type Announce = (topic: StreamTopic, clusterId?: number) => void
 
 /** Operators have no other way to write, so every change is logged in the same transaction. */

@@ -133,7 +133,7 @@ async function findServer(databaseUrl: string): Promise<Server> {
       const client = new pg.Client(config).on('error', () => undefined)
       try {
         await client.connect()
-        // Prisma names the schema in every query, so it must know where the search path leads.
+        // Prisma qualifies every query with the schema, so the search path has to be resolved here.
         const { rows } = await client.query<{ schema: string; standby: boolean }>(
           `SELECT CASE WHEN set_config('search_path', coalesce($1, current_setting('search_path')), true) <> ''
              THEN current_schema() END AS schema, pg_is_in_recovery() AS standby`,

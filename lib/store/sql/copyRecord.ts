@@ -13,19 +13,19 @@ import {
 import { openWriter, upgradeRecord } from './writer'
 
 /**
- * Writes the record as it is now into a new or empty database, whole, while others go on writing. Blocks its process for
- * as long as that takes: run it in one of its own.
+ * Copies a consistent snapshot of the database into a new or empty one, while other processes keep writing. It blocks
+ * until it is done, so run it in its own process.
  */
 export async function copyRecord({ databaseUrl, to }: { readonly databaseUrl: string; readonly to: string }) {
   const [source, target] = [databasePath(databaseUrl), databasePath(to)]
   if (engineOf(source) === 'sqlite' && engineOf(target) === 'sqlite') return copyFile(source, target)
-  // Both have the tables of this version then.
+  // Migrates both databases to the current schema.
   await upgradeRecord({ databaseUrl, clock: systemClock })
   await (await openWriter({ databaseUrl: to, clock: systemClock })).close()
   const [from, into] = [openForReading(source), openForWriting(target)]
   try {
     copyTables(from, into, shownLocation(target))
-    // One file, as a copy should be, without a log beside it.
+    // Leaves a single file without a write-ahead log.
     if (into.engine === 'sqlite') into.exec('PRAGMA journal_mode = DELETE')
   } catch (error) {
     throw storeError(target, error)
@@ -35,10 +35,10 @@ export async function copyRecord({ databaseUrl, to }: { readonly databaseUrl: st
   }
 }
 
-/** Without the pages that nothing uses. */
+/** `VACUUM INTO` omits unused pages. */
 function copyFile(path: string, to: string): void {
   if ((statSync(to, { throwIfNoEntry: false })?.size ?? 0) > 0) throw holdsRecord(to)
-  // As confidential as the clusters.
+  // The copy is as confidential as the clusters that it records.
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 })
   const db = openForReading(path)
   try {

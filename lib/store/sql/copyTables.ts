@@ -4,17 +4,17 @@ import { codeOf, linkCodes } from '../codes'
 import type { Cell, Database, Row } from './engine/database'
 
 /**
- * All rows of a record as it is now, into one on the other engine. The target is a record without clusters, or what a
- * copy that broke off has left: then it goes on where that ended.
+ * Copies a snapshot of all tables to a database of the other engine. The target must have no clusters, or be the result
+ * of an interrupted copy, which is then resumed.
  */
 
-/** Others refer to them. */
+/** Copied first, because other tables refer to them. */
 const first = ['cluster', 'epoch']
-/** Nearly all of a record. Once they are there these rows stay as they are, but for what {@link stampOf} tells of. */
+/** The largest tables. A resumed copy keeps their rows, which only change in ways that {@link stampOf} detects. */
 const lasting = ['value', 'change']
-/** Bounded in bytes too, as far as rows may be large: links and pages are of some kilobytes. */
+/** Also bounds a page's size in bytes, because links and packed pages take several kilobytes each. */
 const rowsAPage = 500
-/** Compared by their count, when a copy goes on. */
+/** A resumed copy compares row counts over ID ranges of this size. */
 const numbersASpan = 20_000
 const marker = 'copying'
 
@@ -38,7 +38,7 @@ export function copyTables(from: Database, to: Database, name: string): void {
   const stamp = stampOf(from)
   const goesOn = unfinished?.[0] === stamp
   to.immediately(() => {
-    // What was copied of a re-sync under way may be gone by now.
+    // Staged resync rows that were copied earlier may have been deleted since.
     if (goesOn) to.prepare(`DELETE FROM change WHERE revision > ${cursorOf('change')}`).run()
     for (const { table } of tables.toReversed()) {
       if (!goesOn || !lasting.includes(table)) to.prepare(`DELETE FROM "${table}"`).run()
@@ -55,7 +55,7 @@ export function copyTables(from: Database, to: Database, name: string): void {
 const rank = (table: string): number => (first.includes(table) ? first.indexOf(table) : first.length)
 const cursorOf = (table: string) => `(SELECT cursor_revision FROM epoch WHERE id = ${table}.epoch_id)`
 
-/** Another one as soon as anything has been done to the record but writing behind its end. */
+/** A checksum that changes whenever history is modified in any way other than by appending. */
 function stampOf(db: Database): number {
   const append = codeOf(linkCodes, 'append')
   const others = db.prepare('SELECT count(*) FROM chain_link WHERE kind <> ?').get(append)
@@ -69,7 +69,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
   const keyAt = primaryKey.map((column) => columns.indexOf(column))
   const insert = to.prepare(`INSERT INTO "${table}" (${names}) VALUES (${places(columns)})`)
 
-  /** What lies behind the key, where there is one, page by page; `only`: of these rows alone. */
+  /** Copies the rows after the primary key `last`, page by page. `only` restricts the rows. */
   function copyBehind(last: Row | undefined, only?: { readonly sql: string; readonly value: Cell }): void {
     const [own, value] = only === undefined ? [[], []] : [[only.sql], [only.value]]
     const page = (terms: readonly string[]) => {
@@ -97,7 +97,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
     return to.prepare(`SELECT ${key} FROM "${table}" ${where} ORDER BY ${order} LIMIT 1`, true)
   }
   if (primaryKey.includes('epoch_id')) {
-    // Each epoch has gone on by itself since.
+    // Each epoch may have grown independently since the interrupted copy.
     const ofEpoch = newest('WHERE epoch_id = ?')
     for (const [epoch = null] of from.prepare('SELECT id FROM epoch ORDER BY id', true).all()) {
       copyBehind(ofEpoch.get(epoch), { sql: 'epoch_id = ?', value: epoch })
@@ -109,7 +109,7 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
   copyMissing()
   copyBehind([through])
 
-  /** A server's writers have numbers before they store rows under them: some below the newest may have come since. */
+  /** PostgreSQL writers reserve IDs before they use them, so rows below the highest copied ID may be new. */
   function copyMissing(): void {
     const within = `FROM "${table}" WHERE ${key} > ? AND ${key} <= ?`
     const counts = [from, to].map((db) => db.prepare(`SELECT count(*) ${within}`))

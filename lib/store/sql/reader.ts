@@ -50,7 +50,7 @@ import { createWorkloadReader } from './workloads/workloadReader'
 
 export interface ReaderOptions {
   readonly databaseUrl: string
-  /** Where `prisma/sqlite/migrations` lies; found from this file when it is not given. */
+  /** The migrations folder. By default, it is searched for upwards from this file. */
   readonly migrationsDir?: string
   /** How long to wait for a writer to create and migrate the database. */
   readonly waitMs?: number
@@ -62,8 +62,8 @@ const pollMs = 50
 const valueCacheBytes = 16 * 1024 * 1024
 
 /**
- * Opens the record for reading, in any process, while a writer writes. Waits for a database that is being created;
- * rejects with UNREACHABLE when none appears, STORE_NEWER when a newer version wrote it.
+ * Opens the database for reading, concurrently with a writer. Waits for a database that is being created. Rejects with
+ * UNREACHABLE if none appears, and with STORE_NEWER if a newer version wrote it.
  */
 export async function openReader(options: ReaderOptions): Promise<RecordReader> {
   const path = databasePath(options.databaseUrl)
@@ -75,7 +75,7 @@ export async function openReader(options: ReaderOptions): Promise<RecordReader> 
     if (db !== null) {
       try {
         const applied = guarded(path, () => appliedMigrations(db))
-        // Waiting mends no foreign record, however many migrations it lacks.
+        // Fails immediately, because waiting for migrations cannot make an incompatible database usable.
         refuseForeign(path, applied, migrations)
         if (pendingMigrations(applied, migrations).length === 0) return createReader(db, path, clock)
       } catch (error) {

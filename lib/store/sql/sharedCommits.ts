@@ -2,8 +2,8 @@ import type { ClusterRef } from '../store'
 import type { Database } from './engine/database'
 
 /**
- * Small writes that begin in the same turn of the event loop share a transaction. A commit costs more than they do: it
- * waits for the disk, and wakes every process that watches the record.
+ * Group commit. Small writes that start in the same event loop iteration share a transaction, because a commit costs
+ * more than they do. It waits for the disk and wakes every process that watches the database.
  */
 
 type Write = <T>(work: () => T, cluster?: ClusterRef) => T
@@ -16,7 +16,7 @@ interface Waiting {
 }
 
 export function createSharedCommits(engine: Database['engine'], write: Write) {
-  /** A server writes several clusters at once, and a transaction of one alone is in nobody's way. */
+  /** PostgreSQL writes clusters concurrently, so each cluster gets its own transaction and blocks no other. */
   const groupOf = ({ id }: ClusterRef) => (engine === 'postgresql' ? id : 0)
   const groups = new Map<number, Waiting[]>()
 
@@ -28,7 +28,7 @@ export function createSharedCommits(engine: Database['engine'], write: Write) {
       const results = write(() => waiting.map(({ work }) => work()), alone)
       for (const [at, { done }] of waiting.entries()) done(results[at])
     } catch (error) {
-      // One that fails must not take the others along.
+      // Retries each write separately, so that one failure does not fail the others.
       for (const one of waiting) waiting.length === 1 ? one.failed(error) : commitAlone(one)
     }
   }

@@ -44,11 +44,11 @@ import { stepBackInTransaction } from './workloads/stepBack'
 export interface WriterOptions {
   readonly databaseUrl: string
   readonly clock: Clock
-  /** Where `prisma/sqlite/migrations` lies; found from this file when it is not given. */
+  /** The migrations folder. By default, it is searched for upwards from this file. */
   readonly migrationsDir?: string
 }
 
-/** Opens the record for writing: creates the database, applies migrations. One writer process a database. */
+/** Opens the database for writing. Creates it if necessary, and applies pending migrations. */
 export async function openWriter(options: WriterOptions): Promise<RecordWriter> {
   const path = databasePath(options.databaseUrl)
   const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
@@ -64,7 +64,7 @@ export async function openWriter(options: WriterOptions): Promise<RecordWriter> 
   }
 }
 
-/** Applies what migrations a database lacks, so that any command may be the first after an update. */
+/** Applies pending migrations, so that any command can be the first to run after an upgrade. */
 export async function upgradeRecord(options: WriterOptions): Promise<void> {
   const path = databasePath(options.databaseUrl)
   const db = openForReading(path)
@@ -80,14 +80,14 @@ export async function upgradeRecord(options: WriterOptions): Promise<void> {
   if (isOld) await (await openWriter(options)).close()
 }
 
-/** Names of rows that say which collectors live. */
+/** The name prefix of the `upkeep` rows that contain collector heartbeats. */
 const presence = 'collector '
 const keyCheck = 'fingerprint key'
 
-/** Values that the derivation has just read: the next version of a key is a difference from one of them. */
+/** Caches the values that derivation has just read, because a key's next version is encoded against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
 
-/** The writer over an open, migrated database. Every method that writes is one transaction. */
+/** Creates the writer on an open, migrated database. Every method that writes is one transaction. */
 export function createWriter(db: Database, path: string, clock: Clock): RecordWriter {
   const statements = createStatements(db)
   const labels = createLabelWriter(statements)
@@ -114,12 +114,10 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
     values: createValueReader(statements, derivationCacheBytes),
   })
 
-  /** Machines' clocks differ; leases go by the server's. */
+  /** Converts a local time to the database server's clock, which leases use because host clocks differ. */
   const agreed = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
-  /**
-   * A rollback clears the caches, because they can hold its rows. For `scope`, see `Database.immediately`.
-   */
+  /** A rollback clears the caches, because they can contain its rows. For `scope`, see `Database.writeTransaction`. */
   function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.immediately(() => {
@@ -159,7 +157,13 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   }
 
   const retention = createRetentionWriter({
-    ...{ statements, chain, keys, owners, pulses, values, write },
+    statements,
+    chain,
+    keys,
+    owners,
+    pulses,
+    values,
+    write,
     nowMs: () => agreed(clock.nowMs()),
   })
 
@@ -189,7 +193,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
         return owners.acquire(cluster.id, owner, ttlMs, agreed(nowMs), isGone)
       }, cluster)
       if (taken === null || taken.token === tokens.get(cluster.id)) return taken
-      // Whoever had it meanwhile may have changed its keys, and removed some.
+      // Another owner may have changed or deleted keys in the meantime.
       if (tokens.has(cluster.id)) {
         keys.forgetAll()
         values.forgetAll()
@@ -347,12 +351,12 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
   }
 }
 
-/** A collector of an earlier version beside this one gives out numbers by itself. */
+/** A collector of an older version that shares the database allocates IDs without using the sequences. */
 function continueBehindAll(db: Database): void {
   if (db.engine === 'postgresql') db.immediately(() => db.continueIds())
 }
 
-/** A broken constraint means that a row is there already: our bug, never a person's. */
+/** A constraint violation means that a row already exists. That is a bug in etcdscope, never a user error. */
 function withoutSql(error: unknown): unknown {
   if (!(error instanceof Error) || sqliteCodeOf(error) !== 'SQLITE_CONSTRAINT') return error
   return new ScopeError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })

@@ -2,28 +2,27 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
- * The summaries of some hundred changes that follow each other, each text once, deflated as one: a tenth of what they
- * take alone, and a search reads them all without a row of the changes. Pure.
+ * Encodes the distinct summaries of a few hundred consecutive changes as one deflated page. That takes a tenth of their
+ * size as rows, and lets a search scan them without reading any change.
  *
- * Format: deflate over varint count ‖ (varint id less the id before ‖ varint bytes of the text) … ‖ (text ‖ newline) …
+ * Format: deflate(varint count ‖ (varint ID delta ‖ varint text length) … ‖ (text ‖ newline) …)
  */
 
 export interface SummaryPage {
-  /** The text of an id; null when the page does not have it. */
+  /** Null if the page does not contain the ID. */
   textOf(id: number): string | null
-  /** Ids of the texts that may have the needle, and all that have; the needle by {@link needleOf}. */
+  /** The IDs of all texts that contain the needle, with possible false positives. See {@link needleOf}. */
   find(needle: string): number[]
-  /** All of them by id. */
   texts(): ReadonlyMap<number, string>
 }
 
-/** A page of a damaged database must not fill the memory. */
+/** Keeps a corrupt page from exhausting memory. */
 const largestPageBytes = 64 * 1024 * 1024
-/** With room for so much a page is inflated in one piece. */
+/** The expected compression ratio. A buffer of that size lets a page inflate in one chunk. */
 const usualGrowth = 10
 const newline = 0x0a
 
-/** `texts` by ascending id. */
+/** `texts` must be sorted by ID. */
 export function packSummaries(texts: readonly (readonly [id: number, text: string])[]): Buffer {
   const heads: number[] = [texts.length]
   const bodies: Buffer[] = []
@@ -37,7 +36,7 @@ export function packSummaries(texts: readonly (readonly [id: number, text: strin
   return deflateRawSync(Buffer.concat([varintsOf(heads), ...bodies]), { level: 6 })
 }
 
-/** Throws when the bytes are damaged. */
+/** Throws if the bytes are corrupt. */
 export function unpackSummaries(packed: Uint8Array): SummaryPage {
   const bytes = inflateRawSync(packed, {
     maxOutputLength: largestPageBytes,
@@ -45,7 +44,7 @@ export function unpackSummaries(packed: Uint8Array): SummaryPage {
   })
   const count = readVarint(bytes, 0)
   const ids: number[] = []
-  /** Starts of the texts, and where the last one ends. */
+  /** The start offset of each text, followed by the end of the last one. */
   const starts: number[] = []
   let at = count.end
   let [id, start] = [0, 0]
@@ -88,7 +87,7 @@ export function unpackSummaries(packed: Uint8Array): SummaryPage {
   }
 }
 
-/** What is searched for, as {@link SummaryPage.find} compares it: bytes, cases of Latin letters alike. */
+/** Converts a search text for {@link SummaryPage.find}: one character per UTF-8 byte, in lower case. */
 export function needleOf(text: string): string {
   return foldedOf(Buffer.from(text))
 }
@@ -97,7 +96,7 @@ function foldedOf(bytes: Buffer): string {
   return bytes.toString('latin1').toLowerCase()
 }
 
-/** -1 when it is not among them. */
+/** Returns -1 if the value is not in the list. */
 function indexOf(ascending: readonly number[], wanted: number): number {
   const at = lastAtOrBelow(ascending, wanted)
   return ascending[at] === wanted ? at : -1

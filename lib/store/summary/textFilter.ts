@@ -1,11 +1,11 @@
 /**
- * Says which texts a page of changes cannot have, neither in their summaries nor in their keys. Pure.
+ * A Bloom filter that rules out texts that appear in neither the summaries nor the keys of a page of changes.
  *
- * Format: bits, any number of them. An entry is every two and every three neighbours in the page, folded as `needleOf`
- * does; the bit at its hash modulo their number is set. A text with an entry whose bit is not set is not in the page.
+ * Format: a bit array of any length. Each bigram and trigram of the page, case-folded like `needleOf`, sets the bit at
+ * its hash modulo the number of bits. A text is not in the page if one of its n-grams has an unset bit.
  */
 
-/** A word of five letters that a page does not have passes one filter in some three hundred. */
+/** With this density, a five-letter word has a false positive rate of about 1 in 300. */
 const bitsAnEntry = 6
 const hashes = 2 ** 17
 
@@ -33,15 +33,15 @@ export function packFilter(texts: readonly Uint8Array[]): Buffer {
   return filter
 }
 
-/** A bit that the filter of each page with the needle has. */
+/** A bit that is set in the filter of every page that contains the needle. */
 export interface FilterBit {
-  /** Modulo the filter's length. */
+  /** The byte index, to be taken modulo the filter's length. */
   readonly byte: number
-  /** All that this byte may be. */
+  /** All byte values that have the bit set. */
   readonly among: Uint8Array
 }
 
-/** Of a needle by `needleOf`, its end first: names that are made differ there. */
+/** The bits of a needle from `needleOf`, last n-gram first, because generated names differ at their end. */
 export function filterBits(needle: string): FilterBit[] {
   const entries = new Set<number>()
   let last = 0
@@ -56,10 +56,10 @@ export function filterBits(needle: string): FilterBit[] {
   }))
 }
 
-/** From the four characters that were read last. */
+/** These hash the last two or three bytes of a rolling four-byte window. */
 const ofTwo = (last: number) => Math.imul((last & 0xffff) | 0x1000000, 0x9e3779b1) >>> 15
 const ofThree = (last: number) => Math.imul((last & 0xffffff) | 0x2000000, 0x9e3779b1) >>> 15
 
 const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte)
-/** Each byte as `needleOf` has it. */
+/** Maps each byte to its case-folded form, as `needleOf` does. */
 const folded = everyByte.map((byte) => String.fromCharCode(byte).toLowerCase().charCodeAt(0))

@@ -2,19 +2,16 @@ import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
 import { applyPatch } from './patch'
 import { applySplice, spliceOf } from './splice'
 
-/**
- * How one value becomes stored bytes and back. Pure. Spliced from earlier values where they help, deflated where they
- * do not, raw where neither does.
- */
+/** Encodes a value as a splice (a delta against earlier values), as deflated bytes, or raw if neither saves space. */
 
-/** Codes of the file format. DELTA and PATCH are read only: what earlier versions made of a value and one base. */
+/** The encoding codes of the file format. Only older versions wrote DELTA and PATCH, which use a single base. */
 export const SPLICE = 0
 export const DEFLATE = 1
 export const DELTA = 2
 export const PATCH = 3
 export const RAW = 4
 
-/** Earlier values that a value was made from; each null when it was not needed. */
+/** The earlier values that a value is encoded against. Each is null if it is not used. */
 export interface Sources<T> {
   readonly base: T | null
   readonly aid: T | null
@@ -28,33 +25,33 @@ export interface EncodedValue {
 }
 
 const nothing = new Uint8Array(0)
-/** deflate looks back at most this far, so only the end of a longer base helped. */
+/** The size of deflate's window. Only this much of the end of a base served as the dictionary. */
 const windowBytes = 32 * 1024
-/** Below this what names the sources costs more than they save. */
+/** For smaller values, the references to the sources cost more than they save. */
 const tinyBytes = 32
-/** From here on compressing at the usual level would hold up the batch. */
+/** Larger values use the fastest compression level, so that they do not delay the batch. */
 const largeBytes = 256 * 1024
-/** How much of a value is looked at to tell random bytes from text or protobuf. */
+/** The number of bytes sampled to distinguish random data from text or protobuf. */
 const sampledBytes = 512
 /** Random bytes show about 221 distinct values in 512; text and protobuf stay below 170. */
 const randomDistinct = 200
-/** And about 100 in the first 128, so that most text is known as such there. */
+/** Random bytes show about 100 distinct values in the first 128, so most text is recognized early. */
 const [glancedBytes, glancedDistinct] = [128, 70]
-/** A splice up to this share of the value is taken as it is; a longer one must prove itself against deflate. */
+/** A splice up to this fraction of the value's size is accepted directly. A longer one is compared with deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
-/** How much more deflate alone may cost: what it makes needs no other value, and begins a chain anew. */
+/** Deflate wins unless it is this many times larger, because its output needs no source and starts a new chain. */
 const independence = 1.5
 
 /**
- * Length and CRC-32 in one int64: finds equal values, whose bytes are then compared, and tells damage on the disk. An
- * eighth of the time of SHA-256, which was a tenth of a catch-up.
+ * The length and CRC-32 in one int64. It finds candidates for deduplication and detects corruption on disk. It is eight
+ * times faster than SHA-256, which took a tenth of the time of a backfill.
  */
 export function hashOf(value: Uint8Array): bigint {
   return (BigInt(value.length) << 32n) | BigInt(crc32(value))
 }
 
-/** A splice of the sources, or deflated, or raw, whichever is small. An aid without a base is not looked at. */
+/** Chooses the encoding of a value. The aid is ignored if there is no base. */
 export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array>): EncodedValue {
   const raw = { encoding: RAW, bytes: value, usesBase: false, usesAid: false }
   if (value.length < tinyBytes) return raw
@@ -72,7 +69,7 @@ export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array
   return bytes.length >= value.length ? raw : { ...raw, encoding: DEFLATE, bytes }
 }
 
-/** Undoes {@link encodeValue}. Throws when the bytes are damaged; the caller checks the hash as well. */
+/** Reverses {@link encodeValue}. Throws if the bytes are corrupt. The caller must also check the hash. */
 export function decodeValue(
   encoding: number,
   bytes: Uint8Array,
@@ -81,7 +78,7 @@ export function decodeValue(
 ): Uint8Array {
   if (encoding === RAW) return bytes
   if (encoding === SPLICE) return applySplice(bytes, base ?? nothing, aid, length)
-  // One byte more than expected, so that a wrong length is seen as such and never fills the memory.
+  // Allows one extra byte, so that a wrong length is detected and cannot exhaust memory.
   const options = { chunkSize: Math.max(64, length + 1), maxOutputLength: length + 1 }
   if (encoding === DEFLATE) return inflateRawSync(bytes, options)
   if (base === null || (encoding !== PATCH && encoding !== DELTA)) {
@@ -95,7 +92,7 @@ function dictionaryOf(base: Uint8Array): Uint8Array {
   return base.length > windowBytes ? base.subarray(base.length - windowBytes) : base
 }
 
-/** zlib's set-up costs more than the work on small values: give it a window that just covers the value. */
+/** For small values, zlib's setup costs more than the compression, so the window is sized to just cover the value. */
 function effortFor(length: number) {
   const reach = length + 300
   const windowBits = Math.min(15, Math.max(9, 32 - Math.clz32(reach - 1)))
@@ -124,7 +121,7 @@ function looksRandom(value: Uint8Array): boolean {
   return distinct > randomDistinct
 }
 
-/** Whether some stretch of the value stands at the same place, from the front or the back, in the base. */
+/** Whether sampled bytes of the value equal those of the base, when aligned at the start or at the end. */
 function resembles(value: Uint8Array, base: Uint8Array): boolean {
   const shorter = Math.min(value.length, base.length)
   const step = Math.max(1, shorter >> 6)

@@ -1,4 +1,4 @@
-/** Runs of lower-case hex digits, two a byte, and uids in their usual form: what is random in most values. Pure. */
+/** Packs lowercase hex digits and UIDs at two digits per byte. They are most of the random content in values. */
 
 export const uidLength = 36
 const dash = 0x2d
@@ -7,10 +7,10 @@ const digitOf = new Int8Array(256).fill(-1)
 for (const [digit, char] of alphabet.entries()) digitOf[char] = digit
 
 const isDigit = (byte: number | undefined): boolean => (digitOf[byte ?? 0] ?? -1) >= 0
-/** A uid is five groups of digits. */
+/** A UID has five groups of digits, separated by dashes. */
 const isDashAt = (at: number): boolean => at === 8 || at === 13 || at === 18 || at === 23
 
-/** How many digits stand at `at`, before `to`. */
+/** The number of consecutive hex digits from `at`, stopping at `to`. */
 export function digitsOf(bytes: Uint8Array, at: number, to: number): number {
   let run = 0
   while (at + run < to && isDigit(bytes[at + run])) run++
@@ -25,7 +25,7 @@ export function isUid(bytes: Uint8Array, at: number, to: number): boolean {
   return true
 }
 
-/** Reads `count` characters of digits, or a uid, into `target`; returns where it ended. Throws RangeError. */
+/** Unpacks `count` characters into `target`, and returns the end offset in `packed`. Throws RangeError if truncated. */
 export function readPacked(
   packed: Uint8Array,
   from: number,
@@ -48,7 +48,7 @@ export function readPacked(
   return from + ((digit + 1) >> 1)
 }
 
-/** Bytes in the making, grown as needed and used again. */
+/** A growable, reusable output buffer. */
 export class PackedWriter {
   length = 0
   #bytes = new Uint8Array(4096)
@@ -75,7 +75,7 @@ export class PackedWriter {
     this.length += to - from
   }
 
-  /** Characters of digits; dashes between them are left out. */
+  /** Packs `count` characters of hex digits, skipping dashes. */
   digits(source: Uint8Array, from: number, count: number): void {
     this.#reserve(count)
     let high = -1
@@ -91,7 +91,7 @@ export class PackedWriter {
     if (high >= 0) this.#bytes[this.length++] = high << 4
   }
 
-  /** A copy of what was written; in Node's pool, since memory of its own costs more than the splice. */
+  /** Copies the output into Node's buffer pool, because a separate allocation costs more than the splice itself. */
   taken(): Uint8Array {
     const copy = Buffer.allocUnsafe(this.length)
     for (let at = 0; at < this.length; at++) copy[at] = this.#bytes[at] ?? 0

@@ -1,11 +1,11 @@
 import { readVarint } from './varint'
 
 /**
- * How earlier versions of the store kept a value that agreed with its base in front and behind: length of the common
- * head, length of the common tail (varints), then the bytes between. Only read any more. Pure.
+ * Decodes the PATCH encoding, which only older versions wrote. It consists of the lengths of the prefix and the suffix
+ * shared with the base, as varints, followed by the bytes in between.
  */
 
-/** Throws RangeError when the patch does not fit its base. */
+/** Throws RangeError if the patch does not match its base. */
 export function applyPatch(patch: Uint8Array, base: Uint8Array, length: number): Uint8Array {
   const head = readVarint(patch, 0)
   const tail = readVarint(patch, head.end)

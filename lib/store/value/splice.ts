@@ -2,38 +2,37 @@ import { digitsOf, isUid, PackedWriter, readPacked, uidLength } from './hexDigit
 import { readVarint } from './varint'
 
 /**
- * A value as pieces of two earlier ones: of its base, mostly its previous version, and of an aid, a value that lately
- * took the same turn (another Pod that started, another Event of that reason). What neither has, fresh uids and
- * digests above all, takes half its length. On a recorded Kubernetes history it makes half of what deflate makes with
- * the base as dictionary, in no more time: what is alike is compared, not hashed. Loops ask bytes for their `length`,
- * since `byteLength` is the call of a function in Node 20. Pure.
+ * Delta-encodes a value as copies from two earlier values. The base is usually its previous version. The aid is a
+ * recent value with the same type of change, such as another Pod that started. New UIDs and digests are packed to half
+ * their length. On a recorded Kubernetes history, this is half the size of deflate with the base as dictionary, and no
+ * slower. Loops use `length`, because `byteLength` is a function call in Node 20.
  *
- * Format: operations, each a varint (n * 8 + code) and what the code asks for:
+ * Format: a sequence of operations, each a varint (n * 8 + code) followed by its operands:
  *
- *     0  n bytes follow as they are
- *     1  n hex digits follow, two a byte; n = 0: a uid in its usual form, as 16 bytes
- *     2  n bytes of the base, from where the last such copy would have gone on had it not been interrupted
- *     3  the same, from where the last such copy ended
- *     4  the same, from elsewhere: a zigzag varint follows, the distance from where 2 would copy
- *     5  6  7  likewise from the aid, behind which stands what was made so far
+ *     0  n literal bytes follow
+ *     1  n hex digits follow, two per byte; if n = 0, a UID follows as 16 bytes
+ *     2  copy n bytes from the base, at the same offset relative to the output as the previous copy from it
+ *     3  copy n bytes from the base, starting where the previous copy from it ended
+ *     4  copy n bytes from the base; a zigzag varint follows with the distance from the position of code 2
+ *     5  6  7  like 2, 3 and 4, but from the aid followed by the output so far
  */
 
 const LITERAL = 0
 const PACKED = 1
 const FROM_BASE = 2
 const FROM_AID = 5
-/** To be added to the two above. */
+/** The copy modes, which are added to FROM_BASE or FROM_AID. */
 const ALONG = 0
 const BEHIND = 1
 const ELSEWHERE = 2
 
-/** Copies shorter than this cost as much as their bytes. */
+/** Shorter copies cost as much as literal bytes. */
 const shortest = 4
-/** A copy from elsewhere costs a few bytes more. */
+/** A copy with an explicit distance costs a few more bytes. */
 const shortestElsewhere = 5
-/** What goes on as expected for so long is taken without a look around. */
+/** An aligned match of this length is accepted without searching for a better one. */
 const plainlyAlong = 16
-/** Positions of a source are kept at each fourth byte by the four bytes there; matches grow backwards. */
+/** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
 const smallestTable = 8
 const largestTable = 16
@@ -47,12 +46,12 @@ interface Source {
   readonly words: DataView
   readonly table: Int32Array
   bits: number
-  /** Where a copy goes on when the lengths of both sides grow alike, less the place in the value. */
+  /** The offset in the source minus the offset in the value, as of the previous copy. */
   shift: number
   end: number
 }
 
-/** One at a time is made: the tables serve all. */
+/** The tables are reused, because only one splice is built at a time. */
 const baseTable = new Int32Array(1 << largestTable)
 const aidTable = new Int32Array(1 << largestTable)
 const ownTable = new Int32Array(1 << largestTable)
@@ -64,7 +63,7 @@ export interface Splice {
   readonly usesAid: boolean
 }
 
-/** Null when the result would be longer than `limitBytes`. */
+/** Returns null if the result would be longer than `limitBytes`. */
 export function spliceOf(
   value: Uint8Array,
   base: Uint8Array,
@@ -136,7 +135,7 @@ export function spliceOf(
     putCopy(source === a ? FROM_BASE : FROM_AID, length, from - start - source.shift, from === source.end)
     source.shift = from - start
     source.end = from + length
-    // What was made so far is counted from behind the aid: a copy of that needs the aid's length.
+    // Offsets into the output so far start after the aid, so such a copy depends on the aid's length too.
     if (source === a) usesBase = true
     else usesAid = ownStart > 0
     if (out.length > limitBytes) return null
@@ -153,14 +152,14 @@ function sourceOf(bytes: Uint8Array, table: Int32Array): Source {
   return { bytes, words, table, bits: 0, shift: 0, end: 0 }
 }
 
-/** Only a counter or a time differs here: no copy from elsewhere would be shorter, and no source need be indexed for one. */
+/** Whether the aligned match resumes after a few bytes, as after a counter or timestamp. A search cannot beat that. */
 function goesOnSoon(value: Source, at: number, base: Source): boolean {
   const behind = at + shortestElsewhere
   const most = Math.min(plainlyAlong, value.bytes.length - behind)
   return matchLength(value, behind, base, behind + base.shift, most) >= most
 }
 
-/** Zero where `from` lies outside. */
+/** Returns 0 if `from` is outside the source. */
 function matchLength(value: Source, at: number, source: Source, from: number, most = value.bytes.length - at): number {
   if (from < 0) return 0
   const room = Math.min(most, source.bytes.length - from)
@@ -185,7 +184,7 @@ function bitsFor(length: number): number {
 
 const spread = 0x9e3779b1
 
-/** Its upper bits are a gram's place in a table. */
+/** The upper bits of the result are the index in the hash table. */
 function hashAt(words: DataView, at: number): number {
   return Math.imul(words.getInt32(at, true), spread)
 }
@@ -233,7 +232,7 @@ function putPlain(value: Uint8Array, from: number, to: number): void {
   out.bytes(value, from, to)
 }
 
-/** Undoes {@link spliceOf}. Throws RangeError when the bytes do not fit their sources or the length. */
+/** Reverses {@link spliceOf}. Throws RangeError if the splice does not match its sources or `length`. */
 export function applySplice(splice: Uint8Array, base: Uint8Array, aid: Uint8Array | null, length: number): Uint8Array {
   const help = aid ?? nothing
   const value = new Uint8Array(length)
@@ -272,7 +271,7 @@ export function applySplice(splice: Uint8Array, base: Uint8Array, aid: Uint8Arra
   return value
 }
 
-/** From a source, or from what was made so far (`own`) where it lies behind the source. */
+/** Copies from the source, or from the output so far (`own`) if the offset is past the end of the source. */
 function copy(
   source: Uint8Array,
   own: Uint8Array | null,
@@ -288,7 +287,7 @@ function copy(
   }
   const start = from - source.length
   if (own === null || start < 0 || start >= made) throw unfit()
-  // Byte by byte: a copy may reach into what it makes itself.
+  // Copies byte by byte, because the range can overlap its own output.
   for (let i = 0; i < count; i++) value[made + i] = own[start + i] ?? 0
 }
 

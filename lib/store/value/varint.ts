@@ -1,4 +1,4 @@
-/** Unsigned varints, seven bits a byte, lowest first; at most five bytes. Pure. */
+/** Unsigned varints of at most five bytes, with seven bits per byte and the lowest bits first. */
 
 export function readVarint(bytes: Uint8Array, from: number): { value: number; end: number } {
   let value = 0

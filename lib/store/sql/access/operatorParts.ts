@@ -6,14 +6,14 @@ import { storeError } from '../engine/openDatabase'
 import { sqliteCodeOf } from '../engine/sqlite'
 import { createStatements, type Statements } from '../engine/statements'
 
-/** What the verbs of an operator are made of; each capability's file takes these and returns its verbs. */
+/** The dependencies that the SQL writers for alerts, notifications and audit events share. */
 export interface OperatorParts {
   readonly statements: Statements
   readonly pulses: PulseWriter
   readonly clock: Clock
-  /** The moment by which leases go: machines' clocks differ. */
+  /** The current time for leases. It comes from the database server if there is one, because host clocks differ. */
   leaseMs(): number
-  /** Runs `work` as `Database.immediately` does; rejects with UNREACHABLE when the database stays busy. */
+  /** Runs `work` in a write transaction. Throws UNREACHABLE if the database stays busy. */
   write<T>(work: () => T, cluster?: number): T
 }
 

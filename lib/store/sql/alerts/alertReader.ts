@@ -4,7 +4,7 @@ import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { alertColumns, alertTables, stepColumns, stepTables } from './alertRows'
 
-/** Alerts, their history and the rules, for screens and for notifications. */
+/** Reads alerts, their history and the engine status, for the UI and the notifier. */
 export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
   return {
     async alerts(filter, { limit, after }) {

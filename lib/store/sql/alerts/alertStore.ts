@@ -4,7 +4,9 @@ import { operatorParts } from '../access/operatorParts'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createAlertWriter } from './alertWriter'
 
-/** Opens an existing, migrated database for evaluating rules. Its transactions are short, the collector's go before. */
+/**
+ * Opens an existing, migrated database for evaluating rules. Transactions stay short so as not to delay the collector.
+ */
 export async function openAlertStore(options: { databaseUrl: string; clock: Clock }): Promise<AlertStore> {
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)

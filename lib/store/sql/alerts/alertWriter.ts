@@ -8,10 +8,10 @@ import { METADATA_SCOPE } from '../engine/database'
 import { createShareAlerts } from './alertLeases'
 import { alertTables, openAlertColumns, saveAlert } from './alertRows'
 
-/** Alerts dropped in one transaction: bounds the time for which other writers wait. */
+/** Limits the alerts deleted per transaction, so that other writers do not wait long. */
 const droppedAtOnce = 500
 
-/** The engine's writes, each one transaction. */
+/** The alert engine's writes. Each method is one transaction. */
 export function createAlertWriter(parts: OperatorParts): AlertWriter {
   const { statements, pulses, clock, leaseMs } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)

@@ -4,12 +4,12 @@ import type { OperatorParts } from '../access/operatorParts'
 import { int, json, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
 
-/** Rows dropped in one transaction: bounds the time for which other writers wait. */
+/** Limits the rows deleted per transaction, so that other writers do not wait long. */
 const droppedAtOnce = 500
-/** Groups that one round looks at because their moment has come. */
+/** The maximum number of due groups that one planner run processes. */
 const dueAtOnce = 500
 
-/** The outbox, for the process that evaluates the rules. */
+/** Writes the notification outbox for the alerts process. */
 export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
   const { statements, pulses } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
@@ -17,7 +17,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   const groups = statements.select({ channelId: text, groupKey: text, dueMs: int.orNull, document: json })
   const announce = () => pulses.bumpAll('alerts')
 
-  /** Health is upserted in parts: what an outcome does not say stays. */
+  /** Creates the health row if it is missing, so that each outcome can update only its own columns. */
   const health = (channelId: string) =>
     statements
       .run(`INSERT INTO channel_health (channel_id, failures) VALUES (?, 0) ON CONFLICT DO NOTHING`)
@@ -70,7 +70,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         if (notifications.length > 0) announce()
       }),
 
-    // Of each group the oldest, and the one that was tried least: it may be asked for whose fault a failure is.
+    // The least attempted notification helps to determine whether a failure is due to the message or the channel.
     waiting: async (channelId, limit) =>
       statements
         .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })
@@ -98,7 +98,7 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
     recordSent: async ({ id, channelId, groupKey }, atMs) =>
       write(() => {
         endOf(id, 'sent', atMs, null)
-        // What is older must not come after it.
+        // Older notifications must not be delivered after this one.
         statements
           .run(
             `UPDATE notification SET state = 'failed', ended_ms = ?

@@ -5,7 +5,7 @@ import { blob, int, int64, mapped, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { clientOf, createPageReader, firstHash, hashOfPage, matchColumns } from './pages'
 
-/** Clients of which sums are told, and of which also the time is. */
+/** Only this many of the busiest clients get per-minute counts. The others get totals only. */
 const chartedMost = 10
 const minuteMs = 60_000
 const pagesATurn = 50
@@ -22,7 +22,7 @@ export function createAuditReader(statements: Statements): AuditReader {
       const find = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
          WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
            AND revision ${statements.dialect.inIntegers}`)
-      // Together: each question is a way to a server.
+      // Uses one query per epoch, because each query is a round trip on PostgreSQL.
       const matches = new Map(
         [...new Set(revisions.map(({ epoch }) => epoch))].flatMap((epoch) => {
           const wanted = revisions.filter((one) => one.epoch === epoch).map(({ revision }) => String(revision))

@@ -5,7 +5,7 @@ import { madeAnew } from '../engine/madeAnew'
 import { databasePath, openForWriting } from '../engine/openDatabase'
 import { createAuditWriter } from './auditWriter'
 
-/** Opens an existing, migrated database for audit events. Its transactions are short, the collector's go before. */
+/** Opens an existing, migrated database for audit events. Transactions stay short so as not to delay the collector. */
 export async function openAuditStore(options: { databaseUrl: string; clock: Clock }): Promise<AuditStore> {
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)

@@ -9,14 +9,14 @@ import type { Statements } from '../engine/statements'
 import { createAttributionWriter } from './attributionWriter'
 import { clientText, createPageReader, firstHash, hashOfPage, type PageReader } from './pages'
 
-/** Requests a page: more make it smaller and slower to look into. */
+/** Larger pages compress better but are slower to read. */
 const requestsAPage = 2_000
-/** Ids of pages in memory: what comes twice comes soon. */
+/** The number of pages whose request IDs are cached. Duplicates usually arrive soon after the original. */
 const keptIds = 64
-/** Names of users and clients in memory: clients may call themselves something else each time. */
+/** Bounds the cache of user and client names, because a client can use a different name in every request. */
 const keptWords = 20_000
 const minuteMs = 60_000
-/** The start of a long request is in the log within this time of its receipt. */
+/** The `started` event of a long-running request is logged within this time after the request is received. */
 const startedWithinMs = 5_000
 
 type AuditVerbs = Omit<AuditStore, 'close'>
@@ -27,7 +27,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   let known = new KnownIds(statements, pageOf)
   const words = new Map<string, number>()
 
-  /** Ids of a transaction that was rolled back are given to other rows. */
+  /** Clears the caches after a rollback, because the database reuses the IDs of rolled-back rows. */
   function write<T>(work: () => T): T {
     try {
       return parts.write(work)
@@ -70,7 +70,9 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     noteAll(cluster, Number(lastInsertRowid), requests)
   }
 
-  /** What the lists and sums of requests are made of. A long one counts with the first that is told of it. */
+  /**
+   * Writes the notable requests and the per-client load. A long-running request is counted once, at its first event.
+   */
   function noteAll(cluster: ClusterRef, pageId: number, requests: readonly AuditRequest[]): void {
     const insert = statements.run(
       'INSERT INTO audit_notable (cluster_id, kind, at_ms, page_id, place) VALUES (?, ?, ?, ?, ?)',
@@ -115,7 +117,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
           if (fresh.length > 0) appendPage(cluster, fresh)
           return fresh.length
         })
-        // The pages of the same process get their turn.
+        // Yields, so that other work on this thread can run.
         if (from + requestsAPage < sorted.length) await new Promise(setImmediate)
       }
       return { stored, doubles: requests.length - stored }
@@ -196,11 +198,11 @@ const tunnels = new Set(['exec', 'attach', 'portforward'])
 const isLong = ({ verb, subresource, stage }: AuditRequest) =>
   verb === 'watch' || tunnels.has(subresource) || stage === 'started'
 
-/** The apiserver ends a watch after some minutes itself. 0: the log tells no times. */
+/** The API server itself ends a watch only after several minutes. A duration of 0 means that the log has no timing. */
 const isBrokenWatch = ({ verb, stage, tookMs }: AuditRequest) =>
   verb === 'watch' && stage === 'complete' && tookMs > 0 && tookMs < minuteMs
 
-/** Kubernetes itself reads Secrets all the time, as it must. */
+/** Kubernetes components read Secrets routinely, so their reads are not notable. */
 const ownReaders = /^system:(apiserver|node:|kube-|serviceaccount:kube-system:)/
 
 function notableKindOf({ code, subresource, resource, verb, user }: AuditRequest): NotableKind | null {

@@ -5,7 +5,7 @@ import { unpackRequests } from '../../audit/requestPage'
 import { blob, int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Empty where retention has removed it. */
+/** Returns an empty list if retention has removed the page's content. */
 function readPage(statements: Statements, pageId: number): AuditRequest[] {
   const row = statements
     .select({ ids: blob.orNull, packed: blob.orNull, firstMs: int })
@@ -34,10 +34,10 @@ export function createPageReader(statements: Statements): PageReader {
 /** A row of `audit_match`, without its revision. */
 export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
-/** Before the first page. */
+/** The previous hash of the first page. */
 export const firstHash: Uint8Array = new Uint8Array(32)
 
-/** Each page proves the one before it. */
+/** Each page's hash covers the hash of the previous page. */
 export function hashOfPage(
   before: Uint8Array,
   page: { seq: number; firstMs: number; lastMs: number; content: Uint8Array },
@@ -50,7 +50,7 @@ export function hashOfPage(
     .digest()
 }
 
-/** A client and what it asks for, as {@link clientOf} reads it. */
+/** Encodes a client and its kind of request as one string, which {@link clientOf} parses. */
 export function clientText({ user, agent, verb, resource, subresource, namespace, name }: AuditRequest): string {
   const what = subresource === '' ? resource : `${resource}/${subresource}`
   const everywhere = (verb === 'list' || verb === 'watch') && namespace === '' && name === ''
@@ -62,11 +62,13 @@ export function clientOf(text: string) {
   return { user, agent, verb, resource, everywhere: everywhere === '*' }
 }
 
-/** Whose request it was, with what and from where: what changes are searched by. No client's text is like it. */
+/** The user, agent and addresses of a request, for searching changes. Unlike `clientText`, it has no newline. */
 export function whoText({ user, actingAs, agent, from }: AuditRequest): string {
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }
 
-/** Finds the ids of such texts that hold the given one, as it is stored or as screens show it: `kubectl v1.36`. */
+/**
+ * Selects the IDs of `authorText` strings that contain the parameter. A slash matches a space, as in `kubectl v1.36`.
+ */
 export const whoHolds = `SELECT id FROM audit_word
   WHERE instr(text, '\n') = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`

@@ -5,8 +5,8 @@ import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
 /**
- * What the links over our own actions say, made from the rows that the actions left, so that verify makes the same
- * from the same rows.
+ * Builds the bodies of action links from the rows that the actions wrote, so that verification can rebuild them from
+ * the same rows.
  */
 
 /** The field order is part of the hashed link body. */
@@ -39,7 +39,7 @@ export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof ga
   return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
 }
 
-/** A record from before there was a chain: it is covered as it stands, once, and provable from then on. */
+/** Builds the chain once over history that was stored before the chain existed. It is verifiable from then on. */
 export function adoptRecord(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
     .select({ identity: epochIdentity, id: int, cursor: int64('cursor_revision') })
@@ -53,7 +53,7 @@ export function adoptRecord(statements: Statements, chain: ChainWriter, cluster:
   }
 }
 
-/** In the transaction around it. */
+/** Runs in the caller's transaction. */
 function coverStored(chain: ChainWriter, clusterId: number, epoch: LinkEpoch, through: bigint): void {
   const making = chain.linksOver(clusterId, epoch, 'adopted', beforeAll, through)
   for (let step = making.next(); ; step = making.next()) {

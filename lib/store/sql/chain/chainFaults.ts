@@ -2,20 +2,20 @@ import { type ThinningTrail, thinningFault, thinningTrail } from '../retention/v
 import { epochEntry, namedBody } from './chainActions'
 import type { EpochFacts } from './recordHead'
 
-/** Where and how the record is not as it was written. */
+/** A place where the stored history differs from what was written, and the reason. */
 export interface Finding {
   readonly epoch: number
   readonly revision: bigint
-  /** The same as `revision` when the very revision is known. */
+  /** Equal to `revision` if the exact revision is known. */
   readonly toRevision: bigint
   readonly key: Uint8Array | null
   readonly reason: string
 }
 
-/** What the chain says of an epoch while it is walked, to be held against the tables at its end. */
+/** What the links state about an epoch. It is collected during verification and compared with the tables at the end. */
 export interface EpochTrail {
   readonly facts: EpochFacts
-  /** Covered up to here; a link that ends within a revision is followed by one that goes on. */
+  /** The last covered revision. If a link ends within a revision, the next link continues it. */
   through: bigint
   isNamed: boolean
   opened: boolean
@@ -49,7 +49,7 @@ export function findingAt(
   return { epoch: trail.facts.epoch, revision, toRevision, key: null, reason }
 }
 
-/** Takes in what an action's link says; a sentence when the tables say otherwise. */
+/** Applies an action link to the progress. Returns a message if the link contradicts the tables. */
 export function takeAction(
   trail: EpochTrail,
   kind: 'epoch' | 'named' | 'gap',
@@ -73,7 +73,7 @@ export function takeAction(
   return trail.isNamed ? null : "the epoch's etcd cluster ID differs from the ID in the hash chain"
 }
 
-/** What the tables hold and no link tells of, or the other way round. */
+/** Finds rows that no link covers, and links whose rows are missing. */
 export function epochFault(trail: EpochTrail): Finding | null {
   const { facts } = trail
   if (!trail.opened) return findingAt(trail, 0n, 'the hash chain has no link that starts this epoch')

@@ -9,17 +9,17 @@ import { blob, bytesOf, int, int64, lazy, numberOrNull, ofTable, type RowOf, tex
 import type { Cell, Statements } from '../engine/statements'
 import { createValueReader } from '../values/valueReader'
 
-/** Reads stored changes back as the chain hashed them, in the chain's order and a page at a time. */
+/** Reads stored changes in the form and order in which the chain hashed them, one page at a time. */
 export interface ChainRows {
-  /** Changes of an epoch behind `after` up to `through`, without those that came late; at most a page. */
+  /** One page of an epoch's changes after `after` and up to `through`, excluding late changes. */
   inOrder(link: LinkOfRows, after: ChainPosition, through: ChainPosition): ChainRow[]
-  /** Those that a re-sync stored below the cursor in this link, behind `after`; at most a page. */
+  /** One page of the changes after `after` that a resync stored below the cursor in this link. */
   late(link: LinkOfRows, after: ChainPosition): ChainRow[]
-  /** Throws when a cell is not of its kind or the value does not reconstruct. */
+  /** Throws if a cell has the wrong type or the value cannot be decoded. */
   read(row: ChainRow, clusterId: number): ChainedChange
 }
 
-/** Key descriptions are those that were in force when link `seq` was written. */
+/** Keys are read with the description that they had when link `seq` was written. */
 export interface LinkOfRows {
   readonly epochId: number
   readonly seq: number
@@ -30,12 +30,12 @@ export interface ChainPosition {
   readonly ordinal: number
 }
 
-/** Every value of a page may be reconstructed in one turn of the event loop. */
+/** Kept small, because all values of a page may be decoded without yielding to the event loop. */
 export const rowsAPage = 100
 const valueCacheBytes = 16 * 1024 * 1024
 
 export const beforeAll: ChainPosition = { revision: -(2n ** 63n), ordinal: 0 }
-/** The whole of a revision: no ordinal lies above. */
+/** The position after all changes of a revision. */
 export const wholeOf = (revision: bigint): ChainPosition => ({ revision, ordinal: Number.MAX_SAFE_INTEGER })
 export const positionOf = ({ revision, ordinal }: ChainRow): ChainPosition => ({ revision, ordinal })
 /** The key to name in a finding, or null if the row has none. */
@@ -71,7 +71,7 @@ export function createChainRows(statements: Statements): ChainRows {
     AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
   const described = `LEFT JOIN key AS k ON k.id = c.key_id
   ${dialect.leftLookupJoin('key_before', 'b', atLink)}`
-  // One statement a page, so that a late row or a new description is seen with its mark or not at all.
+  // Each page is one statement, so a late row or a changed key description is seen together with its marker row.
   const inOrder = statements.select(columns).from(`change AS c ${described}
      WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
        AND NOT EXISTS (SELECT 1 FROM late_change AS l
@@ -82,7 +82,7 @@ export function createChainRows(statements: Statements): ChainRows {
      WHERE l.epoch_id = ? AND l.seq = ? AND (l.revision, l.ordinal) > (?, ?)
      ORDER BY l.revision, l.ordinal LIMIT ${rowsAPage}`)
 
-  /** A cell that is not of its kind is left to `read`, which says so of its row. */
+  /** Prefetches values and summaries. A cell of the wrong type is skipped here, and `read` reports it. */
   function prepared(epochId: number, rows: ChainRow[]): ChainRow[] {
     const idIn = (cell: Cell | undefined) => (typeof cell === 'bigint' ? Number(cell) : null)
     values.fetch(rows.map((row) => idIn(row.valueId)).filter((id) => id !== null))
@@ -102,7 +102,7 @@ export function createChainRows(statements: Statements): ChainRows {
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)
       const { valueBytes, fingerprint } = fields
-      // A value of which parts were redacted is longer or shorter than etcd's; its fingerprint says that it is one.
+      // A partly redacted value differs in length from the original. Such a value has a fingerprint.
       if (stored !== null && fingerprint === null && stored.raw.byteLength !== valueBytes) {
         throw damaged(`its value has ${stored.raw.byteLength} bytes instead of ${valueBytes}`)
       }
@@ -119,7 +119,10 @@ export function createChainRows(statements: Statements): ChainRows {
   }
 }
 
-/** For who goes from link to link while their rows stay as they are: those of a quiet cluster have a change or two each. */
+/**
+ * Reads ahead across links, because in a quiet cluster each link has only one or two changes. The rows must not change
+ * in the meantime.
+ */
 export function readingAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
   let read: { link: LinkOfRows; after: ChainPosition; rows: readonly ChainRow[] } | null = null
   return (link, after, through) => {

@@ -6,24 +6,24 @@ import type { Query, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, positionOf, rowsAPage, wholeOf } from './chainRows'
 
 /**
- * Extends a cluster's chain. Everything here runs inside the transaction of what it covers, and the head is read
- * anew in each, so that a rolled-back link leaves no trace and any process can go on.
+ * Extends a cluster's hash chain (see lib/store/chain/README.md). Links are written in the transaction of the rows that
+ * they cover. The head is read again in each transaction, so a rollback leaves no trace and any process can continue.
  */
 export interface ChainWriter {
-  /** What `open` reads, for who asks for more with it. */
+  /** The query for the head that `open` needs, for callers that batch it with other queries. */
   query(clusterId: number): Query<Head>
-  /** Starts a link over changes of this epoch; what an earlier, failed transaction left open is forgotten. */
+  /** Starts a link over changes of this epoch. Discards any link that a failed transaction left open. */
   open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, head?: readonly Head[]): void
-  /** The next change in order. */
+  /** Adds the next change to the open link. */
   add(change: ChainedChange): void
-  /** Ends the link: it covers everything up to the revision. */
+  /** Ends the open link, which then covers everything up to `through`. */
   close(through: bigint): void
-  /** One link over an action of our own; returns its number. */
+  /** Writes a link that records an action, and returns its sequence number. */
   act(clusterId: number, epoch: LinkEpoch, kind: ActionKind, body: Readonly<Record<string, unknown>>): number
   /**
-   * Makes links over rows that are stored already, which lie behind `after` up to the revision, and writes nothing.
-   * Yields after each row, since large values take long. `timeAt`: of the row at that place among them, where its time
-   * will be stored only with the links.
+   * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
+   * because large values are slow to hash. `timeAt` returns the time of the row at an index, for rows whose times are
+   * stored only when the links are written.
    */
   linksOver(
     clusterId: number,
@@ -33,17 +33,17 @@ export interface ChainWriter {
     through: bigint,
     timeAt?: (place: number) => number,
   ): Generator<void, MadeLinks>
-  /** False, and nothing is written, when the chain has grown since the links were made. */
+  /** Returns false and writes nothing if the chain has grown since the links were built. */
   write(made: MadeLinks): boolean
   /** Stores a link that was hashed elsewhere. */
   put(place: LinkPlace, link: SealedLink): void
   /** Marks a row below the cursor as part of the link that {@link coverLate} writes. */
   markLate(clusterId: number, epoch: LinkEpoch, place: ChainPosition): void
   coverLate(clusterId: number, epoch: LinkEpoch): void
-  /** A key is about to be described anew: the links so far go on meaning its earlier description. */
+  /** Saves a key's description before it changes, because the existing links hashed the old one. */
   keepDescription(clusterId: number, keyId: number): void
   isEmpty(clusterId: number): boolean
-  /** After a transaction that was rolled back. */
+  /** Discards the open link after a rollback. */
   forget(): void
 }
 
@@ -52,10 +52,12 @@ export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
 export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
-/** A link ends with the next whole revision, so that even without its checksums a finding is narrow. */
+/**
+ * After this many changes, a link ends at the next revision boundary. This narrows a finding even without checksums.
+ */
 const changesALink = 2_000
 
-/** Links that follow each other, the first of them behind link `behind` of the chain. */
+/** Consecutive links. The first one follows link number `afterSeq`. */
 export interface MadeLinks {
   readonly clusterId: number
   readonly epoch: LinkEpoch
@@ -149,7 +151,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
     },
     *linksOver(clusterId, epoch, kind, after, through, timeAt) {
       const rows = createChainRows(statements)
-      // Another link may be written while this one waits for its turn.
+      // Uses its own hasher, because another link may be written while this generator is suspended.
       const own = createLinkHasher()
       const newest = head.get(clusterId)
       const behind = newest?.seq ?? 0
@@ -161,7 +163,7 @@ export function createChainWriter(statements: Statements): ChainWriter {
         links.push(made)
         open = following(own, open, made.hash)
       }
-      // Descriptions as they are now: nothing is described anew without a link.
+      // The current key descriptions apply, because a description never changes without a new link.
       const now = { epochId: epoch.id, seq: behind + 1 }
       let place = 0
       for (let from = after; ; ) {
@@ -224,7 +226,7 @@ function following(hasher: LinkHasher, ended: OpenLink, hash: Buffer): OpenLink 
   return { ...ended, seq: ended.seq + 1, checksums: [], last: null }
 }
 
-/** A link ends with a whole revision. */
+/** A link is only split at a revision boundary. */
 function isFull({ checksums, last }: OpenLink, next: ChainedChange): boolean {
   return last !== null && checksums.length >= changesALink && next.revision > last.revision
 }

@@ -5,7 +5,7 @@ import { noStretches, stretchSums } from '../retention/stretches'
 import { type EpochIdentity, epochIdentity, gapBody, readGaps } from './chainActions'
 import { selectNewestLink } from './chainWriter'
 
-/** What the tables say of a cluster's record at one instant; verify checks up to here, whatever is written meanwhile. */
+/** The end of a cluster's history at one instant. Verification checks up to here and ignores later writes. */
 export interface RecordHead {
   readonly epochs: readonly EpochFacts[]
   readonly links: number
@@ -19,11 +19,11 @@ export interface EpochFacts {
   readonly identity: EpochIdentity
   readonly firstRevision: bigint | null
   readonly lastMs: number | null
-  /** Bodies by first revision. */
+  /** The link body of each gap, keyed by its first revision. */
   readonly gaps: ReadonlyMap<string, string>
-  /** A late change whose link is not there. */
+  /** The revision of a late change whose link is missing. */
   readonly strayLate: bigint | null
-  /** What the tables say of retention, as its links say it. */
+  /** The stored horizons and the checksum of the pruned ranges, in the form that retention links use. */
   readonly horizons: string
   readonly stretches: bigint
 }
@@ -37,7 +37,7 @@ export function readNewestLink(statements: Statements, clusterId: number): Pick<
   return { links: newest?.seq ?? 0, hash: newest?.hash ?? null }
 }
 
-/** Inside the transaction of its caller. */
+/** Runs in the caller's transaction. */
 export function readRecordHead(statements: Statements, clusterId: number): RecordHead {
   const { links, hash } = readNewestLink(statements, clusterId)
   const epochs = statements
@@ -54,15 +54,17 @@ export function readRecordHead(statements: Statements, clusterId: number): Recor
   return {
     links,
     hash,
-    epochs: epochs.map(({ id, ...row }) => ({
-      ...row,
-      id,
-      epoch: row.identity.epoch,
-      gaps: gapsOf(statements, id),
-      strayLate: strayLate(statements, id, links),
-      horizons: JSON.stringify(horizonBody(readHorizons(statements, id))),
-      stretches: sums.get(id) ?? noStretches,
-    })),
+    epochs: epochs.map(
+      ({ id, ...row }): EpochFacts => ({
+        ...row,
+        id,
+        epoch: row.identity.epoch,
+        gaps: gapsOf(statements, id),
+        strayLate: strayLate(statements, id, links),
+        horizons: JSON.stringify(horizonBody(readHorizons(statements, id))),
+        stretches: sums.get(id) ?? noStretches,
+      }),
+    ),
   }
 }
 

@@ -9,8 +9,8 @@ import { verifyChain } from './verifyChain'
 import { verifyVersions } from './verifyVersions'
 
 /**
- * Walks the record of a cluster and reports the first thing that is not as it must be. It has a connection of its own
- * and reads in one transaction: the record as it is when this begins, whatever is written or removed meanwhile.
+ * Verifies a cluster's history and reports the first inconsistency. It reads one snapshot on its own connection, so
+ * concurrent writes and retention do not affect it.
  */
 export function createVerify(path: string): RecordReader['verify'] {
   return async (cluster, signal, knownHead) => {
@@ -75,7 +75,7 @@ async function otherFault(
   return null
 }
 
-/** Nothing stands above the cursor, but for drafts of a re-sync that is still running. */
+/** Only the staged rows of a running resync may be above the cursor. */
 function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
   const row = statements
     .select({ revision: int64('c.revision'), cursor: int64('e.cursor_revision') })

@@ -22,7 +22,7 @@ import {
 import { namesOf } from './formerNames'
 import type { RecordHead } from './recordHead'
 
-/** Between as many links the event loop gets a turn, and after each page of changes. */
+/** Verification yields to the event loop after this many links, and after each page of changes. */
 const linksAPage = 64
 
 /** The other fields are decoded while the link is checked, so that a corrupt cell becomes a finding. */
@@ -38,15 +38,15 @@ export interface ChainWalk {
   readonly cluster: ClusterRef
   readonly head: RecordHead
   readonly signal: AbortSignal | undefined
-  /** Told of each change that was read, and of each link's hash. */
+  /** Called for each change that is read. */
   readonly onChange: (change: ChainedChange) => void
   readonly onLink: (hash: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
 }
 
 /**
- * Recomputes every link up to the head from the stored rows and returns the first thing that does not fit. In memory
- * are one page of changes and the checksums of one link.
+ * Recomputes every link up to the head from the stored rows, and returns the first mismatch. Keeps only one page of
+ * changes and one link's checksums in memory.
  */
 export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<Finding | null> {
   const { cluster, head, signal } = walk
@@ -62,7 +62,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
     for (const row of page) {
       seq++
       const [found, of] = [row.seq, trails.get(row.epochId)]
-      // A thinned link stands for all from its first number on.
+      // A `thinned` link replaces all links from its `from` number up to its own.
       if (found !== seq && readThinned(row.body)?.from !== seq)
         return broken(trail, `hash chain link ${seq} is missing`)
       seq = found
@@ -80,7 +80,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
   return null
 }
 
-/** A cell of another type than its column's makes the read throw: that is a finding too. */
+/** Reading a cell of the wrong type throws. That is reported as a finding too. */
 async function checked(walker: LinkWalker, link: StoredLink, trail: EpochTrail): Promise<Finding | null> {
   try {
     return await walker.check(link, trail)
@@ -107,7 +107,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
   const rows = createChainRows(statements)
   const inOrder = readingAhead(rows)
   let previous: Uint8Array = firstPrevious
-  /** Where the epoch's links over changes have come to; an epoch's own link sets it back. */
+  /** The last position that links have covered. An `epoch` link resets it. */
   let position: ChainPosition = beforeAll
 
   async function check(link: StoredLink, trail: EpochTrail): Promise<Finding | null> {
@@ -178,7 +178,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk): LinkWalker {
     return null
   }
 
-  /** Hashes a link's changes on the way. Stops one behind what the link counts: then something was added. */
+  /** Reads and hashes a link's changes. Stops at one more than `expected`, which shows that a row was inserted. */
   async function readRows(seq: number, through: ChainPosition, kind: LinkKind, trail: EpochTrail, expected: number) {
     const here = { epochId: trail.facts.id, seq }
     const read: LinkedRow[] = []
@@ -222,7 +222,9 @@ function kindCovers(kind: LinkKind | undefined): boolean {
   return kind === 'append' || kind === 'resync' || kind === 'adopted' || kind === 'thinned'
 }
 
-/** Ordinals of what was seen by watching count up from 0 and times never fall; also where no chain was yet. */
+/**
+ * Checks that the ordinals of watched changes count up from 0 and that times never decrease, even in adopted history.
+ */
 function disorderOf(
   before: ChainPosition,
   change: ChainedChange,

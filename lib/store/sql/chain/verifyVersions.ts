@@ -6,12 +6,12 @@ import { type Stretch, stretchColumns } from '../retention/stretches'
 import type { Finding } from './chainFaults'
 import type { EpochFacts } from './recordHead'
 
-/** Of one key in one statement: a lease of Kubernetes has millions. */
+/** Versions of a key are read in batches, because a Kubernetes Lease can have millions. */
 const versionsAStep = 500
 
 const versionColumns = { revision: int64, op: int, version: int64, createRevision: int64, origin: int }
 type Version = RowOf<typeof versionColumns>
-/** The versions of each key count up by one from each creation, outside gaps and beside what retention removed. */
+/** Checks that each key's version increases by one from its creation on, except across gaps and pruned ranges. */
 export async function verifyVersions(
   statements: Statements,
   cluster: ClusterRef,
@@ -56,7 +56,7 @@ export async function verifyVersions(
   }
 }
 
-/** What does not fit between two neighbouring changes of one key; null when all does. */
+/** Returns the inconsistency between two consecutive changes of a key, or null if there is none. */
 function versionFault(previous: Version | null, row: Version, stretch: Stretch | undefined): string | null {
   if (stretch !== undefined) return stretchFault(previous, row, stretch)
   if (previous === null) return null
@@ -65,13 +65,15 @@ function versionFault(previous: Version | null, row: Version, stretch: Stretch |
   const created = row.createRevision === row.revision
   if (created) return version === 1n ? null : `a newly created key has version ${version} instead of 1`
   if (previous.op === OP_DELETE) return `an update (version ${version}) follows a delete`
-  // An apiserver tells no versions: of what it did not show from the creation on, none is stored.
+  // An API server does not report versions, so 0 is stored unless the key was watched since its creation.
   if (version === 0n || previous.version === 0n) return null
   const expected = previous.version + 1n
   return version === expected ? null : `version ${version} of a key follows version ${expected - 1n}`
 }
 
-/** Removed changes lie between their neighbours, and of one life of the key their number is known. */
+/**
+ * A pruned range must lie between its neighbours. Unless the key was recreated, its count must match their versions.
+ */
 function stretchFault(previous: Version | null, row: Version, { first, last, changes }: Stretch): string | null {
   if (first <= (previous?.revision ?? 0n) || last < first || last >= row.revision)
     return 'the revision range removed by retention does not match the adjacent changes'

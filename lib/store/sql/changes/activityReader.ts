@@ -16,16 +16,16 @@ import type { Statements } from '../engine/statements'
 import { activityWidths, NO_LABEL } from './activityWriter'
 
 /**
- * Who writes how much. Answered from the roll-up when the step is a multiple of one of its widths, otherwise from the
- * changes themselves. Ranges are widened to whole steps, so that both ways agree. Re-sync rows are not counted: they
- * reconstruct what was not seen, they are no writes at that time.
+ * Reads write activity from the rollup if the step is a multiple of one of its widths, and otherwise from the changes.
+ * Ranges are widened to whole steps, so that both sources agree. Resync rows are not counted, because they reconstruct
+ * missed state and are not writes at that time.
  */
 export type ActivityReader = Pick<RecordReader, 'activity' | 'ledger'>
 
-/** Buckets of the roll-up, or revisions of the log, read in one statement. */
+/** How many rollup buckets, or revisions of changes, one statement reads. */
 const bucketsPerStep = 500
 const revisionsPerStep = 5_000n
-/** The ledger of a longer time is summed from the coarse buckets. */
+/** For longer ranges, the top writers are summed from the coarse buckets. */
 const fineLedgerMs = 6 * 60 * 60 * 1000
 
 type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>
@@ -120,7 +120,7 @@ export function createActivityReader(parts: {
           ? counted(cluster, by, range, bucketMs, label)
           : rolledUp(cluster, by, width, range, bucketMs)
 
-      // Twice over the range: labels (keys!) times buckets would not fit the memory, the top ones times buckets do.
+      // Reads the range twice. Buckets for every label, such as every key, would not fit in memory, so rank them first.
       const totals = new Map<number, number>()
       for await (const row of tallies(wholeMs)) addTo(totals, row.label, row[metric])
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
@@ -141,7 +141,7 @@ export function createActivityReader(parts: {
       const range = { fromMs, toMs }
       const width = toMs - fromMs > fineLedgerMs ? 600 : 10
       const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()
-      // One bucket over everything: only the sums count here.
+      // Only the totals are needed, so a single bucket covers the range.
       const tallies = by === 'key' ? counted(cluster, by, range, wholeMs) : rolledUp(cluster, by, width, range, wholeMs)
       for await (const row of tallies) {
         const sum = sums.get(row.label) ?? { changes: 0, bytes: 0, meaningless: 0 }
@@ -167,10 +167,10 @@ interface Range {
   readonly toMs: number
 }
 
-/** No label's id. */
+/** A label ID that is never used. It collects everything outside the top labels. */
 const REST = -1
 
-/** Wider than any range: everything falls into one bucket. */
+/** A bucket width that is larger than any range. */
 const wholeMs = 10_000_000_000_000
 
 const labelSql: Readonly<Record<ActivityBy, string>> = {

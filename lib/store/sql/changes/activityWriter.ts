@@ -1,9 +1,9 @@
 import { dimensionCodes, FIRST_MEANINGLESS } from '../../codes'
 import type { Insert, Statements } from '../engine/statements'
 
-/** Widths of the roll-up's buckets in seconds; a step that is a multiple of one is answered from it. */
+/** The widths of the rollup buckets in seconds. The rollup serves any step that is a multiple of one of them. */
 export const activityWidths = [10, 600] as const
-/** Stands for "no resource", "no namespace", "no manager". */
+/** The label ID for a change without a resource, namespace or manager. */
 export const NO_LABEL = 0
 
 export interface CountedChange {

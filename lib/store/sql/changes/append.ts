@@ -10,7 +10,7 @@ import type { ActivityTally } from './activityWriter'
 import type { ChangeRowWriter } from './changeRows'
 import type { SummaryWriter } from './summaryWriter'
 
-/** What the writes of changes share; all of it belongs to one connection. */
+/** The dependencies that all writes of changes share. They belong to one connection. */
 export interface WriteParts {
   readonly statements: Statements
   readonly rows: ChangeRowWriter
@@ -22,7 +22,7 @@ export interface WriteParts {
   readonly chain: ChainWriter
 }
 
-/** Appends whole revisions and moves the cursor; runs inside one transaction. Invariant: both or neither. */
+/** Appends complete revisions and advances the cursor. Must run in one transaction, so that both commit together. */
 export function appendInTransaction(parts: WriteParts, batch: AppendBatch): AppendResult {
   const { statements, owners, epochs, rows, summaries, tally, pulses, chain } = parts
   const clusterId = batch.cluster.id
@@ -44,7 +44,7 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   let first: { revision: bigint; ms: number } | null = null
   for (const prepared of rows.prepared(clusterId, state.id, batch.changes)) {
     const change = prepared.item
-    // Time must not run backwards within an epoch: moments are found by bisection over revisions.
+    // Times must not decrease within an epoch, because lookups by time use a binary search over revisions.
     lastMs = Math.max(lastMs, change.atMs)
     first ??= { revision: change.revision, ms: lastMs }
     chain.add(rows.insert({ clusterId, epochId: state.id, atMs: lastMs, ordinal: change.ordinal }, prepared))
@@ -91,8 +91,8 @@ function broken(why: string): never {
 }
 
 /**
- * Rows of a re-sync that was cut off stand above the cursor and were never part of the record. When the watch turns
- * out to cover those revisions after all, it replaces them; a new epoch begins without them.
+ * Deletes the rows that an interrupted resync staged above the cursor. They were never part of the history. This
+ * happens when the watch covers those revisions after all, or when a new epoch starts.
  */
 export function dropDrafts({ statements, epochs }: WriteParts, state: EpochState): void {
   statements.run('DELETE FROM change WHERE epoch_id = ? AND revision > ?').run(state.id, state.cursor)

@@ -7,16 +7,16 @@ import { int } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
 import type { Statements } from '../engine/statements'
 
-/** A filter as SQL over `change c JOIN key k`; `impossible` when it names a word that the record never saw. */
+/** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
 export interface FilterSql {
-  /** Conditions on the key alone. */
+  /** Conditions on the key only. */
   readonly key: Condition
   /** Conditions on the change, or on both. */
   readonly change: Condition
-  /** Folded; no condition of the SQL: {@link hasText} says whether a change has it. */
+  /** The search text in lower case. It is not part of the SQL, and {@link hasText} applies it. */
   readonly text: string | null
   readonly impossible: boolean
-  /** True when the partial index over meant changes (spec, metadata) covers what is asked for. */
+  /** Whether the partial index on spec and metadata changes covers the filter. */
   readonly meantOnly: boolean
 }
 
@@ -78,7 +78,7 @@ export function filterSql(
   }
   if (filter.orUnnamedWriter === true) {
     const ids = labels.idsOf(filter.resources ?? [])
-    // Only objects of Kubernetes have a name beside their key.
+    // Only Kubernetes objects have a name.
     const isObject = '(k.name_tail IS NOT NULL OR k.name IS NOT NULL)'
     const unnamed = `c.manager_id IS NULL AND c.op = ${codeOf(opCodes, 'update')} AND ${isObject}`
     change.add(`(k.resource_id ${dialect.inLiterals(ids)} OR (${unnamed}))`)
@@ -140,7 +140,7 @@ function conditions(dialect: Dialect): Terms {
   }
 }
 
-/** Case counts for ASCII letters alone not, as in SQLite's own functions. */
+/** Ignores case only for ASCII letters, as SQLite's own functions do. */
 export function hasText(change: ChangeRow, folded: string): boolean {
   if (change.summary !== null && asciiLower(change.summary).includes(folded)) return true
   const { key } = change

@@ -39,7 +39,7 @@ export const revisionOfKeyAt = (dialect: Dialect) => `(SELECT revision FROM chan
 export const changeOfKeyAt = (dialect: Dialect) =>
   `c.key_id = k.id AND c.epoch_id = ? AND c.revision = ${revisionOfKeyAt(dialect)}`
 
-/** What ids in the rows stand for. */
+/** Resolves the label and summary IDs in a row to strings. */
 export interface RowWords {
   readonly labels: LabelReader
   readonly summaries: SummaryReader

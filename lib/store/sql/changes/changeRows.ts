@@ -9,21 +9,21 @@ import type { ActivityTally } from './activityWriter'
 import type { Keyed, KeyWriter } from './keys'
 import type { SummaryWriter } from './summaryWriter'
 
-/** Writes single change rows with their key, labels, value and count; the transaction around it is the caller's. */
+/** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
 export interface ChangeRowWriter {
-  /** Asks for what storing them needs, of many at a time: a statement for each would cost more than the change. */
+  /** Prefetches what storing the changes needs in batches. One query per change would cost more than the insert. */
   prepared(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>>
-  /** Returns the change as the hash chain sees it. */
+  /** Returns the fields that the hash chain covers. */
   insert(
     place: { clusterId: number; epochId: number; atMs: number; ordinal: number },
     prepared: Keyed<ChangeInput>,
   ): ChainedChange
 }
 
-/** Heartbeats and status carry times, so the same bytes do not come back; a place in the index would be wasted. */
+/** Heartbeats and status updates contain timestamps, so their bytes never repeat and are not worth indexing. */
 const mayReturn = ({ significance }: ChangeInput) => significance !== 'heartbeat' && significance !== 'status'
 
-/** One revision may delete a hundred thousand keys. */
+/** Bounds a prefetch, because a single revision can delete 100,000 keys. */
 const preparedAtOnce = 2_000
 
 const changeRows: Insert = {
@@ -57,7 +57,7 @@ export function createChangeRowWriter(
         WHERE key_id = k.id AND epoch_id = ? ORDER BY revision DESC LIMIT 1)`),
     })
     .from(`key AS k WHERE k.id ${dialect.inIntegers}`)
-  /** Ids of the values that keys had before these changes, as far as they were asked for together. */
+  /** The prefetched ID of each key's value before these changes. */
   const previous = new Map<number, number | null>()
   function previousValue(keyId: number, epochId: number): number | null {
     const known = previous.get(keyId)
@@ -164,19 +164,19 @@ export function createChangeRowWriter(
   }
 }
 
-/** Plain keys beside each other hold alike values: their folder is their group. */
+/** Plain keys in the same folder tend to have similar values, so the folder is their compression group. */
 function folderOf(key: string): string {
   return `/${key.slice(0, Math.max(0, key.lastIndexOf('/')))}`
 }
 
-/** Generated names end with "-suffix" or ".suffix": what stands before is what their objects have in common. */
+/** Strips the "-suffix" or ".suffix" of a generated name, which leaves the part that related objects share. */
 function familyOf(key: string): string {
   let end = key.length - 1
   while (end > 0 && key[end] !== '-' && key[end] !== '.' && key[end] !== '/') end--
   return key.slice(0, Math.max(0, end))
 }
 
-/** "phase Pending", "condition Ready", "Normal Scheduled": the first two words tell what became of an object. */
+/** The first two words of a summary, such as "phase Pending" or "condition Ready", identify the type of change. */
 function turnOf(summary: string | null): string {
   if (summary === null) return ''
   const second = summary.indexOf(' ') + 1

@@ -9,8 +9,8 @@ import { searched } from './textSearch'
 import { createTurns } from './turns'
 
 /**
- * The change log under a filter. The revision range comes first (times by bisection); within it either the histories
- * of a few keys are merged, or the log is scanned in short steps so that the event loop is never held up.
+ * Reads filtered changes. It first finds the revision range, converting times by binary search. It then merges the
+ * histories of a few keys, or scans the range in short batches that do not block the event loop.
  */
 export interface ChangesReader {
   changes(
@@ -20,12 +20,12 @@ export interface ChangesReader {
   ): Promise<ChangeRow[]>
 }
 
-/** Up to so many keys their histories are merged; with more, scanning the log finds a page sooner. */
+/** Up to this many keys, their histories are merged. With more, a scan fills a page sooner. */
 const mergedKeys = 200
-/** Rows of one history read at a time while merging, at least; of a single one all that are wanted. */
+/** The rows read per history in one batch. A single history is read in batches of up to `maxHistoryBatch`. */
 const historyStep = 32
 const longestStep = 256
-/** Revisions in the first step of a scan; doubled while a step stays cheap. */
+/** The number of revisions in a scan's first batch. It doubles as long as batches stay fast. */
 const firstWindow = 2_048n
 const stepBudgetMs = 8
 
@@ -69,9 +69,9 @@ export function createChangesReader(parts: {
     return order === 'desc' ? spans.reverse() : spans
   }
 
-  /** Ids of the keys that the filter allows, or null when they are too many (or all). */
+  /** The IDs of the keys that match the filter, or null if there are too many or the filter allows all. */
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
-    // One key, or the keys of a resource: an index leads straight to them.
+    // An index finds a single key, or the keys of a resource, directly.
     if (filter.orUnnamedWriter === true) return null
     const led = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
     if (led) return selectKeys(sql, { sql: 'true', values: [] })
@@ -79,7 +79,7 @@ export function createChangesReader(parts: {
     if (narrowed.every((one) => one === undefined)) return null
     const ids: number[] = []
     const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }
-    // In steps over the keys: a name that matches nearly nothing must not hold up the event loop.
+    // Scans the keys in batches, so that a rarely matching name does not block the event loop.
     for await (const step of keySteps(statements, cluster.id, from, to)) {
       const found = selectKeys(sql, step)
       ids.push(...(found ?? []))
@@ -104,7 +104,7 @@ export function createChangesReader(parts: {
     limit: number,
   ): Iterable<StoredChange[]> | AsyncIterable<StoredChange[]> {
     const { text } = sql
-    // What is found is looked at for the text, so there is no knowing how many rows make a page.
+    // The text filter is applied afterwards, so the number of rows needed to fill a page is unknown.
     if (keyIds !== null) return mergedHistories(statements, span, sql, keyIds, order, text === null ? limit : Infinity)
     if (text === null) return scanned(statements, span, sql, order, limit)
     const after = afterSql(span, order)
@@ -137,7 +137,7 @@ export function createChangesReader(parts: {
   }
 }
 
-/** Beyond `after` within its revision; elsewhere the span's bounds have said it already. */
+/** Excludes rows up to `after` within its revision. The span's bounds already exclude other revisions. */
 function afterSql(span: Span, order: 'asc' | 'desc'): { sql: string; values: unknown[] } {
   if (span.after === null) return { sql: '', values: [] }
   const beyond = order === 'desc' ? '<' : '>'
@@ -178,7 +178,7 @@ async function* scanned(statements: Statements, span: Span, sql: FilterSql, orde
   }
 }
 
-/** Merges the histories of a few keys by (revision, ordinal), each read in small steps as the merge needs them. */
+/** Merges the histories of a few keys by (revision, ordinal), reading each in small batches on demand. */
 function* mergedHistories(
   statements: Statements,
   span: Span,
@@ -220,7 +220,7 @@ function* mergedHistories(
     history.at = 0
     history.ended = rows.length < step
     const last = rows.at(-1)
-    // A key changes at most once a revision, so the next step starts one further.
+    // A key changes at most once per revision, so the next batch starts at the next revision.
     if (last !== undefined && order === 'desc') history.to = last.revision - 1n
     if (last !== undefined && order === 'asc') history.from = last.revision + 1n
   }

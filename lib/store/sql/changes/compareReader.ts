@@ -16,16 +16,15 @@ import {
 import { type KeyRange, keySteps, keysWithin } from './keyRange'
 
 /**
- * The keyspace at two revisions, compared. Candidates come from the smaller side: the keys of the range, each with two
- * seeks, or the changes between the two revisions. Only candidates are read whole, and only where it matters their
- * values.
+ * Compares the keyspace at two revisions. Candidate keys come from whichever is smaller: the keys in the range (two
+ * index seeks each) or the changes between the revisions. Only candidates are read in full, and values only if needed.
  */
 
-/** More changes than this are not gathered and sorted for a page: then the keys of the range lead. */
+/** With more changes than this, candidates come from the keys in the range instead. */
 const maxGatheredChanges = 5_000
-/** Steps over the keys (see keyRange.ts) that one page may take though it finds nothing: 200,000 keys. */
+/** A page ends after this many key batches (200,000 keys, see keyRange.ts), even if it found nothing. */
 const maxStepsOfPage = 50
-/** Candidates that are read together; then the event loop gets a turn. */
+/** The candidates read per batch, before yielding to the event loop. */
 const candidatesPerTurn = 250
 
 interface Side {
@@ -38,13 +37,13 @@ interface Side {
 const candidateColumns = { keyId: int('k.id'), key: blob('k.key') }
 type Candidate = RowOf<typeof candidateColumns>
 
-/** A key on one side. */
+/** The state of a key at one of the two revisions. */
 interface Found {
   readonly change: ChangeRow | null
   readonly valueId: number | null
   readonly hash: bigint | null
   readonly exists: boolean
-  /** Whether no other change of the key lies between the two revisions. */
+  /** Whether this is the key's only change between the two revisions. */
   readonly isOnlyOne: boolean
 }
 
@@ -84,14 +83,14 @@ export function createCompareReader(parts: {
     if (before.valueId !== null && after.valueId !== null) {
       if (before.valueId === after.valueId) return true
       if (before.hash === null || before.hash !== after.hash) return false
-      // The hash is a length and a CRC: that two values are equal is only certain from their bytes.
+      // The hash is only a length and a CRC, so equality has to be confirmed from the bytes.
       return Buffer.compare(values.read(before.valueId).raw, values.read(after.valueId).raw) === 0
     }
     if (before.valueId !== null || after.valueId !== null) return false
     return Buffer.compare(wholeOf(before.change), wholeOf(after.change)) === 0
   }
 
-  /** The newest change of each key on one side. `behind`: where the changes between begin. */
+  /** The newest change of each key on one side. `isOnlyOne` counts the changes after `afterRevision`. */
   function findAll(keyIds: string, side: Side, behind: bigint): Map<number, Found> {
     const found = new Map<number, Found>()
     for (const row of withSummaries(newest.all(behind, side.epochId, side.epochId, side.revision, keyIds), words)) {
@@ -124,7 +123,7 @@ export function createCompareReader(parts: {
     )
   }
 
-  /** Candidates of a wide range over few changes, all in key order; null when the keys of the range are fewer. */
+  /** Finds candidates from the changes, in key order. Returns null if scanning the keys is cheaper or required. */
   function candidatesByChange(range: KeyRange, from: Side, to: Side): Candidate[] | null {
     if (from.epochId !== to.epochId || from.isThinned || to.isThinned) return null
     const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
@@ -145,10 +144,10 @@ export function createCompareReader(parts: {
       .all(...window, ...range.values)
   }
 
-  /** Candidates of one step over the keys: those whose newest change is another one at the two revisions. */
+  /** Finds the keys of one batch whose newest change differs between the two revisions. */
   function candidatesByKey(range: KeyRange, from: Side, to: Side): Candidate[] {
     const newestAt = revisionOfKeyAt(dialect)
-    // Revisions of two epochs cannot be told apart by their number.
+    // Revision numbers of different epochs cannot be compared.
     const moved =
       from.epochId === to.epochId
         ? `${newestAt} IS DISTINCT FROM ${newestAt}`
@@ -172,10 +171,10 @@ export function createCompareReader(parts: {
     const [from, to] = [sideOf(cluster, fromAt), sideOf(cluster, toAt)]
     const rows: DifferenceRow[] = []
     if (from === null || to === null) return { rows, nextKey: null }
-    /** The first candidate that has no place on the page any more. */
+    /** Fills the page, and returns the key of the first candidate that does not fit. */
     const takeAll = async (candidates: readonly Candidate[]): Promise<Uint8Array | null> => {
       for (let at = 0; at < candidates.length; ) {
-        // One more than has a place: it begins the next page.
+        // Reads one extra candidate, which starts the next page.
         const some = candidates.slice(at, at + Math.min(candidatesPerTurn, limit - rows.length + 1))
         for (const [index, found] of differencesOf(some, from, to).entries()) {
           if (rows.length >= limit) return some[index]?.key ?? null
@@ -202,7 +201,7 @@ export function createCompareReader(parts: {
 
 const nextTurn = () => new Promise(setImmediate)
 
-/** The part of a fingerprint that covers the whole value; what older records lack behind it is no difference. */
+/** The part of a fingerprint that covers the entire value. Older rows lack the rest, so it is not compared. */
 const wholeFingerprintBytes = 16
 const wholeOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

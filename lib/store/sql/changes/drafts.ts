@@ -7,20 +7,19 @@ import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import type { Turns } from './turns'
 
-/** The rows of a re-sync above the cursor, and times for them that never fall as revisions grow. */
+/** The rows that a resync staged above the cursor, with times that never decrease as revisions increase. */
 export interface Drafts {
-  /** Null where there are none. */
+  /** Null if no rows are staged. */
   readonly first: { readonly revision: bigint; readonly ms: number } | null
   readonly lastMs: number | null
-  /** By a draft's place among them. */
+  /** The time of the staged row at this index. */
   timeOf(draft: number): number
-  /** Stores the times, in the transaction around it. */
+  /** Stores the times, in the caller's transaction. */
   date(): void
 }
 
-/** Drafts read in one statement. */
 const draftsAStep = 2_000
-/** A key's first version carries the time of its creation; later ones may carry one of an earlier write. */
+/** A key's first version has its creation time. Later versions can show an earlier write's time, so they weigh less. */
 const weights = { first: 4, later: 1 } as const
 
 export async function readDrafts(
@@ -34,7 +33,7 @@ export async function readDrafts(
     .from(`change WHERE epoch_id = ? AND (revision, ordinal) > (?, ?)
      ORDER BY revision, ordinal LIMIT ${draftsAStep}`)
   const claims: (TimeClaim | null)[] = []
-  /** Revision and ordinal of each, packed: there may be millions. */
+  /** The revision and ordinal of each row, in typed arrays because there can be millions. */
   const steps: BigInt64Array[] = []
   const positionOf = (draft: number): [revision: bigint, ordinal: number] => {
     const [step, at] = [steps[Math.floor(draft / draftsAStep)], 2 * (draft % draftsAStep)]
@@ -58,7 +57,7 @@ export async function readDrafts(
     )
   }
   const times = timesInOrder(claims, state.lastMs)
-  // Where no object tells a time, all that is known is that they were there at the end of the gap.
+  // If no object has a timestamp, it is only known that the objects existed at the end of the gap.
   const timeOf = (draft: number) => times?.[draft] ?? state.lastMs ?? end.gap?.atMs ?? 0
 
   return {
@@ -66,7 +65,7 @@ export async function readDrafts(
     lastMs: claims.length === 0 ? null : timeOf(claims.length - 1),
     timeOf,
     date() {
-      // The revisions once more alone: PostgreSQL ends its walk of an index by them.
+      // The separate revision bounds are redundant, but PostgreSQL needs them to end its index scan.
       const update = statements.run(
         `UPDATE change SET at_ms = ? WHERE epoch_id = ? AND at_ms <> ? AND revision >= ? AND revision <= ?
          AND (revision, ordinal) >= (?, ?) AND (revision, ordinal) <= (?, ?)`,

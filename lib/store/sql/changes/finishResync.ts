@@ -10,9 +10,9 @@ import { changesAPage } from './summaryWriter'
 import { createTurns, type Turns } from './turns'
 
 /**
- * Makes the drafts of a re-sync part of the record. One transaction gives them their times, declares the gap and moves
- * the cursor; what takes long, reading and proving them, is done before it, a little at a time: of a large cluster it is
- * gigabytes, and the collector looks at the members meanwhile. Cut off anywhere, the drafts are as they were.
+ * Commits the staged rows of a resync to history. One transaction stores their times, records the gap and advances the
+ * cursor. Reading and hashing the rows happens before that in small batches, because a large cluster has gigabytes of
+ * them and members must still be polled. An interruption at any point leaves the staged rows unchanged.
  */
 
 export interface ResyncEnd {
@@ -49,14 +49,14 @@ export async function finishResync(
     isDone = own((parts) => {
       const { epochs, summaries, pulses } = parts
       const state = epochs.present(cluster.id, epoch)
-      // Retention may have written a link meanwhile: these are made again behind it.
+      // Retention may have written a link in the meantime. The links are then rebuilt after it.
       if (links !== null && !chain.write(links)) return false
       drafts.date()
       if (end.gap !== null && end.gap.toRevision >= end.gap.fromRevision) {
         declareGap(parts, cluster.id, state, end.gap)
       }
       summaries.begin(state.id, state.cursor)
-      // The first pages over what came; the next appends go on.
+      // Seals the first summary pages for these rows. Later appends seal the rest.
       summaries.advance(state.id, end.through, changesAPage)
       epochs.moveCursor(state.id, end.through, drafts.first, drafts.lastMs)
       pulses.bump(cluster.id, 'changes', `${epoch}:${end.through}`)
@@ -81,7 +81,7 @@ async function linksOver(
   }
 }
 
-/** A re-sync that ends twice declares its gap once, as far as it reaches; two that begin together are one of all keys. */
+/** A repeated resync extends the existing gap. If the key prefixes of the two differ, the gap covers all keys. */
 function declareGap({ statements, chain }: WriteParts, clusterId: number, state: EpochState, gap: GapInput): void {
   const keyPrefixes = gap.keyPrefixes === undefined ? null : JSON.stringify([...gap.keyPrefixes].sort())
   const { changes } = statements

@@ -1,16 +1,16 @@
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Ranges over raw key bytes. An empty end means "to the last key", as everywhere in the store. */
+/** The end of an unbounded key range. Throughout the store, an empty end means "to the last key". */
 
 export const NO_END = new Uint8Array(0)
 
-/** The first key behind every key with this prefix; empty when there is none. */
+/** The first key after all keys with this prefix. Empty if there is none. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.byteLength - 1; at >= 0; at--) {
     const byte = prefix[at] ?? 0xff
     if (byte === 0xff) continue
-    // A Buffer's own slice would share, and so change, the caller's bytes.
+    // Copies the bytes, because a Buffer's `slice` would share them with the caller.
     const end = Uint8Array.from(prefix.subarray(0, at + 1))
     end[at] = byte + 1
     return end
@@ -18,7 +18,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return NO_END
 }
 
-/** The key right behind this one. */
+/** The smallest key that is greater than this one. */
 export function justAfter(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.byteLength + 1)
   next.set(key)
@@ -39,10 +39,10 @@ export const byKey = (a: { key: Uint8Array }, b: { key: Uint8Array }) => Buffer.
 const keysPerStep = 4_000
 export const keysPerPage = 2_000
 
-/** Splits a range into steps of a few thousand keys, and yields to the event loop between them. */
+/** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keySteps(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    // Any later key can end a step. Excluding the start ensures progress among keys that the index does not sort.
+    // Any later key can end a batch. Excluding the start ensures progress among keys that the index does not sort.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))

@@ -6,15 +6,15 @@ import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
 import { createNumbers } from '../engine/numbers'
 import type { Insert, Statements } from '../engine/statements'
 
-/** Key bytes to small ids, with what the key's path says of its object. */
+/** Maps key bytes to small IDs, and stores the resource, namespace and name of each key. */
 export interface KeyWriter {
-  /** At the start of each transaction: another process may have stored keys since. */
+  /** Call at the start of each transaction, because another process may have stored keys since. */
   begin(): void
-  /** The row of each item's key, one for equal keys; those that are not at hand are looked up in one statement. */
+  /** Returns each item's key row. Equal keys share a row. Uncached keys are looked up in one statement. */
   find<T extends { readonly key: Uint8Array }>(clusterId: number, items: readonly T[]): Keyed<T>[]
-  /** Stores a row that has no id yet; one whose description moved (another prefix was configured) is described anew. */
+  /** Inserts the row if it has no ID. Updates its description if that changed, as after a new prefix is configured. */
   idOf(clusterId: number, row: KeyRow, change: KeyDescription): number
-  /** The key is no longer stored. */
+  /** Evicts a deleted key from the cache. */
   forget(clusterId: number, key: Uint8Array): void
   forgetAll(): void
 }
@@ -25,9 +25,9 @@ export interface Keyed<T> {
 }
 
 export interface KeyRow {
-  /** By `byteText`. */
+  /** The key as encoded by `byteText`. */
   readonly text: string
-  /** Null while it is not stored. */
+  /** Null until the key is stored. */
   id: number | null
   resourceId: number | null
   namespaceId: number | null
@@ -44,7 +44,7 @@ const keyRows: Insert = {
   columns: ['id', 'cluster_id', 'key', 'resource_id', 'namespace_id', 'name_tail', 'name'],
 }
 
-/** `keepDescription` is told before a key is described anew, so that what was said of it stays provable. */
+/** `keepDescription` is called before a key's description changes, so that earlier links stay verifiable. */
 export function createKeyWriter(
   statements: Statements,
   labels: LabelWriter,
@@ -125,7 +125,7 @@ export function createKeyWriter(
 
 const cacheKey = (clusterId: number, text: string): string => `${clusterId} ${text}`
 
-/** As JSON; turned into digits all at once. */
+/** A JSON array of hex strings. All texts are converted in a single call for speed. */
 function hexList(texts: readonly string[]): string {
   const digits = Buffer.from(texts.join(''), 'latin1').toString('hex')
   let end = 0
@@ -136,7 +136,7 @@ function hexList(texts: readonly string[]): string {
   return `["${each.join('","')}"]`
 }
 
-/** Length in bytes of the name when the key ends with it, so that it is not stored twice. */
+/** The name's length in bytes if the key ends with it. The name then does not have to be stored separately. */
 function tailOf(key: string, name: string | null): number | null {
   if (name === null || name === '') return null
   const bytes = /^[ -~]*$/.test(name) ? name : byteText(Buffer.from(name))

@@ -11,7 +11,7 @@ import { changeOfKeyAt, leaseColumn } from './changeReader'
 import { byKey, justAfter, type KeyRange, keySteps, keysWithin, NO_END, prefixEnd } from './keyRange'
 import { describeKey, keyColumns } from './keys'
 
-/** The keyspace at a revision: for each key one seek to its newest change at or below it. */
+/** Reads the keyspace at a revision, with one index seek per key for its newest change at or below that revision. */
 export type KeysReader = Pick<RecordReader, 'findKeys' | 'growth' | 'keysAt' | 'namedKeys' | 'treeAt'>
 
 type TreeItem = Awaited<ReturnType<RecordReader['treeAt']>>[number]
@@ -31,7 +31,7 @@ export function createKeysReader(parts: {
   const { statements, epochs, labels, thinned } = parts
   const { dialect } = statements
 
-  /** A live key's size at a revision, null while it is not there. Binds: epoch, revision. */
+  /** A key's value size at a revision, or null if it does not exist then. Binds: epoch, revision. */
   const sizeSql = `(SELECT CASE WHEN op <> ${OP_DELETE} THEN value_bytes END FROM change ${dialect.indexedBy('change_key')}
   WHERE key_id = id AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1)`
 
@@ -72,7 +72,7 @@ export function createKeysReader(parts: {
     return found.map((rows) => rows.sort(byKey).slice(0, limit))
   }
 
-  /** Live keys of one step counted by what leads up to the next delimiter; a leaf is a group of its own. */
+  /** Groups the live keys of one batch by their prefix up to the next delimiter. Each leaf is its own group. */
   function groupedRows(
     epochId: number,
     revision: bigint,
@@ -81,7 +81,7 @@ export function createKeysReader(parts: {
     delimiter: number,
     whose: string,
   ) {
-    // One scalar a key, null for a deleted or later one: half the seeks of a join, and this runs over every key.
+    // The subquery is null for a key that does not exist then. It needs half the seeks of a join, on every key.
     return statements
       .select({
         prefix: blob('branch'),
@@ -192,7 +192,7 @@ export function createKeysReader(parts: {
         const leafRows = liveRows(at, ranges, 1, whose)
         for (const { isLeaf, ...group } of groups) {
           const branch = isLeaf ? null : group
-          // A branch may go on in the next step.
+          // A branch can continue in the next batch.
           if (open !== null && branch !== null && Buffer.compare(open.prefix, branch.prefix) === 0) {
             open.count += branch.count
             open.valueBytes += branch.valueBytes
@@ -210,10 +210,10 @@ export function createKeysReader(parts: {
   }
 }
 
-/** Of each few thousand keys looked at: a word that most of them have must not fill the memory. */
+/** Limits the matches per key batch, so that a term that matches most keys does not exhaust memory. */
 const foundPerStep = 50
 
-/** Where a page goes on: behind the whole branch when the last item was one. */
+/** The key at which the next page starts. If the last item was a branch, this skips the entire branch. */
 function behind(afterKey: Uint8Array, prefix: Uint8Array, delimiter: number): Uint8Array {
   const isBranch = afterKey.byteLength > prefix.byteLength && afterKey.at(-1) === delimiter
   return isBranch ? prefixEnd(afterKey) : justAfter(afterKey)

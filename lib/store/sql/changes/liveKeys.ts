@@ -8,7 +8,7 @@ import type { ValueWriter } from '../values/valueWriter'
 import { justAfter, keysPerPage, keysWithin } from './keyRange'
 import type { Keyed, KeyWriter } from './keys'
 
-/** What the collector asks of the record while it writes: the newest state of keys, drafts of a re-sync included. */
+/** The collector's reads of the newest state of keys. They include the staged rows of a resync. */
 
 type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
 
@@ -42,7 +42,7 @@ export async function liveKeys(
   }
 }
 
-/** Changes that are looked at for the keys that changed last. */
+/** How many of the newest changes `lastChanged` scans. */
 const lastChanges = 500
 
 export function lastChanged(

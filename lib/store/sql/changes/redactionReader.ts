@@ -7,12 +7,10 @@ import type { Statements } from '../engine/statements'
 import { keyPages, prefixEnd } from './keyRange'
 import { createTurns } from './turns'
 
-/** How the values of some keys are stored: key by key, each by the index of its history. */
-
 const keysAStep = 2_000
 const maxKeys = 50_000
 const maxVersions = 500_000
-/** Of one key: a heartbeat has millions, and its oldest tell whether it was ever stored in clear. */
+/** A heartbeat key has millions of versions. The oldest ones show whether it was ever stored unredacted. */
 const maxVersionsOfKey = 5_000
 const maxExamples = 100
 

@@ -6,8 +6,8 @@ import type { KeyRow, KeyWriter } from './keys'
 import { newestRows } from './liveKeys'
 
 /**
- * Stores one page of a re-sync. Its rows stand above the cursor as drafts until `finishResync` makes them part of the
- * record. A page may come again, also with other ordinals: what is there is left alone.
+ * Stores one page of a resync. Its rows stay staged above the cursor until `finishResync` commits them to history. A
+ * page can be repeated, even with different ordinals. Rows that are already stored are skipped.
  */
 export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },
@@ -25,7 +25,7 @@ export function appendResyncInTransaction(
     const change = prepared.item
     const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
     lastOrdinals.set(change.revision, ordinal)
-    // A key that the record never saw may be older than the cursor: its time must fit between its neighbours.
+    // A key that was never recorded can be older than the cursor. Its time must lie between its neighbours' times.
     const atMs = change.revision > state.cursor ? change.atMs : timeWithin(parts, state.id, change)
     rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
     if (change.revision <= state.cursor) {
@@ -48,7 +48,7 @@ function notStored(
     .from(`change ${statements.dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? AND revision = ?`)
   const found = keys.find(batch.cluster.id, batch.changes)
   const stored = newestRows(statements, epochId, found)
-  /** Late changes may be several of one key. */
+  /** One key can have several late changes. */
   const taken = new Map<KeyRow, { revision: bigint; isDelete: boolean }[]>()
   const changes: ChangeInput[] = []
   for (const { item: change, key } of found) {
@@ -69,7 +69,7 @@ function notStored(
   return changes
 }
 
-/** By revision; null where it has no rows yet. */
+/** The highest ordinal of each revision, or null if the revision has no rows yet. */
 function lastOrdinalsOf({ statements }: WriteParts, epochId: number, changes: readonly ChangeInput[]) {
   const rows = statements
     .select({

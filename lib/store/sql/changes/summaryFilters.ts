@@ -5,10 +5,13 @@ import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { pageStart, unpacked } from './summaryReader'
 
-/** The filters beside the pages of summaries: written with each page, and afterwards for pages of earlier versions. */
+/**
+ * Each summary page is written with a search filter. Pages from older versions get theirs later, in batches of this
+ * size.
+ */
 
 const pagesAtOnce = 32
-/** Set once no page of an earlier version is left without one. */
+/** The `upkeep` row that is written once every page has a filter. */
 const addedMark = 'summary-filters'
 const meant = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'metadata')]
 
@@ -16,7 +19,7 @@ const meant = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'met
 export const filteredColumns = { keyId: int, summaryId: int.orNull, significance: int }
 export type FilteredChange = RowOf<typeof filteredColumns>
 
-/** `texts` by id, of these changes; `atHand`: keys by id, as far as they are known. */
+/** Stores a page's filter. `texts` maps summary IDs to texts. Keys missing from `cachedKeys` are read by ID. */
 export function putFilter(
   statements: Statements,
   epochId: number,
@@ -48,7 +51,7 @@ export function dropFilter(statements: Statements, epochId: number, through: big
   statements.run('DELETE FROM summary_filter WHERE epoch_id = ? AND through_revision = ?').run(epochId, through)
 }
 
-/** For some pages that have none, in the transaction around it; false when every page has one. */
+/** Adds filters to one batch of pages, in the caller's transaction. Returns false when every page has one. */
 export function addFilters(statements: Statements): boolean {
   if (statements.select(int('1')).from('upkeep WHERE name = ?').get(addedMark) !== undefined) return false
   const pages = statements

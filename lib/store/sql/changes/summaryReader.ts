@@ -3,9 +3,9 @@ import { type SummaryPage, unpackSummaries } from '../../summary/page'
 import { blob, int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Reads what changes are said to be: from the page that covers the revision, or from the fresh ones. */
+/** Reads change summaries from the page that covers the revision, or from `summary_fresh` if there is none yet. */
 export interface SummaryReader {
-  /** Of many changes with one way to the database, before their texts are asked for. */
+  /** Prefetches the summaries of many changes in one round trip, for later `textOf` calls. */
   fetch(epochId: number, wanted: readonly WantedSummary[]): void
   textOf(epochId: number, revision: bigint, id: number | null): string | null
 }
@@ -22,7 +22,7 @@ interface Covering {
   readonly page: SummaryPage
 }
 
-/** A page of the log lies in a few of them, a comparison in many; each takes some ten kilobytes. */
+/** A page of changes needs a few summary pages, and a comparison needs many. Each takes tens of kilobytes. */
 const keptPages = 48
 
 /** The revision after which the summary page `p` starts, or -1 for the first page. */
@@ -31,9 +31,9 @@ export const pageStart = int64(`(SELECT coalesce(max(b.through_revision), -1) FR
 
 export function createSummaryReader(statements: Statements): SummaryReader {
   const { dialect } = statements
-  /** The one used last stands first. */
+  /** Most recently used first. */
   let kept: Covering[] = []
-  /** Of the last that were fetched together. */
+  /** The result of the last `fetch`. */
   let fetched = new Map<string, string | null>()
   const freshTexts = statements
     .select({ id: int, text })
@@ -65,7 +65,7 @@ export function createSummaryReader(statements: Statements): SummaryReader {
       else texts.set(nameOf(epochId, revision, id), text)
     }
     if (missing.length === 0) return texts
-    // The fresh ones first: a page that takes them in meanwhile is seen then, and counts.
+    // Reads the fresh rows first. If they are sealed into a page in between, the second query sees that page.
     const [freshRows, pageRows] = statements.together([
       [freshTexts, epochId, `[${missing.map(({ id }) => id).join()}]`],
       [coveringPages, epochId, `[${missing.map(({ revision }) => revision).join()}]`, epochId],
@@ -91,7 +91,7 @@ export function createSummaryReader(statements: Statements): SummaryReader {
       try {
         fetched = read(epochId, wanted)
       } catch (error) {
-        // A damaged page is told to who asks for one of its texts.
+        // A corrupt page is reported later, by `textOf` for one of its summaries.
         if (!(error instanceof ScopeError && error.code === 'INTERNAL')) throw error
       }
     },

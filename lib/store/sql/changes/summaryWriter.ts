@@ -6,29 +6,29 @@ import type { Insert, Statements } from '../engine/statements'
 import { type FilteredChange, filteredColumns, putFilter } from './summaryFilters'
 
 /**
- * Summaries of changes, each text once: fresh ones as rows, and as soon as some hundred changes have come together as
- * one deflated page of theirs. Only retention and a purge change a page. The texts of its changes are looked for in it alone. Everything
- * here runs inside the transaction of the changes.
+ * Stores change summaries without duplicates. New summaries are rows in `summary_fresh`. Every few hundred changes,
+ * they are sealed into one deflated page, which then is their only source. Only retention and a purge modify a page.
+ * All methods run in the transaction that writes the changes.
  */
 export interface SummaryWriter {
   /**
-   * First in each transaction, with the epoch's cursor: another process may have written the epoch since. `appended`: how
-   * many changes will come in their order, and then `advance`.
+   * Call first in each transaction, because another process may have written the epoch since. `appended` is the number
+   * of changes that will be added in order before `advance` is called.
    */
   begin(epochId: number, cursor: bigint, appended?: number): void
-  /** The id of what the change says; the page that covers it, if one does already, is told. `key` by `byteText`. */
+  /** Returns the ID of the change's summary, and flags any page that already covers it. `key` is from `byteText`. */
   add(epochId: number, change: ChangeInput, keyId: number, key: string): number | null
-  /** Tells of changes that were stored behind all others, up to `through`; makes pages when they are enough. */
+  /** Counts changes that were appended up to `through`, and seals pages once there are enough. */
   advance(epochId: number, through: bigint, changes: number): void
-  /** After a transaction that was rolled back. */
+  /** Clears the caches after a rollback. */
   forgetAll(): void
 }
 
-/** Changes a page. More make it smaller and slower to look into: this one opens in a tenth of a millisecond. */
+/** Larger pages compress better but are slower to read. A page of this size unpacks in 0.1 ms. */
 export const changesAPage = 800
-/** From here on there is enough for two. */
+/** This many changes or more are split into two pages. */
 const longestPage = 1_200
-/** What one transaction makes at most, when a migration or a long re-sync left many changes without pages. */
+/** Limits the work of one transaction after a migration or a long resync left many changes without pages. */
 const pagesAtOnce = 4
 
 const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
@@ -38,9 +38,9 @@ type Unsealed = RowOf<typeof unsealedColumns>
 
 interface EpochSummaries {
   readonly ids: Map<string, number>
-  /** So that a page need not read them back. */
+  /** Cached so that sealing a page does not have to read the keys back. */
   readonly keys: Map<number, string>
-  /** As `unsealed` reads them, of a transaction that fills pages by itself: its texts need never be rows. */
+  /** The changes of a transaction that is large enough to fill pages by itself. It skips `summary_fresh`. */
   held: Unsealed[] | null
   nextId: number
   cursor: bigint
@@ -105,7 +105,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     return id
   }
 
-  /** One page of the oldest changes that have none; false when there are none left. */
+  /** Seals the oldest unsealed changes into a page. Returns false if none remain. */
   function sealPage(epochId: number, epoch: EpochSummaries, through: bigint): boolean {
     const rows = epoch.held?.slice(0, longestPage) ?? unsealed.all(epochId, epoch.sealed, through)
     if (rows.length === 0) return false
@@ -120,7 +120,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     return !isRest
   }
 
-  /** A page ends with a whole revision; one that is larger than a page is one. */
+  /** A page ends at a revision boundary. A revision that is larger than a page gets its own page. */
   function wholeRevisions(epochId: number, rows: readonly Unsealed[]): readonly Unsealed[] {
     const cut = rows[changesAPage]?.revision ?? 0n
     const last = rows.findLastIndex(({ revision }) => revision < cut)
@@ -133,7 +133,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
     for (const { summaryId } of changes) if (summaryId !== null) ids.add(summaryId)
     const epoch = of(epochId)
     if (epoch.held !== null) return [...epoch.ids].filter(([, id]) => ids.has(id)).map(([text, id]) => [id, text])
-    // Given out one after the other: few between the first and the last are of other changes.
+    // IDs are sequential, so few IDs in this range belong to other changes.
     const between = statements
       .select({ id: int, text })
       .from('summary_fresh WHERE epoch_id = ? AND id >= ? AND id <= ? ORDER BY id')
@@ -177,7 +177,7 @@ export function createSummaryWriter(statements: Statements): SummaryWriter {
   }
 }
 
-/** Pages reach up to this revision; -1 when there are none. */
+/** The last revision that a page covers, or -1 if there are no pages. */
 export function sealedThrough(statements: Statements, epochId: number): bigint {
   return (
     statements.select(int64.orNull('max(through_revision)')).from('summary_page WHERE epoch_id = ?').get(epochId) ?? -1n

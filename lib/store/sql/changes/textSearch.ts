@@ -9,9 +9,8 @@ import { pageStart, unpacked } from './summaryReader'
 import { createTurns, type Turns } from './turns'
 
 /**
- * Free text in the log. Newest first it looks into the changes that have no page of summaries yet, then page by page: one
- * whose filter says that neither its texts nor its keys have the needle is passed over unread. What it yields may have
- * the text: the caller looks.
+ * Full-text search over changes. It scans the changes that have no summary page yet, and skips every page whose filter
+ * rules out the text in both summaries and keys. The results are only candidates, so the caller must check them.
  */
 
 export interface SearchedSpan {
@@ -20,22 +19,26 @@ export interface SearchedSpan {
   readonly to: bigint
 }
 
-/** Of one statement: the filters that it looks at, the bits of each, and the pages that it answers. */
+/**
+ * Limits for one statement: the filters that it tests, the bits that it tests in each, and the pages that it returns.
+ */
 const filtersAStep = 1_024
 const mostBits = 32
 const pagesAStep = 64
-/** Pages opened together: one at first, since what is common is found there, then twice as many each time. */
+/**
+ * Pages are unpacked in batches that double up to this size. The first has one page, which suffices for common text.
+ */
 const mostPages = 16
 const revisionsPerStep = 1_024n
 
 interface PageRow {
   readonly after: bigint
   readonly through: bigint
-  /** Which of its changes may have the text. */
+  /** Selects the page's changes that may contain the text. */
   readonly hits: RowConditions
 }
 
-/** Conditions on a row beside its revisions: those of the filter and of the position. */
+/** SQL conditions in addition to the revision range, from the filter and the page position. */
 export interface RowConditions {
   readonly sql: string
   readonly values: readonly unknown[]
@@ -111,7 +114,7 @@ interface Wanted {
   readonly meantOnly: boolean
 }
 
-/** Those that end within the span and may have the text. The database asks the filters: they are megabytes. */
+/** Yields the pages that end in the span and may contain the text. Filters total megabytes, so SQL tests them. */
 async function* pages(
   statements: Statements,
   span: SearchedSpan,
@@ -162,7 +165,7 @@ function opened(
   const textsOf = new Map(texts.map((row) => [row.through, row.texts]))
   return rows.map(({ through, after, hasLate }) => {
     const packed = textsOf.get(through)
-    // Late changes have their texts elsewhere. A page that retention took away meanwhile has nothing any more.
+    // Summaries of late changes are not in the page. A page that retention has just deleted cannot be searched.
     if (hasLate || packed === undefined) return { after, through, hits: everything }
     const summaryIds = unpacked(packed, through).find(needle)
     return {

@@ -1,8 +1,8 @@
-/** Long reads give the event loop a turn whenever they have held it for so long. */
+/** Long reads yield to the event loop after blocking it for this long. */
 const heldMs = 8
 
 export interface Turns {
-  /** Resolves at once while little time has passed. */
+  /** Yields to the event loop if `maxBlockMs` has passed since the last yield. Otherwise resolves immediately. */
   next(): Promise<void>
 }
 

@@ -2,7 +2,7 @@ import type { ApiResourceRow } from '../../apiResources'
 import { flag, json, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** See `ApiResourceWriter`; the transaction is the caller's. */
+/** Implements `saveApiResources` inside the caller's transaction. */
 export function putApiResources(statements: Statements, clusterId: number, rows: readonly ApiResourceRow[]): void {
   const put = statements.upsert('api_resource', 'cluster_id, resource', 'api_version, kind, namespaced, short_names')
   for (const { resource, apiVersion, kind, namespaced, shortNames } of rows) {

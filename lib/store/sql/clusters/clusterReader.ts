@@ -5,7 +5,7 @@ import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engi
 import type { Statements } from '../engine/statements'
 import { scopeColumn } from './epochs'
 
-/** The clusters with their epochs, gaps and what the collector last said of them: every question begins with these. */
+/** Reads clusters with their epochs, gaps and latest status document. Every API query starts with these. */
 export type ClusterReader = Pick<RecordReader, 'clusters' | 'cluster' | 'leaderChanges'>
 
 const textsShape = z.array(z.string())
@@ -60,7 +60,7 @@ const leaderChangeColumns = mapped(
 )
 
 export function createClusterReader(statements: Statements): ClusterReader {
-  /** Three statements for however many clusters. */
+  /** Uses three statements regardless of the number of clusters. */
   function read(name: string | null): ClusterRow[] {
     const [here, values] = name === null ? ['WHERE NOT c.deleted', []] : ['WHERE c.name = ?', [name]]
     const epochRows = statements

@@ -1,7 +1,7 @@
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** What every read needs of an epoch: its row id, and the cursor above which nothing is part of the record. */
+/** What every read needs to know about an epoch. Rows above `cursor` are not part of the history. */
 export interface EpochBounds {
   readonly id: number
   readonly epoch: number
@@ -14,12 +14,12 @@ export interface EpochReader {
   all(clusterId: number): EpochBounds[]
   find(clusterId: number, epoch: number): EpochBounds | null
   /**
-   * The newest revision with a time at or before `atMs`; null when the epoch starts later. Where changes have been
-   * removed, the one just before the next kept change: what was removed in between may have been before the time.
+   * The newest revision with a time at or before `atMs`, or null if the epoch starts later. In pruned history, this is
+   * the revision just before the next retained change, because the pruned changes may have been before `atMs`.
    */
   revisionAt(epoch: EpochBounds, atMs: number): bigint | null
   timeOf(epoch: EpochBounds, revision: bigint): number | null
-  /** First and last stored revision with from <= time <= to; null when there is none. */
+  /** The first and last stored revision with fromMs <= time <= toMs. Null if there is none. */
   revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null
 }
 
@@ -39,7 +39,7 @@ export function createEpochReader(statements: Statements): EpochReader {
   const above = statements
     .select(int64('revision'))
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1')
-  /** Times never decrease with revisions: about 20 index seeks for a million of them, with one way to the database. */
+  /** A binary search in one round trip, since times never decrease. A million revisions take about 20 index seeks. */
   const bisected = statements
     .select(
       int64('revision'),
@@ -57,7 +57,7 @@ export function createEpochReader(statements: Statements): EpochReader {
     .select(int64('revision'))
     .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
 
-  /** Of a revision found among the kept ones: it stands for those removed behind it. */
+  /** Extends a retained revision over the pruned revisions that follow it. */
   function withRemoved(epoch: EpochBounds, revision: bigint): bigint {
     const thinnedTo = horizon.get(epoch.id) ?? null
     if (thinnedTo === null || revision > thinnedTo) return revision

@@ -7,7 +7,7 @@ import type { Query, Statements } from '../engine/statements'
 
 export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => recordingScope.parse(scope)))
 
-/** The row that a write moves: where the record of the present epoch stands. */
+/** The write position of an epoch. */
 const stateColumns = {
   id: int,
   epoch: int,
@@ -24,9 +24,9 @@ export type EpochState = Readonly<RowOf<typeof stateColumns>>
 export interface EpochTable {
   /** The newest epoch of a cluster. */
   newest(clusterId: number): EpochState
-  /** The newest one, which must be `epoch`: writing into an earlier one would mix two clusters. */
+  /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */
   present(clusterId: number, epoch: number, newest?: readonly EpochState[]): EpochState
-  /** What `present` reads, for who asks for more with it. */
+  /** The query that `current` runs, for callers that batch it with other queries. */
   query(clusterId: number): Query<EpochState>
   moveCursor(id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null): void
   setResyncOpen(id: number, open: boolean): void

@@ -1,10 +1,10 @@
 import { type ColumnType, columnType, int, numberOrNull, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Interned words: resources, namespaces, managers. A word's id never changes. */
+/** Interns the names of resources, namespaces and field managers. A label's ID never changes. */
 export interface LabelWriter {
   idOf(text: string | null): number | null
-  /** Asks for those that are not known in one statement. */
+  /** Prefetches the uncached labels in one statement. */
   fetch(texts: ReadonlySet<string | null>): void
   forgetAll(): void
 }
@@ -13,13 +13,13 @@ export interface LabelReader {
   textOf(id: number | null): string | null
   /** Reads a label ID as its text. */
   readonly column: ColumnType<string | null>
-  /** Ids of those words that exist. */
+  /** The IDs of those labels that exist. */
   idsOf(texts: readonly string[]): number[]
 }
 
-/** Words are few; what a hostile cluster makes up must not fill the memory. */
+/** Labels are normally few, but a hostile cluster must not be able to exhaust memory with them. */
 const keptLabels = 50_000
-/** Who asks for one word soon asks for others. */
+/** Labels are read in blocks, because one lookup is usually followed by more. */
 const labelsAtOnce = 128
 
 export function createLabelWriter(statements: Statements): LabelWriter {
@@ -27,7 +27,7 @@ export function createLabelWriter(statements: Statements): LabelWriter {
   const select = statements.select(int('id')).from('label WHERE text = ?')
   const insert = statements.run('INSERT INTO label (text) VALUES (?)')
   const among = statements.select({ id: int, text }).from(`label WHERE text ${statements.dialect.inTexts}`)
-  /** A transaction of another cluster may be adding the same word. */
+  /** Another cluster's transaction may be inserting the same label. */
   function addedMeanwhile(text: string): number | undefined {
     if (!statements.isRemote) return undefined
     statements.inTurn('words')

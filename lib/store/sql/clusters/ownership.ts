@@ -4,7 +4,7 @@ import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 import { type Sweep, sweepState } from '../retention/sweepTurns'
 
-/** Who may write a cluster. Every new owner gets a greater token; a write with an older one is refused. */
+/** The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected. */
 export interface OwnershipTable {
   acquire(
     clusterId: number,
@@ -18,18 +18,18 @@ export interface OwnershipTable {
   release(clusterId: number, ownership: Ownership): void
   /** Throws NOT_OWNER. Called inside the transaction that it guards. */
   check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]): void
-  /** What `check` reads, for who asks for more with it. */
+  /** The query that `check` runs, for callers that batch it with other queries. */
   query(clusterId: number): Query<Lease>
 }
 
-/** Nobody's name: what a released lease is left with, so that its token keeps growing. */
+/** The owner of a released lease. The row is kept so that its token keeps increasing. */
 const NOBODY = ''
 
 const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepState }
 type Lease = RowOf<typeof leaseColumns>
 const noLease: Lease = { owner: NOBODY, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
 
-/** `onSweep`: told by each check what other processes may have deleted. */
+/** Each check passes the sweep state to `onSweep`, which shows what other processes may have deleted. */
 export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sweep) => void): OwnershipTable {
   const select = statements.select(leaseColumns).from('lease WHERE cluster_id = ?')
   const upsert = statements.upsert('lease', 'cluster_id', 'owner, token, expires_ms')

@@ -3,15 +3,15 @@ import type { Statements } from '../engine/statements'
 
 export interface PulseWriter {
   /**
-   * Announces a write in the transaction that makes it, last of all, since others wait from here on; without `cursor` the
-   * sequence itself is the cursor.
+   * Increments a topic's change counter in the transaction of the write. Call it last, because it takes a lock that
+   * blocks other writers. `cursor` defaults to the counter's value.
    */
   bump(clusterId: number, topic: StreamTopic, cursor?: string): void
   /** For rules, silences and channels, which belong to no cluster. */
   bumpAll(topic: StreamTopic): void
 }
 
-/** A statement that announces a write to one cluster or to all. The caller must hold the lock on pulses. */
+/** A statement that announces a write to one cluster or to all. The caller must hold the `pulses` lock. */
 export function announceSql(topic: StreamTopic, clusterId?: number): string {
   return `INSERT INTO pulse (cluster_id, topic, seq, cursor)
     SELECT id, '${topic}', seq, CAST(seq AS TEXT)
@@ -31,7 +31,7 @@ export function createPulseWriter(statements: Statements): PulseWriter {
   )
   return {
     bump(clusterId, topic, cursor) {
-      // Readers go by the greatest number that they have seen: numbers must be committed in their order.
+      // Readers track the highest number that they have seen, so numbers must commit in order.
       statements.inTurn('pulses')
       upsert.run(clusterId, topic, cursor ?? null)
     },

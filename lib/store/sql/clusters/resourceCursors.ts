@@ -3,7 +3,7 @@ import type { Statements } from '../engine/statements'
 import type { EpochTable } from './epochs'
 import type { OwnershipTable } from './ownership'
 
-/** See `ResourceCursorWriter`; the transaction around a write is the caller's. */
+/** Implements `ResourceCursorWriter` inside the caller's transaction. */
 export interface ResourceCursorTable {
   read(clusterId: number, epoch: number): ReadonlyMap<string, bigint>
   replace(

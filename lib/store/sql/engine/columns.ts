@@ -43,7 +43,7 @@ export const flag = columnType((cell) => cell !== null && numberOf(cell) === 1)
 export const json = columnType((cell): unknown => JSON.parse(textOf(cell)))
 /** For code that must tolerate a cell of the wrong type, such as verification. */
 export const unchecked = columnType((cell) => cell ?? null)
-/** An enumeration that is stored as an index into `words`. */
+/** An enumeration that is stored as an index into `values`. */
 export const code = <T extends string>(words: readonly T[]) => columnType((cell) => wordOf(words, numberOf(cell)))
 
 const isColumn = (shape: Shape): shape is Column<unknown> => Array.isArray(shape.expressions)

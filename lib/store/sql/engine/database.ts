@@ -1,6 +1,8 @@
 import type { StoreUsage } from '../../retention'
 
-/** What transactions of different clusters have in common: the words that they share, and the order of what moved. */
+/**
+ * The data that transactions of different clusters share: interned strings (`words`) and change counters (`pulses`).
+ */
 export type SharedPart = 'words' | 'pulses'
 
 /**
@@ -13,13 +15,13 @@ export const METADATA_SCOPE = -1
 /** A cluster's lease renewal, member states and samples, which must not wait for its history. */
 export const statusScope = (clusterId: number): number => -1 - clusterId
 
-/** What a database must do for this store. Every call is synchronous; engine/sqlite.ts and engine/postgresql do it. */
+/** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */
 
-/** A column of a row. Integers are numbers, or all of them bigint where the statement was prepared so. */
+/** One value of a row. Integers are numbers, or bigint if the statement was prepared with `bigIntegers`. */
 export type Cell = bigint | number | string | Uint8Array | null
 export type Row = readonly Cell[]
 
-/** Takes a cell for each `?`, or one object of numbers for a statement that names them: `@epochId`. */
+/** Takes one value per `?`, or a single object for named parameters such as `@epochId`. */
 export interface Statement {
   run(...values: unknown[]): { readonly changes: number; readonly lastInsertRowid: number | bigint }
   get(...values: unknown[]): Row | undefined
@@ -29,15 +31,15 @@ export interface Statement {
   columns?(): readonly { readonly name: string; readonly type: string | null }[]
 }
 
-/** Rows of a table that grows with each change. Nothing in such a table refers to another of them. */
+/** A bulk insert into a table that grows with every change. Such tables must not refer to each other. */
 export interface Insert {
   readonly table: string
   readonly columns: readonly string[]
-  /** What follows `DO UPDATE SET` where the primary key is taken. A transaction names each such row once. */
+  /** The `DO UPDATE SET` clause for a primary key conflict. A transaction may insert each key only once. */
   readonly update?: string
 }
 
-/** A statement and a cell for each of its places. */
+/** A statement and a value for each of its placeholders. */
 export type Query = readonly [statement: Statement, ...values: unknown[]]
 
 export interface Database {
@@ -46,48 +48,48 @@ export interface Database {
   /** Without `bigIntegers`, reading an integer that a double cannot hold throws. */
   prepare(sql: string, bigIntegers?: boolean): Statement
   /**
-   * Takes rows inside a transaction, and stores many with one statement, which costs more than a row does. Whatever is
-   * asked later sees them; a row that is refused fails a later call of the same transaction.
+   * Buffers rows inside a transaction and inserts many per statement, because a statement costs more than a row. Later
+   * queries see the rows. A rejected row fails a later call in the same transaction.
    */
   inserter(insert: Insert): (row: Row) => void
   exec(sql: string): void
-  /** The rows of each: a server is asked for all at once, a file for each when its rows are wanted. */
+  /** Returns the rows of each query. PostgreSQL runs all in one round trip, and SQLite runs each on demand. */
   together(queries: readonly Query[]): Iterable<Row[]>
   /**
-   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, it may write only rows of that scope and
-   * what {@link inTurn} guards. Without one, no other write transaction runs at the same time.
+   * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, it may write only rows of that
+   * scope and what {@link lock} guards. Without one, no other write transaction runs at the same time.
    */
   immediately<T>(work: () => T, scope?: number): T
-  /** Around many small reads: a file is locked once, which is half of what each costs. */
+  /** Wraps many small reads, so that SQLite locks the file only once. Locking is half the cost of a small read. */
   reading<T>(work: () => T): T
-  /** From here to the end of the transaction no other one does the same. */
+  /** Locks the shared data exclusively until the end of the transaction. */
   inTurn(part: SharedPart): void
   hasTable(name: string): boolean
-  /** With the columns that can be written. */
+  /** Lists the tables with their writable columns. */
   tables(): readonly {
     readonly table: string
     readonly columns: readonly string[]
     readonly primaryKey: readonly string[]
   }[]
-  /** After rows came with their ids: new ones go on behind them. Inside a transaction of its own. */
+  /** Advances the ID sequences past rows that were inserted with explicit IDs. Call it in a separate transaction. */
   continueIds(): void
   /** Differs whenever another connection has committed since the last call. */
   version(): number
-  /** Tells of what may be a commit until the returned function is called; throws where nothing can be heard. */
+  /** Calls `listener` on every possible commit, until the returned function is called. Throws if it cannot listen. */
   onCommit(heard: () => void): () => void
   /**
-   * Called when another server answers than before, such as a standby that took over: it may lack the newest transactions,
-   * and what was remembered of their rows is not true.
+   * Registers a callback for when the connection reaches a different server, such as a promoted standby. That server
+   * may lack the newest transactions, so cached rows must be discarded.
    */
   onOtherServer(forget: () => void): void
   usage(): StoreUsage
-  /** The server's clock, which all that share it agree on; null where there is none. */
+  /** The server's clock, which is the same for all its clients. Null for SQLite. */
   serverMs(): number | null
   close(): void
 }
 
 export interface OpenOptions {
-  /** The file must exist then. */
+  /** If set, the file must exist. */
   readonly readOnly?: boolean
   /** How long to wait for another process's transaction. */
   readonly busyTimeoutMs: number

@@ -6,7 +6,7 @@ export interface Dialect {
   readonly inIntegers: string
   /** Like {@link inIntegers}, for a JSON array of strings. */
   readonly inTexts: string
-  /** Like {@link inIntegers}, but with the integers written out, so that the planner sees them. They can be none. */
+  /** Like {@link inIntegers}, but inlines the integers so that the planner sees them. The list can be empty. */
   inLiterals(integers: readonly number[]): string
   /** A table with one `value` for each item of a JSON array. Binds the array. */
   readonly jsonItems: string

@@ -1,6 +1,6 @@
 /**
- * Calls that are made side by side, as with `Promise.all`, share their ways to the database. `prepare` reads what all of
- * them need, and answers how to finish each: one that throws there fails alone.
+ * Batches calls that are made in the same tick, as with `Promise.all`, so that they share round trips. `prepare` reads
+ * what all calls need and returns a function that finishes one call. If that function throws, only its call fails.
  */
 export function gathered<Call extends unknown[], Answer>(
   prepare: (calls: readonly Call[]) => (at: number, ...call: Call) => Answer,

@@ -1,15 +1,15 @@
 import type { Cell, Insert, Row } from './database'
 
-/** Rows that wait to be stored together; see `Database.inserter`. */
+/** Buffers rows for a bulk insert. See `Database.inserter`. */
 export interface HeldRows {
   inserter(insert: Insert): (row: Row) => void
-  /** Before anything else is asked of the database. */
+  /** Stores the buffered rows. Call it before any other statement. */
   release(): void
-  /** Their transaction is rolled back. */
+  /** Discards the buffered rows on rollback. */
   drop(): void
 }
 
-/** `store` is given the cells of at most `mostRows` rows, one row behind the other. */
+/** `store` receives the cells of up to `maxRows` rows as one flat array. */
 export function createHeldRows(mostRows: number, store: (insert: Insert, cells: Cell[]) => void): HeldRows {
   const held = new Map<Insert, Cell[]>()
   function release(): void {

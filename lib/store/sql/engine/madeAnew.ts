@@ -1,8 +1,8 @@
 import type { Database } from './database'
 
 /**
- * What is made over a connection and remembers rows, made again in place when another server answers: it may lack the
- * newest transactions, and give their ids to others.
+ * Creates an object that caches rows, and recreates it in place after a failover. The new server may lack the newest
+ * transactions and reuse their IDs.
  */
 export function madeAnew<T extends object>(db: Database, make: () => T): T {
   const made = make()

@@ -9,9 +9,9 @@ import { shownLocation } from './openDatabase'
 import { createStatements } from './statements'
 
 /**
- * Applies `prisma/sqlite/migrations` in order, each in one transaction, and records them in `_prisma_migrations` the
- * way `prisma migrate deploy` does, so that Prisma's own command line agrees with the result. Prisma's engine for
- * this is a native download that not every machine can make.
+ * Applies `prisma/<engine>/migrations` in order, each in one transaction. They are recorded in `_prisma_migrations` as
+ * `prisma migrate deploy` would, so the Prisma CLI accepts the result. Prisma's own migration engine is a native binary
+ * that not every machine can download.
  */
 
 export interface Migration {
@@ -32,7 +32,7 @@ const bookkeeping = (time: string) => `CREATE TABLE IF NOT EXISTS "_prisma_migra
     "applied_steps_count"   INTEGER NOT NULL DEFAULT 0
 )`
 
-/** Climbs from this file, wherever it was bundled to, to the folder that holds the engine's migrations. */
+/** Searches upwards from this file or its bundle for the engine's migrations folder. */
 export function findMigrations(engine: Database['engine']): string {
   const from = dirname(fileURLToPath(import.meta.url))
   for (let folder = from; ; folder = dirname(folder)) {
@@ -75,8 +75,8 @@ export function pendingMigrations(applied: readonly AppliedMigration[], known: r
 }
 
 /**
- * Refuses a database that this build cannot read rightly: one that a newer build has migrated, and one that was written
- * between releases, when a migration of the same name still made other tables.
+ * Rejects a database that this build cannot read correctly. Either a newer build has migrated it, or an unreleased
+ * build applied a migration with the same name but different content.
  */
 export function refuseForeign(path: string, applied: readonly AppliedMigration[], known: readonly Migration[]): void {
   for (const { name, checksum } of applied) {
@@ -98,7 +98,7 @@ export function refuseForeign(path: string, applied: readonly AppliedMigration[]
   }
 }
 
-/** git may have given the file the line ends of Windows, here or where the database was made. */
+/** Git may have converted the file to Windows line endings, here or where the database was created. */
 function checksumsOf({ sql, checksum }: Migration): string[] {
   const unix = sql.replaceAll('\r\n', '\n')
   return [checksum, checksumOf(unix), checksumOf(unix.replaceAll('\n', '\r\n'))]
@@ -108,7 +108,7 @@ function checksumOf(content: string | Buffer): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
-/** Brings the database up to date and returns the names applied now. Two starts at once are harmless. */
+/** Applies the pending migrations and returns their names. It is safe to run in two processes at once. */
 export function migrate(db: Database, path: string, migrations: readonly Migration[], nowMs: () => number): string[] {
   const isSqlite = db.engine === 'sqlite'
   const time = isSqlite ? '?' : 'to_timestamp(?::float8 / 1000)'

@@ -3,33 +3,32 @@ import { dirname } from 'node:path'
 import { ScopeError } from '@/lib/core/errors'
 
 /**
- * SQLite's write-ahead log needs memory that the processes share and locks that hold. File systems of which Linux says
- * by their number that they lack either are refused. The rest is let through, also what may go well or not, such as
- * FUSE, which is behind sshfs and behind harmless local ones.
+ * SQLite's write-ahead log needs shared memory and reliable locks. These Linux file system types lack one of them and
+ * are rejected. Uncertain types are allowed, such as FUSE, which backs both sshfs and safe local file systems.
  */
 const networkFileSystems: ReadonlyMap<bigint, string> = new Map([
   [0x6969n, 'NFS'],
   [0x517bn, 'SMB'],
   [0xff534d42n, 'CIFS'],
   [0xfe534d42n, 'SMB'],
-  // Also Windows' drives as seen from WSL.
+  // WSL also mounts Windows drives with this type.
   [0x01021997n, '9p'],
   [0x5346414fn, 'AFS'],
   [0x6b414653n, 'AFS'],
 ])
 
 /**
- * Its locks hold, but what one host writes into shared memory does not reach another. Nobody can see here how many hosts
- * there are: no record begins there, and one that is there already opens as before.
+ * CephFS has reliable locks, but does not share memory between hosts. The number of hosts is unknown here, so a new
+ * database is rejected and an existing one still opens.
  */
 const cephFs = 0x00c36400n
 
-/** A folder's file system, as `statfs` has it; passed in by tests. */
+/** Returns the `statfs` type of a path. Tests inject their own. */
 export type FileSystemType = (path: string) => bigint
 
 const typeOf: FileSystemType = (path) => statfsSync(path, { bigint: true }).type
 
-/** Throws BAD_SETTING when the database at `path`, whose folder exists, would lie on a network file system. */
+/** Throws BAD_SETTING if the database at `path` would be on a network file system. Its folder must exist. */
 export function refuseNetworkFileSystem(path: string, type = typeOf, platform = process.platform): void {
   const found = networkFileSystemOf(path, type, platform)
   if (found === null) return
@@ -41,18 +40,18 @@ export function refuseNetworkFileSystem(path: string, type = typeOf, platform = 
 }
 
 function networkFileSystemOf(path: string, type: FileSystemType, platform: NodeJS.Platform): string | null {
-  // `\\server\share`, but not `\\?\C:\` and `\\.\`. A drive letter says nothing of what is behind it.
+  // Matches `\\server\share`, but not `\\?\C:\` or `\\.\`. A mapped drive letter cannot be detected.
   if (platform === 'win32') return /^\\\\[^?.\\]/.test(path) ? 'a Windows share' : null
-  // Elsewhere the numbers mean other things.
+  // The type numbers are specific to Linux.
   if (platform !== 'linux') return null
   try {
-    // The file itself, where it exists: it may be a link to somewhere else, and the log lies beside what it names.
+    // Checks the file itself if it exists. It can be a symlink, and the log is created next to its target.
     const exists = existsSync(path)
     const found = BigInt.asUintN(32, type(exists ? path : dirname(path)))
     if (found === cephFs && !exists) return 'CephFS'
     return networkFileSystems.get(found) ?? null
   } catch {
-    // A sandbox without this call; SQLite itself will say what does not work.
+    // Some sandboxes block `statfs`. SQLite will report any real problem.
     return null
   }
 }

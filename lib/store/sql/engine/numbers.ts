@@ -1,24 +1,24 @@
 import { int, text } from './columns'
 import type { Statements } from './statements'
 
-/** Numbers of rows that the store chooses by itself, because others are stored as differences from them. */
+/** Allocates row IDs before the insert, because other rows store them as differences. */
 export interface Numbers {
-  /** At the start of each transaction. */
+  /** Call at the start of each transaction. */
   begin(): void
-  /** Greater than `above`, and given to no other row. */
+  /** Returns an unused ID that is greater than `above`. */
   next(above?: number): number
-  /** What was given out may not be stored, or must lie above what is there now. */
+  /** Discards reserved IDs, so that the next one is read from the database again. */
   forget(): void
 }
 
-/** Of how many rows numbers are asked for at once. */
+/** Bounds on the number of IDs that one query reserves. */
 const [fewest, most] = [32, 4_096]
 
 export function createNumbers(statements: Statements, table: 'key' | 'value'): Numbers {
   return statements.isRemote ? sharedNumbers(statements) : followingNumbers(statements, table)
 }
 
-/** Where transactions follow each other the next number is free. */
+/** SQLite serializes transactions, so the ID after the highest one is always free. */
 function followingNumbers(statements: Statements, table: string): Numbers {
   const newest = statements.select(int('coalesce(max(id), 0)')).from(`${table}`)
   let next: number | null = null
@@ -36,11 +36,11 @@ function followingNumbers(statements: Statements, table: string): Numbers {
 }
 
 /**
- * A server's transactions go on beside each other, and its sequence gives each other numbers. A process keeps what is left
- * over for its next transaction, so a greater number may be stored before a smaller one.
+ * PostgreSQL transactions run concurrently, so IDs come from a sequence. A process keeps its unused IDs for the next
+ * transaction, so a higher ID can be stored before a lower one.
  */
 function sharedNumbers(statements: Statements): Numbers {
-  // All in one row, and the name looked up once: thousands are asked for.
+  // Thousands of IDs are requested, so they are returned in one row and the sequence is looked up only once.
   const take = statements
     .select(text("string_agg(CAST(nextval(named.sequence) AS TEXT), ',')"))
     .from(`(SELECT CAST(pg_get_serial_sequence('key', 'id') AS REGCLASS) AS sequence OFFSET 0) AS named,
@@ -53,7 +53,7 @@ function sharedNumbers(statements: Statements): Numbers {
     taken = [...taken, ...found.map(Number)].sort((a, b) => b - a)
   }
   return {
-    // Who asks in the middle waits until all that was sent before is stored: a great one is likely to follow a great one.
+    // Reserves ahead after a large transaction, because a fetch in mid-transaction waits for all pipelined writes.
     begin() {
       wanted = Math.min(most, Math.max(fewest, 4 * used))
       if (used > fewest && taken.length < 2 * used) fetch()

@@ -8,7 +8,7 @@ import { type FileSystemType, refuseNetworkFileSystem } from './networkFileSyste
 import { isPostgres, openPostgres } from './postgresql/openPostgres'
 import { openSqlite, sqliteCodeOf } from './sqlite'
 
-/** Waits for another process's transaction before giving up; the longest of ours is far below. */
+/** How long to wait for another process's transaction. Our own transactions are much shorter. */
 const busyTimeoutMs = 10_000
 const writerCacheKib = 48 * 1024
 const readerCacheKib = 24 * 1024
@@ -38,13 +38,13 @@ export function databasePath(databaseUrl: string): string {
 
 export const engineOf = (path: string): Database['engine'] => (isPostgres(path) ? 'postgresql' : 'sqlite')
 
-/** A server's address says nothing of what is there: whoever opens it finds out. */
+/** Always true for PostgreSQL, where only connecting shows whether the database exists. */
 export const databaseExists = (path: string): boolean => isPostgres(path) || existsSync(path)
 
-/** For sentences: without who signs in to it, and with what. */
+/** The location for use in messages, without the user name and password. */
 export const shownLocation = (path: string): string => (isPostgres(path) ? shownDatabase(path) : path)
 
-/** Opens for writing, creating folder and file. Committed means on disk: synchronous=FULL. */
+/** Opens the database for writing, and creates its folder and file. Commits are durable (synchronous=FULL). */
 export function openForWriting(path: string, fileSystemType?: FileSystemType): Database {
   return guarded(path, () => {
     if (isPostgres(path)) return openPostgres(path, { busyTimeoutMs })
@@ -78,10 +78,10 @@ export function openForReading(path: string): Database {
   })
 }
 
-/** More than the few bytes that file systems keep free in blocks already begun, and what a small transaction takes. */
+/** Larger than a small transaction, and than the free space in partly used file system blocks. */
 const probeBytes = 64 * 1024
 
-/** Why nothing can be written beside the database, as one sentence; null while it can. Tried out, since quotas hide. */
+/** Returns why the database cannot be written, or null. It writes a probe file, because free space ignores quotas. */
 export async function writeTroubleAt(path: string): Promise<string | null> {
   if (isPostgres(path)) return serverTrouble(path)
   const probe = join(dirname(path), `.probe-${process.pid}-${++probes}`)
@@ -128,10 +128,10 @@ export function lockTroubleAt(path: string): string | null {
   }
 }
 
-/** Several may be asked for at once. */
+/** Makes the file names of concurrent probes unique. */
 let probes = 0
 
-/** Runs `work`, turning SQLite's and the file system's refusals into one sentence that names the path. */
+/** Runs `work`, and converts database and file system errors into a message that names the path. */
 export function guarded<T>(path: string, work: () => T): T {
   try {
     return work()

@@ -5,12 +5,9 @@ import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
 import { createHeldRows } from './heldRows'
 
-/**
- * SQLite as this store uses it, and the only file that knows which package brings it (docs/adr/0013-sqlite-from-npm.md
- * says why this one). Every call is synchronous.
- */
+/** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0013-sqlite-from-npm.md). */
 
-/** Each power of two up to here is a statement of its own. */
+/** Bulk inserts use one prepared statement for each power of two up to this number of rows. */
 const rowsAStatement = 64
 
 export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
@@ -42,7 +39,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
           return result
         } catch (error) {
           held.drop()
-          // Some errors, such as a full disk, have rolled it back already.
+          // Some errors, such as a full disk, have already rolled the transaction back.
           if (db.isTransaction) db.exec('ROLLBACK')
           throw error
         }
@@ -62,7 +59,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       undefined,
     tables: () =>
       new PreparedStatement(db, "SELECT name FROM sqlite_master WHERE type = 'table'", false).all().map(([table]) => {
-        // Hidden ones are made of others.
+        // Hidden columns are generated and cannot be written.
         const columns = new PreparedStatement(
           db,
           'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden = 0 ORDER BY cid',
@@ -80,14 +77,14 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       dataVersion ??= new PreparedStatement(db, 'PRAGMA data_version', false)
       return Number(dataVersion.get()?.[0])
     },
-    // A file is never another one while it is open.
+    // SQLite has no failover.
     onOtherServer: () => undefined,
     onCommit(heard) {
       const watcher = watch(`${path}-wal`, { persistent: false }, heard)
       watcher.on('error', heard)
       return () => watcher.close()
     },
-    // Pages that were freed stay in the file and are taken by what is recorded next.
+    // Freed pages stay in the file and are reused by later writes.
     usage() {
       const [pages, free, bytes] = [
         number('PRAGMA page_count'),
@@ -116,7 +113,7 @@ function createRowStore(db: DatabaseSyncInstance): (insert: Insert, cells: Cell[
   }
 }
 
-/** OR FAIL: SQLite need not copy each page to take half a statement back, since the whole transaction is. */
+/** With OR FAIL, SQLite needs no statement journal. A failure rolls back the entire transaction anyway. */
 function insertSql({ table, columns, update }: Insert, rows: number): string {
   const row = `(${columns.map(() => '?').join()})`
   const conflict = update === undefined ? '' : `ON CONFLICT DO UPDATE SET ${update}`
@@ -129,10 +126,10 @@ export function sqliteCodeOf(error: unknown): string | null {
   return typeof error.sqliteCodeName === 'string' ? error.sqliteCodeName : null
 }
 
-/** Literals and quoted names, so that nothing in them counts, and placeholders. */
+/** Matches placeholders. It also matches literals and quoted names, so that their content is skipped. */
 const placeholders = /'[^']*'|"[^"]*"|\?|@\w+/g
 
-/** Keeps its connection alive, on which the driver's own statement depends without holding it. */
+/** Keeps a reference to the connection, because the driver's statement needs it but does not keep it alive. */
 class PreparedStatement implements Statement {
   readonly #db: DatabaseSyncInstance
   readonly #sql: string
@@ -172,7 +169,7 @@ class PreparedStatement implements Statement {
   }
 
   #prepare(sql: string): StatementSyncInstance {
-    // SQLite compiles a statement anew each time that a bare limit is bound, to make use of the number.
+    // SQLite recompiles a statement whenever a bare LIMIT parameter is bound. The `+` prevents that.
     return this.#db.prepare(sql.replaceAll('LIMIT ?', 'LIMIT +?'), {
       returnArrays: true,
       readBigInts: this.#bigIntegers,
@@ -180,9 +177,9 @@ class PreparedStatement implements Statement {
   }
 
   /**
-   * The driver's statement for these values. The driver itself takes a missing one for NULL, which would hide our
-   * mistakes, and ends a text at its first zero byte, which a name may well hold: such a text is handed over as bytes,
-   * and the SQL makes it text again.
+   * Returns the driver's statement for these values, working around two driver behaviours. It binds a missing value as
+   * NULL, which would hide bugs, so that throws here. It truncates text at NUL, so such text is bound as bytes and
+   * cast.
    */
   #fitting(values: unknown[]): StatementSyncInstance {
     throwIfCancelled()

@@ -17,7 +17,7 @@ import { createPurgedDigests } from './purgeEntry'
 export interface LinkPlan {
   readonly seq: number
   readonly epoch: LinkEpoch
-  /** As it was read. Retention can replace the link before the plan is written. */
+  /** The body at planning time. Retention can replace the link before the plan is written. */
   readonly body: string | null
   readonly replaced: readonly (ChainPosition & Replacement)[]
   readonly checksums: readonly number[]

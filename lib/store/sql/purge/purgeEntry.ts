@@ -11,7 +11,7 @@ import type { Cell, Statements } from '../engine/statements'
 const entryShape = z.strictObject({
   atMs: z.number(),
   changes: z.number().int(),
-  /** By link number, in hex. */
+  /** The digests in hex, keyed by link number. */
   digests: z.record(z.string(), z.string()),
 })
 export type PurgeEntry = z.infer<typeof entryShape>

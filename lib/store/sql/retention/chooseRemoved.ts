@@ -6,7 +6,7 @@ import { classCodeOf, eventsLabel } from './horizons'
 import type { LinkRun } from './linkRuns'
 import { positionAt } from './linkRuns'
 
-/** Which changes of a run may go. Reads only; the transaction that removes them looks again where it matters. */
+/** A change that can be pruned. This file only reads, so the deleting transaction checks again where necessary. */
 export interface ToRemove {
   readonly revision: bigint
   readonly ordinal: number
@@ -20,16 +20,16 @@ const columns = {
 type Candidate = RowOf<typeof columns>
 
 /**
- * A change may go when it and the key's next change lie at or below its class's horizon: at the horizon and after it,
- * everything that was in force is still there. Of a deleted key the last change goes when nothing else is left of it.
- * `horizons`: by class code; null where the class is kept.
+ * A change can be pruned if it and the key's next change are both at or below its class's horizon. The state from the
+ * horizon on therefore stays complete. A key's final delete is pruned once no other change of the key remains.
+ * `horizons` is indexed by class code, and is null for a class that is not pruned.
  */
 export function chooseRemoved(statements: Statements, run: LinkRun, horizons: readonly (bigint | null)[]): ToRemove[] {
   const events = eventsLabel(statements)
   const rows = rowsOf(statements, run)
   const byKey = new Map<number, Candidate[]>(rows.map(({ keyId }) => [keyId, []]))
   for (const row of rows) byKey.get(row.keyId)?.push(row)
-  /** Null where the row is kept, whatever follows it. */
+  /** Null if the row must be retained regardless of later changes. */
   const horizonOf = (row: Candidate) => {
     const horizon = horizons[classCodeOf(row.significance, row.resourceId === events)] ?? null
     return horizon !== null && row.revision <= horizon ? horizon : null
@@ -66,7 +66,7 @@ function removable(
     const horizon = horizonOf(row)
     if (horizon === null) continue
     const kept = rows[at + 1]?.revision ?? next
-    // The change that followed it may have been removed since.
+    // The change that directly followed it may already have been pruned.
     const goes =
       kept !== null
         ? (firstRemoved.get(kept) ?? kept) <= horizon

@@ -17,12 +17,10 @@ import { classCodeOf, eventsLabel } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
 
 /**
- * What each class costs, and what cutoffs would free. Counts are exact, bytes are about: the sizes of a sample of each
- * class times its count. One pass over the changes, in steps that leave the event loop its turns; what the cutoffs
- * free is counted in the same pass, less what is in force at them.
+ * Computes the size of each retention class and what the cutoffs would free, in one pass that yields between batches.
+ * Counts are exact, and bytes are extrapolated from a sample. Changes that are still current at a cutoff are not freed.
  */
 
-/** Revisions a step. */
 const stepRevisions = 20_000n
 const keysAStep = 2_000
 
@@ -72,7 +70,7 @@ function costOf(tally: Tally | undefined): ClassCost {
   }
 }
 
-/** By significance; Events, which are told by their key, are taken out again by {@link countEvents}. */
+/** Counts by significance. Events are identified by their key, so {@link countEvents} reclassifies them later. */
 async function countChanges(
   statements: Statements,
   epoch: EpochBounds,
@@ -107,7 +105,7 @@ async function countChanges(
   }
 }
 
-/** By their keys, from the index alone. By significance all changes of Events are heartbeats, where they were counted. */
+/** Moves changes of Events out of the heartbeats, where their significance put them. Reads only the index. */
 async function countEvents(
   statements: Statements,
   cluster: ClusterRef,
@@ -150,7 +148,7 @@ async function countEvents(
   own.oldestMs ??= at ?? null
 }
 
-/** What is in force at a cutoff stays: of each key its newest change at or below it, when it is of that class. */
+/** Subtracts each key's newest change at or below its class's cutoff, because retention keeps that change. */
 async function keepInForce(
   statements: Statements,
   cluster: ClusterRef,
@@ -177,7 +175,7 @@ async function keepInForce(
       signal?.throwIfAborted()
       const rows = select.all(events, cluster.id, lastKey, epoch.id, epoch.id, bound)
       for (const row of rows) {
-        // A deletion that nothing follows goes with the key.
+        // A final delete is pruned together with its key.
         if (row.significance === null || row.isDelete) continue
         const at = classCodeOf(row.significance, row.isEvent)
         const tally = tallies[at]
@@ -194,7 +192,7 @@ async function keepInForce(
 const firstRevision = (statements: Statements, epoch: EpochBounds) =>
   statements.select(int64('revision')).from('change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
 
-/** Sizes of stored values at places spread evenly over the epoch. */
+/** Samples the sizes of stored changes at evenly spaced revisions of the epoch. */
 async function sampleBytes(statements: Statements, epoch: EpochBounds, tallies: readonly Tally[]): Promise<void> {
   const first = firstRevision(statements, epoch)
   if (first === undefined) return

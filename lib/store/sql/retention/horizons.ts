@@ -3,7 +3,7 @@ import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource }
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Up to where each class of an epoch is thinned, and which links were looked through for it. */
+/** The revision up to which a class of an epoch is pruned, and the links that retention has scanned for it. */
 export interface Horizon {
   readonly class: RetentionClass
   readonly revision: bigint
@@ -34,7 +34,7 @@ export function writeHorizon(statements: Statements, epochId: number, horizon: H
     )
 }
 
-/** What a link says of an epoch's horizons; verify makes the same from the table. */
+/** The body of a `horizon` link. Verification rebuilds it from the table. */
 export function horizonBody(horizons: readonly Horizon[]): Readonly<Record<string, unknown>> {
   return { horizons: horizons.map((each) => [each.class, String(each.revision), each.atMs]) }
 }
@@ -44,7 +44,7 @@ export function classCodeOf(significance: number, isEvent: boolean): number {
   return isEvent ? CLASS_EVENTS : (classOfSignificance[significance] ?? 3)
 }
 
-/** Id of the label under which Events stand; -1, which no key has, when there are none. */
+/** The label ID of the Events resource, or -1, which matches no key, if there is none. */
 export function eventsLabel(statements: Statements): number {
   return statements.select(int('id')).from('label WHERE text = ?').get(eventsResource) ?? -1
 }

@@ -6,15 +6,15 @@ import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/colum
 import type { Statements } from '../engine/statements'
 
 /**
- * Runs of neighbouring links over changes of one epoch: what one step of retention looks through. A run never crosses
- * an action of ours, which stays readable, nor the place where a key was described anew.
+ * Consecutive links over changes of one epoch, which retention processes as one batch. A run never includes an action
+ * link, because those are retained, and never crosses a change of a key's description.
  */
 export interface LinkRun {
   readonly epochId: number
   readonly links: readonly RunLink[]
-  /** The changes lie behind this, */
+  /** The exclusive start of the run's changes. */
   readonly after: ChainPosition
-  /** and up to here. */
+  /** The inclusive end of the run's changes. */
   readonly through: { readonly revision: bigint; readonly ordinal: number | null }
   /** Hash of the link before the run. */
   readonly before: Buffer
@@ -35,19 +35,19 @@ const columns = {
 }
 export type RunLink = RowOf<typeof columns>
 
-/** A run ends with the link that reaches one of these: they bound a step's time. */
+/** A run ends at the link that reaches one of these limits, which bound the duration of a batch. */
 const changesARun = 800
 const linksARun = 400
-/** A thinned link with no more left than this is taken into the run behind it. */
+/** A `thinned` link with at most this many changes is merged into the run that follows it. */
 const fewKept = 250
 
 const covering = new Set(['append', 'resync', 'adopted', 'thinned'])
 const coveringCodes = [...covering].map((word) => codeOf<string>(linkCodes, word)).join(', ')
 
 export interface LinkRuns {
-  /** The next run of the epoch behind link `seq`, up to the link in which the revision lies; null when there is none. */
+  /** The epoch's next run after link `seq`, up to the link that contains revision `limit`. Null if there is none. */
   next(clusterId: number, epochId: number, seq: number, limit: bigint): LinkRun | null
-  /** The last link of the epoch that reaches no further than the revision; 0 when there is none. */
+  /** The epoch's last link that ends at or before revision `limit`, or 0 if there is none. */
   lastSeq(clusterId: number, epochId: number, limit: bigint): number
 }
 
@@ -76,7 +76,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
           if (links.length > 0) break
           continue
         }
-        // The link in which the limit lies is looked through too: a thinned one may reach far.
+        // The link that contains the limit is included, because a `thinned` link can span many revisions.
         const begins = links.at(-1)?.throughRevision ?? reachedBefore(clusterId, epochId, link.seq)
         if (begins >= limit) break
         if (links.push(link) === 1) endSeq = nextDescription(link.seq)
@@ -108,7 +108,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     return nextDescription(link.seq) <= first.seq ? null : link
   }
 
-  /** The first link behind this one with which a key was described anew. */
+  /** The number of the first link after `seq` at which a key's description changed. */
   function nextDescription(seq: number): number {
     return describedAnew.get(seq) ?? Number.POSITIVE_INFINITY
   }
@@ -133,7 +133,7 @@ export function createLinkRuns(statements: Statements): LinkRuns {
     lastSeq(clusterId, epochId, limit) {
       let low = 0
       let high = newestSeq(statements, clusterId)
-      // Over covering links, epochs follow each other and revisions grow with the number.
+      // A binary search works because epochs and revisions increase with the number of a covering link.
       while (low < high) {
         const middle = Math.ceil((low + high) / 2)
         const row = probe.get(clusterId, middle)

@@ -1,4 +1,4 @@
-/** A set of numbers up to a bound, a bit each. Numbers above the bound are not kept. */
+/** A bitset of IDs. IDs above its bound are ignored. */
 export interface Marks {
   set(id: number): void
   has(id: number): boolean
@@ -6,7 +6,7 @@ export interface Marks {
 
 const idsABlock = 65_536
 
-/** In blocks that are made as they are needed: a fleet's numbers pass 2^32 within months, and most old ones are gone. */
+/** Allocates blocks on demand, because the IDs of a fleet pass 2^32 within months and most old ones are deleted. */
 export function createMarks(bound: number): Marks {
   const blocks = new Map<number, Uint8Array>()
   return {

@@ -9,11 +9,11 @@ import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
 import { readStatement, readThinned } from './statement'
 
-/** What of a run is left, as the thinned link in its place covers it. */
+/** The changes of a run that remain after pruning, as the `thinned` link that replaces the run covers them. */
 export interface LeftOfRun {
   readonly hash: Buffer
   readonly checksums: readonly number[]
-  /** First revision and last time of all changes that the run's links covered, the removed ones too. */
+  /** The first revision and last time of all changes that the run covered, including the pruned ones. */
   readonly firstRevision: bigint | null
   readonly lastMs: number | null
 }
@@ -21,8 +21,8 @@ export interface LeftOfRun {
 export class Unproven extends Error {}
 
 /**
- * Recomputes the run's links from the stored changes and hashes what will be left of them. Throws {@link Unproven}
- * when a link does not follow from its changes: then somebody altered them, and nothing of it may go.
+ * Recomputes the run's links from the stored changes, and hashes the changes that will remain. Throws {@link
+ * RunMismatch} if a link does not match. Its changes were then altered and must not be pruned.
  */
 export async function proveRun(
   parts: { statements: Statements; rows: ChainRows },
@@ -94,7 +94,7 @@ export async function proveRun(
   return { hash, checksums, firstRevision, lastMs }
 }
 
-/** What speaks for a thinned link; null when that does not prove itself. */
+/** The retention entry that declares a `thinned` link. Null if it is missing or does not match. */
 function statementOf(statements: Statements, clusterId: number, link: RunLink) {
   const thinned = readThinned(link.body)
   if (thinned === null) return null

@@ -32,7 +32,7 @@ interface Total {
   keys: number
 }
 
-/** One run of retention over all epochs of a cluster, oldest first, in steps of one short transaction each. */
+/** Applies retention to all epochs of a cluster, oldest first. Each batch is one short transaction. */
 export async function retain(parts: RetainParts, cluster: ClusterRef, options: RetainOptions): Promise<Retained> {
   const total: Total = { changes: 0, keys: 0 }
   const said = (problem: string | null) => ({ removedChanges: total.changes, removedKeys: total.keys, problem })
@@ -50,7 +50,7 @@ export async function retain(parts: RetainParts, cluster: ClusterRef, options: R
   return said(null)
 }
 
-/** Before anything goes, it is written down that it will not be kept. Horizons never move back. */
+/** Records the new horizons before anything is pruned. Horizons never move backwards. */
 function declareHorizons(
   { statements, chain, owners, pulses, write }: RetainParts,
   cluster: ClusterRef,
@@ -88,7 +88,7 @@ function declareHorizons(
     chain.act(cluster.id, epoch, 'horizon', horizonBody(now))
     pulses.bump(cluster.id, 'state')
   })
-  // Looked through from where the last run began: what was still in force then may go now.
+  // The scan restarts where the previous run began, because changes that were current then may be prunable now.
   return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
 }
 
@@ -104,7 +104,7 @@ async function thinEpoch(
   const rows = createChainRows(statements)
   const runs = createLinkRuns(statements)
   const place = { clusterId: cluster.id, epoch: { id: epoch.id, epoch: epoch.epoch } }
-  // A class that is kept again keeps what it has, below its horizon too.
+  // If a class no longer has a cutoff, its remaining changes are retained, even below its horizon.
   const thinned = horizons.filter((each) => options.cutoffs[each.class] !== null)
   const limits = classCodes.map((name) => thinned.find((each) => each.class === name)?.revision ?? null)
   const sum = { value: newestSum(statements, cluster.id, place.epoch) }
@@ -137,7 +137,7 @@ async function thinEpoch(
   }
 }
 
-/** Stretches of links, in order, each looked through once for all classes. */
+/** Merges the link ranges of all classes in order, so that each link is scanned once. */
 function visitsOf(horizons: readonly Horizon[]): { from: number; limit: bigint }[] {
   const visits: { from: number; to: number; limit: bigint }[] = []
   for (const { revisitSeq, visitedSeq, revision } of [...horizons].sort((a, b) => a.revisitSeq - b.revisitSeq)) {
@@ -156,7 +156,7 @@ function membership(removed: readonly ToRemove[]): (position: ChainPosition) => 
   return ({ revision, ordinal }) => places.has(`${revision}.${ordinal}`)
 }
 
-/** As the newest retention link of the epoch states it: never from the table, which somebody may have altered. */
+/** Reads the checksum from the epoch's newest retention link, because the table could have been tampered with. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
   const body = statements
     .select(unchecked('body'))

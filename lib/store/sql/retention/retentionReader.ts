@@ -5,7 +5,6 @@ import { costOfClasses } from './costOfClasses'
 import { classColumn } from './horizons'
 import { storedSizes } from './storedSizes'
 
-/** What the record says of retention. */
 export function createRetentionReader(statements: Statements): Omit<RetentionReader, 'usage'> {
   const horizons = statements
     .select({ epoch: int('e.epoch'), ...ofTable('h', { class: classColumn, revision: int64, atMs: int }) })

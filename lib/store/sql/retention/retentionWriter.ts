@@ -5,7 +5,7 @@ import { costOfClasses } from './costOfClasses'
 import { type RetainParts, retain } from './retain'
 import { type SweepParts, sweepValues } from './sweepValues'
 
-/** Retention's part of the writer; each step is one short transaction of the connection that records. */
+/** The writer's retention methods. Each batch is one short transaction on the connection that records history. */
 export function createRetentionWriter(parts: RetainParts & SweepParts): Omit<RetentionWriter, 'usage'> {
   const { statements, pulses, write } = parts
   return {

@@ -2,32 +2,32 @@ import { z } from 'zod'
 import type { Cell } from '../engine/statements'
 
 /**
- * What a retention link says: the links that it put one in place of, what hash led into them and out of them, and what
- * of their changes is left. With the removed rows from a copy, the old links can be recomputed between the two.
+ * The body of a `retention` link. It names the links that a `thinned` link replaced, the hashes before and after them,
+ * and the digest of their remaining changes. The old links can be recomputed with the pruned rows from a backup.
  */
 const hex = z.string().regex(/^[0-9a-f]{64}$/)
 const digits = z.string().regex(/^-?\d{1,19}$/)
 
 export const statementShape = z.strictObject({
-  /** First and last number of the links; the one that is left has the last. */
+  /** The first and last replaced link numbers. The `thinned` link takes the last number. */
   links: z.tuple([z.number().int(), z.number().int()]),
   before: hex,
   hash: hex,
-  /** Hash of what is left, begun with `before` as a link is. */
+  /** The digest of the remaining changes, computed like a link that follows `before`. */
   left: hex,
   kept: z.number().int(),
   removed: z.number().int(),
-  /** Deleted keys of which nothing is left. */
+  /** The number of deleted keys that were removed entirely. */
   keys: z.number().int(),
-  /** First revision and last time of all that the links covered; null when they covered no change. */
+  /** The first revision and last time that the links covered. Null if they covered no change. */
   firstRevision: digits.nullable(),
   lastMs: z.number().nullable(),
-  /** Sum over the stretches of the epoch after this step. */
+  /** The checksum of the epoch's pruned ranges after this batch. */
   stretches: z.string(),
 })
 export type Statement = z.infer<typeof statementShape>
 
-/** Null when it is none of ours. */
+/** Returns null if the body is not a valid entry. */
 export function readStatement(body: Cell | undefined): Statement | null {
   if (typeof body !== 'string') return null
   try {
@@ -37,7 +37,7 @@ export function readStatement(body: Cell | undefined): Statement | null {
   }
 }
 
-/** Body of a thinned link: its first number, and the number of the retention link that speaks for it. */
+/** The body of a `thinned` link: the first link that it replaces, and the `retention` link that declares it. */
 export const thinnedShape = z.strictObject({
   from: z.number().int(),
   by: z.number().int(),

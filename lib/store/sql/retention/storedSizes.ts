@@ -4,23 +4,23 @@ import { createEpochReader } from '../clusters/epochReader'
 import { int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** What changes take in the record, by a sample. */
+/** Estimates the stored size of changes from a sample. */
 
-/** Places in the range whose changes are looked up, so many at once. */
+/** The number of revisions that are sampled in a range. */
 const places = 2_000n
 const placesAStep = 500
-/** A change row with its places in the indexes, and a value's head; measured on recorded Kubernetes histories. */
+/** A change row with its index entries, measured on recorded Kubernetes histories like the value header below. */
 export const rowBytes = 78
 const valueHeadBytes = 22
 
-/** Of changes that are spread evenly over the revisions. */
+/** Yields the sizes of changes at evenly spaced revisions. */
 export async function* sampledSizes(
   statements: Statements,
   epochId: number,
   within: { readonly from: bigint; readonly to: bigint },
 ): AsyncGenerator<{ resource: string; significance: number; bytes: number }> {
   const { dialect } = statements
-  // Apart: joined, a PostgreSQL that does not know the epoch yet tries each of its changes at each place.
+  // A separate query. In a join, PostgreSQL without statistics for the epoch would scan it for every sample.
   const following = statements
     .select(
       int64.orNull(`(SELECT revision FROM change WHERE epoch_id = ? AND revision >= CAST(place.value AS BIGINT)
@@ -45,7 +45,7 @@ export async function* sampledSizes(
   }
 }
 
-/** What a change of each resource takes. */
+/** The average stored size of a change of each resource. */
 export async function storedSizes(
   statements: Statements,
   cluster: ClusterRef,

@@ -4,9 +4,9 @@ import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 
 /**
- * What was removed of a key between two kept changes, and the sum over all of it that the chain states: each stretch
- * hashed, added up modulo 2^512, so that a step changes the sum by what it changes and verify can count it anew. Added
- * up hashes are easier to forge than a hash of all; there is no secret in the chain that would make this the way in.
+ * The ranges of a key's changes that were pruned between two retained changes. The chain stores their checksum, which
+ * is the sum of each range's hash modulo 2^512, so retention can update it incrementally. A sum of hashes is easier to
+ * forge than a single hash, but the chain has no secret, so this gives an attacker no advantage.
  */
 export const stretchColumns = {
   before: int64('before_revision'),
@@ -16,13 +16,13 @@ export const stretchColumns = {
 }
 export type Stretch = RowOf<typeof stretchColumns>
 
-/** What one step has removed of a key. */
+/** What one batch pruned from a key. */
 export interface ThinnedKey {
   readonly keyId: number
   readonly key: Uint8Array
   /** Ascending. */
   readonly removed: readonly bigint[]
-  /** Those between them and the first one behind; none when the key is gone from the epoch: the horizon speaks for it. */
+  /** The retained revisions between them and the first one after. Empty if the key was removed from the epoch. */
   readonly kept: readonly bigint[]
 }
 
@@ -31,11 +31,10 @@ const stretchRows: Insert = {
   columns: ['key_id', 'epoch_id', 'before_revision', 'first_revision', 'last_revision', 'changes'],
 }
 
-/** 512 bits. */
 const modulus = 1n << 512n
 export const noStretches = 0n
 
-/** Answers the sum as it is afterwards. */
+/** Stores the pruned ranges, and returns the updated checksum. */
 export function declareStretches(
   statements: Statements,
   epochId: number,
@@ -62,7 +61,7 @@ export function declareStretches(
   return sum
 }
 
-/** What was removed, earlier or now, stands before the next change that is kept. */
+/** Merges earlier and new ranges that precede the same retained change. */
 function joined(earlier: readonly Stretch[], { removed, kept }: ThinnedKey): Iterable<Stretch> {
   const found = new Map<bigint, Stretch>()
   for (const one of [...earlier, ...removed.map((at) => ({ before: at, first: at, last: at, changes: 1 }))]) {
@@ -97,12 +96,12 @@ export function sumText(sum: bigint): string {
   return sum.toString(16)
 }
 
-/** What `sumText` wrote; null when it is something else. */
+/** Parses the output of `sumText`. Returns null for anything else. */
 export function sumOf(text: unknown): bigint | null {
   return typeof text === 'string' && /^[0-9a-f]{1,128}$/.test(text) ? BigInt(`0x${text}`) : null
 }
 
-/** The sum of each epoch of a cluster, counted anew from the table. */
+/** Recomputes the checksum of each epoch of a cluster from the table. */
 export function stretchSums(statements: Statements, clusterId: number): Map<number, bigint> {
   const sums = new Map<number, bigint>()
   const rows = statements

@@ -2,24 +2,24 @@ import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 /**
- * One process at a time deletes values, while others go on storing theirs. Each that writes reads here, with its lease,
- * what may be gone: see `meetSweep` of the values.
+ * A lease that lets one process at a time sweep (delete unused values) while others keep writing. Writers read its
+ * state together with their cluster lease, to learn what may have been deleted. See `ValueWriter.applySweepState`.
  */
 export interface SweepTurns {
-  /** The turn's number; null while another process has one. Inside a transaction, as all of these. */
+  /** Returns the sweep's number, or null while another process has the lease. All methods need a transaction. */
   begin(through: number, nowMs: number): number | null
-  /** Throws when the turn has gone to another process, which happens to one that stood still for long. */
+  /** Throws if another process has taken the lease, which happens after a long stall. */
   goOn(turn: number, nowMs: number): void
   end(turn: number): void
 }
 
 /** What may have been deleted. */
 export interface Sweep {
-  /** Grows with each sweep. */
+  /** The sweep's number. It increases with each sweep. */
   readonly turn: number
-  /** Values up to this one may go now; 0 when nobody sweeps. */
+  /** Values up to this ID may be deleted now. 0 if no sweep is running. */
   readonly through: number
-  /** Grows with each transaction of a purge, which replaces summaries that a writer may have cached. */
+  /** Increases with each transaction of a purge, which replaces summaries that a writer may have cached. */
   readonly purges: number
 }
 

@@ -7,21 +7,21 @@ import { createMarks, type Marks } from './marks'
 import { createSweepTurns, SweepEnded } from './sweepTurns'
 
 /**
- * Deletes values that no change points to any more; what was made from one of them is stored anew first, from values
- * that stay. What is used is marked in a bitmap. Writing goes on meanwhile: what it uses is marked as it is used, and
- * values stored since the start are left alone. Another process uses none of the older ones meanwhile. Invariants: the
- * newest value stays, so that no number is given out twice; a source is always older than what is made from it.
+ * Mark-and-sweep for values that no change refers to. A value that is encoded against an unused one is re-encoded
+ * first. Writing continues meanwhile: this process marks the values that it uses, other processes use no older values,
+ * and newer values are ignored. The newest value is kept so that no ID is reused. A source is always older than its
+ * dependents.
  */
 
 const changesAPage = 4_000
 const valuesAPage = 4_000
-/** Deleted in one transaction, or stored anew. */
+/** The number of values deleted, and re-encoded, per transaction. */
 const deletedAPage = 400
 const movedAPage = 40
-/** Another process may sweep when nothing was heard of this one for some minutes. */
+/** The lease renewal interval. Without renewal, another process can take over after a few minutes. */
 const keepEveryMs = 60_000
 const readCacheBytes = 16 * 1024 * 1024
-/** Values that stand in for others which go; beyond that, what is made anew stands alone more often. */
+/** Bounds the map from unused values to their substitutes. Beyond it, more values are re-encoded without a base. */
 const standInLimit = 200_000
 
 export interface SweepParts {
@@ -38,11 +38,11 @@ export interface SweepOptions {
 
 interface Sweep extends SweepParts, SweepOptions {
   readonly newest: number
-  /** Pointed to by a change, or used since the start. */
+  /** The values that a change refers to, or that were used since the sweep began. */
   readonly used: Marks
 }
 
-/** Waits while another process deletes: who makes room for a size must not take its time for a record that stays large. */
+/** Waits for another process's sweep to end. Otherwise, size-based retention would conclude that nothing was freed. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,
@@ -71,12 +71,12 @@ export async function sweepValues(
   const pause = async () => {
     await options.pause()
     if (performance.now() - keptMs < keepEveryMs) return
-    // Marking alone takes long in a large record, and writes nothing.
+    // Marking a large database takes long and writes nothing, so the lease has to be renewed explicitly.
     write(() => undefined)
     keptMs = performance.now()
   }
   const sweep = { ...parts, ...options, pause, write, newest, used }
-  // What lies at hand may be what is deleted now: from here on it is read again, and marked with all it is made from.
+  // Cached values may be about to be deleted. Clearing the cache makes each use read and mark them again.
   values.forgetAll()
   values.ownTurn = turn
   values.onUse = createWholeMarker(sweep)
@@ -93,7 +93,7 @@ export async function sweepValues(
   }
 }
 
-/** Marks a value with all that it is made from, once. The sources of a newer one were told when it was stored. */
+/** Marks a value and all its sources, once. The sources of a newer value were marked when it was stored. */
 function createWholeMarker({ statements, used, newest }: Sweep): (id: number) => void {
   const whole = createMarks(newest)
   const closure = statements
@@ -132,7 +132,7 @@ async function markUsed({ statements, used, pause, signal }: Sweep): Promise<voi
   }
 }
 
-/** Values up to the newest at the start, the oldest first. */
+/** Visits the values that existed when the sweep began, oldest first. */
 async function eachValue<T extends { id: number }>(
   sweep: Sweep,
   columns: Column<T>,
@@ -168,7 +168,7 @@ async function moveOffUnused(sweep: Sweep): Promise<void> {
   })
 }
 
-/** Of these values, of their bases, and so on. */
+/** Maps these values, and all their bases recursively, to their base IDs. */
 function basesOf(statements: Statements, ids: readonly number[]): Map<number, number | null> {
   const { dialect } = statements
   const select = statements
@@ -184,8 +184,8 @@ function basesOf(statements: Statements, ids: readonly number[]): Map<number, nu
 }
 
 /**
- * Back along its bases the first that stays, or what was stored anew over one that goes: of siblings that were made
- * from the same value the oldest takes its place.
+ * Re-encodes a value against the nearest base that stays, or against the substitute of an unused base. Of the values
+ * that share an unused base, the oldest becomes its substitute.
  */
 function storeAnew(
   sweep: Sweep,
@@ -218,7 +218,7 @@ async function deleteUnused(sweep: Sweep): Promise<{ bytes: number }> {
   await eachValue(sweep, columnOf({ id: int, length: int('length(bytes)') }), async (rows) => {
     const unused = rows.filter(({ id }) => !used.has(id) && id < newest)
     for (let at = 0; at < unused.length && !signal.aborted; at += deletedAPage) {
-      // Looked at again: the event loop had its turns since the page was read.
+      // Checks again, because a write may have used a value since the page was read.
       const some = unused.slice(at, at + deletedAPage).filter(({ id }) => !used.has(id))
       write(() => remove.run(JSON.stringify(some.map(({ id }) => id))))
       for (const { length } of some) bytes += length

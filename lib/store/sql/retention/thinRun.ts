@@ -14,13 +14,13 @@ import { thinSummaries } from './thinSummaries'
 export interface ThinParts {
   readonly statements: Statements
   readonly chain: ChainWriter
-  /** A key that is no longer stored must not stay at hand. */
+  /** Evicts a deleted key from the writer's cache. */
   readonly forgetKey: (clusterId: number, key: Uint8Array) => void
 }
 
 /**
- * One step, inside one transaction: removes the changes, tells of them as stretches of their keys, puts one thinned
- * link in place of the run's links, and ends the chain with a link that says so. Returns how many keys are gone.
+ * Prunes one run in a single transaction. It deletes the changes, records their ranges, replaces the run's links with
+ * one `thinned` link and appends a `retention` link. Returns the number of keys that were removed entirely.
  */
 export function thinRun(
   parts: ThinParts,
@@ -85,7 +85,7 @@ export function thinRun(
   return { keys }
 }
 
-/** The removed ones come ascending within each key, and are deleted already. */
+/** `all` must be ascending within each key, and already deleted. */
 function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRemove[]): ThinnedKey[] {
   const { dialect } = statements
   const byKey = new Map<number, bigint[]>(all.map(({ keyId }) => [keyId, []]))
@@ -121,12 +121,12 @@ function thinnedKeys(statements: Statements, epochId: number, all: readonly ToRe
   })
 }
 
-/** Nothing of them is left in the epoch; a key itself goes when no other epoch has it. */
+/** These keys have no changes left in the epoch. Their rows are deleted unless another epoch uses them. */
 function forgetKeys({ statements, forgetKey }: ThinParts, clusterId: number, keys: readonly ThinnedKey[]): void {
   const { dialect } = statements
   if (keys.length === 0) return
   const among = dialect.inIntegers
-  // Its number must not come back for another key while somebody remembers it: the newest stays.
+  // The key with the highest ID is kept, so that an ID that readers have cached is never reused.
   const unused = statements
     .select({ id: int, key: blob })
     .from(`key AS k WHERE id ${among}

@@ -7,8 +7,8 @@ import type { Statements } from '../engine/statements'
 
 const pageColumns = { through: int64('through_revision'), texts: blob, after: pageStart }
 /**
- * What was said of removed changes goes with them: pages keep the texts of the changes that are left, and a
- * page of none goes. Runs inside the transaction that removed them.
+ * Removes the summaries of pruned changes from their pages, and deletes pages with no changes left. Runs in the
+ * transaction that deleted the changes.
  */
 export function thinSummaries(statements: Statements, epochId: number, removed: readonly Removed[]): void {
   const covering = statements
@@ -21,7 +21,7 @@ export function thinSummaries(statements: Statements, epochId: number, removed: 
     if (summaryId !== null && summaryId < 0) late.run(epochId, summaryId)
     if (revision <= done) continue
     const page = covering.get(epochId, revision)
-    // Behind all pages: the first one of these changes takes in only what is left then.
+    // No page covers the remaining revisions yet. A future page will include only the changes that are left.
     done = page?.through ?? greatestInt64
     if (page !== undefined) thinPage(statements, epochId, page)
   }

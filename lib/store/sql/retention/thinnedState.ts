@@ -6,18 +6,18 @@ import { classCodeOf, eventsLabel } from './horizons'
 import { type Stretch, stretchColumns } from './stretches'
 
 /**
- * Whether a key's state at a revision is still known. Between removed changes it is not; and where nothing is left of
- * a key, nobody knows what there was of it at or below the horizon. Above all horizons nothing here costs anything.
+ * Determines whether a key's state at a revision is still known. It is unknown within a pruned range, and at or below
+ * the horizon for a key with no remaining change there. Revisions above all horizons need no extra queries.
  */
 export interface ThinnedState {
-  /** The greatest revision at which anything of the epoch may be thinned; -1 when nothing is. */
+  /** The highest revision of the epoch that may have been pruned, or -1 if there is none. */
   horizonOf(epochId: number): bigint
   /**
-   * Throws NOT_COVERED when the state of the key at the revision is not known. `found`: its newest kept change there.
-   * The horizon is read after that change, or what retention removes in between goes unnoticed.
+   * Throws NOT_COVERED if the key's state at the revision is unknown. `found` is whether it has a change at or below
+   * the revision. Read the horizon after that change, or pruning between the two reads would go unnoticed.
    */
   refuseUnknown(place: Place, key: Uint8Array, revision: bigint, found: boolean): void
-  /** Whether removed changes make the key's state at the revision unknown. */
+  /** Whether the revision lies in a pruned range of the key. */
   isUnknown(keyId: number, epochId: number, revision: bigint): boolean
 }
 
@@ -48,7 +48,7 @@ export function createThinnedState(statements: Statements): ThinnedState {
     return row !== undefined && row.first <= revision ? row : null
   }
 
-  /** Of a key with nothing at or below the revision: up to where an earlier life of it may have been removed. */
+  /** For a key with no change at or below the revision, the revision up to which its earlier history may be pruned. */
   function lostBelow(keyId: number, resourceId: number | null, { epochId, horizon }: Place, revision: bigint): bigint {
     const significance = following.get(keyId, epochId, revision)
     if (significance === undefined) return horizon

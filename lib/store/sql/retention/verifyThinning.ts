@@ -6,14 +6,13 @@ import { readStatement, readThinned, type Statement } from './statement'
 import { noStretches, sumOf } from './stretches'
 
 /**
- * What the chain says of retention while it is walked, held against the tables at its end. A thinned link is proved
- * by the retention link that speaks for it: that one stands in the chain and is hashed like any other, so whoever
- * trusts the head trusts what it says was left.
+ * What the links state about retention. It is collected during verification and compared with the tables at the end. A
+ * `thinned` link is verified through its `retention` link, which is hashed normally and so is covered by the head.
  */
 export interface ThinningTrail {
-  /** Every retention link walked, in order. */
+  /** The `retention` links seen so far, in order. */
   readonly statements: { readonly seq: number; readonly links: readonly [number, number] }[]
-  /** Every thinned link walked, in order, and the retention link that speaks for it. */
+  /** The `thinned` links seen so far, in order. `by` is the `retention` link that declares each. */
   readonly thinned: { readonly from: number; readonly seq: number; readonly by: number; readonly through: bigint }[]
   horizons: string
   stretches: bigint
@@ -26,7 +25,7 @@ export const thinningTrail = (): ThinningTrail => ({
   stretches: noStretches,
 })
 
-/** Takes in a link over retention's own actions; a sentence when it cannot be one. */
+/** Applies a `horizon` or `retention` link to the progress. Returns a message if the link is invalid. */
 export function takeThinning(
   trail: ThinningTrail,
   kind: 'horizon' | 'retention',
@@ -45,7 +44,7 @@ export function takeThinning(
   return null
 }
 
-/** What a thinned link must show; a sentence when nothing speaks for it. */
+/** Finds the retention entry that declares a `thinned` link. Returns a message if there is no matching one. */
 export function statementFor(
   statements: Statements,
   clusterId: number,
@@ -75,7 +74,7 @@ interface ThinningFault {
   readonly reason: string
 }
 
-/** What does not fit at the end of the walk. */
+/** Compares the collected progress with the tables, after the last link. */
 export function thinningFault(trail: ThinningTrail, facts: EpochFacts): ThinningFault | null {
   const whole = (reason: string) => ({ revision: 0n, toRevision: facts.cursor, reason })
   if (trail.horizons !== facts.horizons) return whole('the stored retention progress does not match the hash chain')
@@ -95,7 +94,7 @@ export function thinningFault(trail: ThinningTrail, facts: EpochFacts): Thinning
     : whole('the table "removed", which lists the changes removed by retention, was altered')
 }
 
-/** By bisection: they stand in order. */
+/** A binary search for the `thinned` link that replaced link number `link`. */
 function thinnedAt(thinned: ThinningTrail['thinned'], link: number): ThinningTrail['thinned'][number] | undefined {
   let [low, high] = [0, thinned.length]
   while (low < high) {

@@ -2,7 +2,7 @@ import { addHistograms, decodeHistogram, type HistogramIncrease, quantileOf } fr
 import type { RecordReader, SampleInput } from '../../store'
 import type { SampleRow } from './samplePages'
 
-/** Combines samples and roll-ups into one value for each step of a chart. */
+/** Combines samples and rollups into one value for each step of a chart. */
 
 export type Agg = Parameters<RecordReader['series']>[1]['agg']
 export type Kind = SampleInput['kind']
@@ -37,7 +37,7 @@ export function addRow(buckets: Map<number, Bucket>, row: SampleRow, stepMs: num
   if (histogram !== null) bucket.histogram = addHistograms(bucket.histogram, histogram)
 }
 
-/** Null where the bucket holds nothing to divide by: missing is missing, not zero. */
+/** Returns null instead of zero if the bucket has nothing to divide by. */
 export function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonly number[]): number | null {
   const quantile = quantiles[agg]
   if (quantile !== undefined) return quantileOf(quantile, bounds, bucket.histogram?.counts ?? [])

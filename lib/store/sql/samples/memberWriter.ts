@@ -3,7 +3,7 @@ import type { PulseWriter } from '../clusters/pulses'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Member lanes and changes of leader. Each call runs inside one transaction of its caller. */
+/** Writes member state intervals and leader changes, in the caller's transaction. */
 export interface MemberWriter {
   observe(clusterId: number, members: readonly MemberStateInput[], atMs: number, pausedAfterMs: number): void
   recordLeaderChange(clusterId: number, change: LeaderChangeInput): void
@@ -31,7 +31,7 @@ export function createMemberWriter(statements: Statements, pulses: PulseWriter):
   const newestSeen = statements.select({ term: int64, memberId: text, lastSeenMs: int('to_ms') }).from(`member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`)
 
-  /** True when a stretch of this member begins. `row`: its newest. */
+  /** Extends the member's newest interval, `row`, or starts a new one. Returns true if it started one. */
   function observeOne(
     clusterId: number,
     member: MemberStateInput,

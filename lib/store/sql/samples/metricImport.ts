@@ -6,7 +6,7 @@ import { type SampleUpkeep, sampleLevels } from './rollups'
 import { createSamplePages } from './samplePages'
 import type { SampleWriter } from './sampleWriter'
 
-/** Roll-ups of one transaction: a stretch of this long of every series. */
+/** The time range that one transaction rolls up for all series. */
 const rolledAtOnceMs = 6 * 3_600_000
 
 export function createMetricImporter(parts: {

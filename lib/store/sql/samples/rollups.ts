@@ -6,7 +6,7 @@ import { createSamplePages, looseRows, pageSpanMs } from './samplePages'
 
 const dayMs = 24 * 60 * 60 * 1000
 
-/** Raw samples (level 0) and the two roll-ups, with how long each is kept. Levels are bucket widths in seconds. */
+/** Raw samples (level 0) and the two rollups, with their retention. A level is its bucket width in seconds. */
 export const sampleLevels = [
   { level: 0, widthMs: 0, next: 60, keptMs: dayMs },
   { level: 60, widthMs: 60_000, next: 600, keptMs: 14 * dayMs },
@@ -14,13 +14,13 @@ export const sampleLevels = [
 ] as const
 export type SampleLevel = (typeof sampleLevels)[number]
 
-/** A bucket is rolled up this long after its end, so that a slow scrape's sample is in it. */
+/** A bucket is rolled up this long after its end, so that it includes the samples of slow scrapes. */
 const settleMs = 15_000
-/** Buckets rolled up in one transaction: bounds the time that ingest waits. */
+/** Limits the buckets per transaction, so that ingestion does not wait long. */
 const bucketsPerRun = 5
-/** Series of one transaction, for which all clusters wait. */
+/** Limits the series per transaction, because these transactions block all clusters. */
 const seriesPerStep = { rolled: 300, packed: 8 } as const
-/** Each collector of a fleet comes once a minute; one of them is enough. */
+/** Every collector of a fleet runs maintenance once a minute, but only one of them has to delete. */
 const dropEveryMs = 50_000
 
 const figures = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
@@ -31,20 +31,20 @@ const rollupRows: Insert = {
 }
 
 export interface SampleUpkeep {
-  /** Rolls up, drops and packs what is due, in short transactions of its own; the others run inside their caller's. */
+  /** Rolls up, deletes and packs what is due, in its own short transactions. The other methods use the caller's. */
   maintain(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Of that cluster the raw samples up to then are imported ones, and stay. */
+  /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. */
   keepRaw(clusterId: number, throughMs: number): void
-  /** Both roll-ups of that time anew, of one cluster: what was imported lies behind the marks of upkeep. */
+  /** Recomputes one cluster's rollups for the range. Imported samples are older than what `maintain` processes. */
   rollUpCluster(clusterId: number, fromMs: number, toMs: number): void
 }
 
-/** Where the mark of {@link SampleUpkeep.keepRaw} stands. */
+/** The name of the `upkeep` row that `keepRaw` writes. */
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
 export function createSampleUpkeep(statements: Statements, write: <T>(work: () => T) => T): SampleUpkeep {
   const mark = (name: string) => statements.select(int('value')).from('upkeep WHERE name = ?').get(name) ?? null
-  // Never back: another collector may have come further.
+  // A mark never moves backwards, because another collector may be further ahead.
   const moveMark = statements.run(
     'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )
@@ -55,7 +55,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   const insert = statements.inserter(rollupRows)
   const pages = createSamplePages(statements)
 
-  /** Over all series, and sums what `work` answers; null as soon as that is null. */
+  /** Runs `work` on all series in batches and sums its results. Stops and returns null if `work` returns null. */
   async function inSteps(size: number, work: (ids: readonly number[], clusterId: number) => number | null) {
     let sum = 0
     for (const clusterId of clusters()) {
@@ -73,7 +73,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   async function rollUp(level: 60 | 600, readyMs: number): Promise<number> {
     const [name, widthMs] = [`rolled:${level}`, level * 1000]
     const ready = Math.floor(readyMs / widthMs) * widthMs
-    // What was imported is rolled up already, and would take hours of small steps.
+    // Skips imported samples. They are already rolled up, and small batches would take hours to cover them.
     const firstFrom = (fromMs: number) =>
       firstRow(level === 60 ? 0 : 60, widthMs, (clusterId) => Math.max(fromMs, keptRaw(clusterId) + 1))
     for (let sum = 0; ; ) {
@@ -86,13 +86,13 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
       )
       if (written === null) return sum
       sum += written
-      // Across a time without any sample the mark jumps, or a month's pause would take hours too.
+      // Skips periods without samples. Otherwise, catching up after a month's pause would take hours.
       const next = written > 0 ? end : Math.min(ready, firstFrom(end) ?? ready)
       write(() => moveMark.run(name, next))
     }
   }
 
-  /** Whole buckets; returns how many. */
+  /** Rolls up complete buckets, and returns their number. */
   function rollUpSeries(ids: readonly number[], level: 60 | 600, fromMs: number, toMs: number): number {
     let written = 0
     const found = pages.samplesOfEach(ids.map((id) => [id, level === 60 ? 0 : 60, fromMs, toMs]))
@@ -107,7 +107,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
     return written
   }
 
-  /** Where the stretch of this width begins that has the level's first row outside of pages. */
+  /** The time of the level's first unpacked row, rounded down to a multiple of `widthMs`. */
   function firstRow(level: number, widthMs: number, fromMsOf: (clusterId: number) => number): number | null {
     const first = `min((SELECT t_ms FROM ${looseRows(level)} series_id = s.id AND t_ms >= ? ORDER BY t_ms LIMIT 1))`
     const select = statements.select(int.orNull(first)).from('series AS s WHERE s.cluster_id = ?')
@@ -116,12 +116,12 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
   }
 
   async function drop({ level, keptMs, next }: SampleLevel, nowMs: number): Promise<number> {
-    // Nothing goes before the next level has it.
+    // Samples are deleted only after they have been rolled up to the next level.
     const rolledMs = next === null ? nowMs : mark(`rolled:${next}`)
     if (rolledMs === null) return 0
     const [name, before] = [`dropped:${level}`, Math.min(nowMs - keptMs, rolledMs)]
     if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
-    // First, so that readers ask the next level. It goes back with a clock that was wrong.
+    // The mark is set first, so that readers switch to the next level. It can move back after a clock correction.
     write(() => statements.upsert('upkeep', 'name', 'value').run(name, before))
     const dropped = await inSteps(seriesPerStep.rolled, (ids, clusterId) =>
       pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),
@@ -129,7 +129,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
     return dropped ?? 0
   }
 
-  /** Stretches that are whole, and rolled up to the next level. */
+  /** Packs the page intervals that are complete and already rolled up to the next level. */
   async function pack({ level }: SampleLevel): Promise<void> {
     const [name, spanMs] = [`packed:${level}`, pageSpanMs(level)]
     const rolledMs = mark(`rolled:${level === 0 ? 60 : 600}`)
@@ -149,7 +149,7 @@ export function createSampleUpkeep(statements: Statements, write: <T>(work: () =
 
   return {
     async maintain(nowMs) {
-      // The coarse level reads the fine one, so it may come only as far.
+      // The coarse level is computed from the fine one, so it cannot be ahead of it.
       const rolledUp = (await rollUp(60, nowMs - settleMs)) + (await rollUp(600, mark('rolled:60') ?? 0))
       let dropped = 0
       for (const level of sampleLevels) dropped += await drop(level, nowMs)

@@ -3,8 +3,8 @@ import { blob, bytesOf, int, mapped, type RowOf, real } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 
 /**
- * Samples and their roll-ups as they are stored: new ones as rows, and once nothing is made of them any more, all of a
- * series and a stretch of time as one page. What comes late stands as a row beside the page until that is made anew.
+ * Stores samples and rollups. New ones are rows. After they have been rolled up, each series is packed into one page
+ * per time interval. A sample that arrives late stays a row until its page is repacked.
  */
 export interface SamplePages {
   /** The samples of each range in ascending order, in one round trip. */
@@ -12,9 +12,9 @@ export interface SamplePages {
   firstMs(seriesId: number, level: number): number | null
   /** Stores imported raw samples, which must be in ascending order. */
   put(seriesId: number, samples: readonly RawSample[]): void
-  /** Whole stretches that overlap with this time, which may have a page already; false when there was nothing to pack. */
+  /** Packs, or repacks, the page intervals that overlap the range. Returns false if there was nothing to pack. */
   pack(seriesId: number, level: number, fromMs: number, toMs: number): boolean
-  /** Rows and pages that lie wholly between these moments; returns how many. */
+  /** Deletes the rows and pages that lie entirely between `afterMs` and `beforeMs`, and returns their number. */
   drop(seriesIds: readonly number[], level: number, beforeMs: number, afterMs: number): number
 }
 
@@ -36,10 +36,10 @@ export type RawSample = RowOf<typeof rawColumns>
 export type SampleRow = RowOf<typeof rollupColumns>
 
 const hourMs = 3_600_000
-/** A page has some thousand samples: it opens in less than a millisecond. */
+/** A page has a few thousand samples at most, and unpacks in less than a millisecond. */
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
 
-/** SQL of a level's rows outside of pages; a condition follows. */
+/** The SQL for a level's unpacked rows. The caller appends a condition. */
 export const looseRows = (level: number): string =>
   level === 0 ? 'sample WHERE' : `sample_rollup WHERE level = ${level} AND`
 
@@ -76,7 +76,7 @@ export function createSamplePages(statements: Statements): SamplePages {
 
   const rows = (...range: SampleRange): SampleRow[] => samplesOfEach([range])[0] ?? []
 
-  /** One page of what there is of the stretch and what is given. */
+  /** Writes one page from the interval's stored samples and the given ones, and deletes its unpacked rows. */
   function store(seriesId: number, level: number, start: number, given: readonly SampleRow[]): void {
     const end = start + pageSpanMs(level)
     write.run(seriesId, level, start, pageOf(level, start, merged(rows(seriesId, level, start, end), given)))
@@ -125,7 +125,7 @@ export function createSamplePages(statements: Statements): SamplePages {
   }
 }
 
-/** Of one moment the newer row counts. */
+/** If both lists have a row for the same time, the newer row wins. */
 function merged(older: readonly SampleRow[], newer: readonly SampleRow[]): SampleRow[] {
   const [last, first] = [older.at(-1), newer[0]]
   if (last === undefined || first === undefined || last.tMs < first.tMs) return [...older, ...newer]

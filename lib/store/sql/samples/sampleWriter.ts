@@ -6,15 +6,15 @@ import { int, numberOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { createSamplePages, type RawSample } from './samplePages'
 
-/** Writes samples as they were scraped; each call runs inside one transaction of its caller. */
+/** Writes scraped samples in the caller's transaction. */
 export interface SampleWriter {
   write(clusterId: number, atMs: number, samples: readonly SampleInput[], isNews?: boolean): void
-  /** Many scrapes of long ago, ascending. */
+  /** Writes many historical scrapes, which must be in ascending order. */
   writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void
   forgetAll(): void
 }
 
-/** Series are bounded by members times metrics; what a hostile /metrics makes up must not fill the memory. */
+/** Series are normally bounded by members times metrics, but a hostile /metrics must not exhaust memory. */
 const keptSeries = 50_000
 
 const sampleRows: Insert = {
@@ -39,7 +39,7 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
   const insertSample = statements.inserter(sampleRows)
   const pages = createSamplePages(statements)
 
-  /** Those with a value, by the id of their series; of two of one series the later counts. */
+  /** Maps series IDs to the samples with a finite value. If a series has two samples, the later one wins. */
   function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, SampleInput> {
     if (ids.size >= keptSeries) ids.clear()
     const named = samples
@@ -82,10 +82,10 @@ export function createSampleWriter(statements: Statements, pulses: PulseWriter):
   }
 }
 
-/** Scrapes that are imported share their labels. */
+/** Imported scrapes share their label objects, so their texts are cached. */
 const labelTexts = new WeakMap<Readonly<Record<string, string>>, string>()
 
-/** Sorted by name, so that one set of labels is one text. */
+/** Sorts the labels by name, so that equal label sets produce equal texts. */
 function labelsText(labels: Readonly<Record<string, string>>): string {
   const known = labelTexts.get(labels)
   if (known !== undefined) return known
@@ -94,7 +94,7 @@ function labelsText(labels: Readonly<Record<string, string>>): string {
   return text
 }
 
-/** JSON has no infinity: it is null there. */
+/** JSON cannot represent infinity, so it is stored as null. */
 function boundsText(bounds: readonly number[]): string {
   return bounds.length === 0 ? '' : JSON.stringify(bounds.map((bound) => (Number.isFinite(bound) ? bound : null)))
 }

@@ -10,7 +10,7 @@ import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
 import { boundsOf } from './sampleWriter'
 
-/** Metrics over time, from raw samples or their roll-ups, whichever fits the step and still exists. */
+/** Reads metrics over time, from the raw samples or rollups that suit the step and have not expired. */
 export type SeriesReader = Pick<RecordReader, 'series' | 'metricNames' | 'samples'>
 
 const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
@@ -18,12 +18,12 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
   counter: ['rate', 'sum'],
   histogram: ['p50', 'p90', 'p99', 'rate', 'avg'],
 }
-/** Reading goes on this long before other work of the process gets its turn. */
+/** Reading yields to the event loop after this long. */
 const stepBudgetMs = 8
-/** Series that are read together: more while they bring fewer rows than this. */
+/** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [fewestSeries, mostSeries, rowsAStep] = [3, 48, 1_000]
 
-/** A stretch of time and the level that answers for it. */
+/** A time range and the level that it is read from. */
 interface Segment {
   readonly level: SampleLevel
   readonly fromMs: number
@@ -37,7 +37,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   const marked = statements.select({ name: text, value: int }).from(`upkeep WHERE name ${statements.dialect.inTexts}`)
   const ofMetric = statements.select(seriesColumns).from('series WHERE cluster_id = ? AND metric = ? ORDER BY id')
 
-  /** What each level holds: [from, to), its start on a whole bucket of the next coarser one. */
+  /** The range [from, to) that each level contains. Its start is aligned to a bucket of the next coarser level. */
   function heldByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
     return sampleLevels.map(({ level }, at) => {
       const dropped = marks.get(`dropped:${level}`)
@@ -50,8 +50,8 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   }
 
   /**
-   * The coarsest level that divides the step answers for what it holds; finer ones for what is not rolled up yet,
-   * coarser ones for what the finer ones have dropped. Oldest first.
+   * Splits a range into segments, oldest first. It prefers the coarsest level that divides the step. Finer levels cover
+   * what is not rolled up yet, and coarser levels cover what has expired.
    */
   function segmentsOf(clusterId: number, fromMs: number, toMs: number, stepMs: number): Segment[] {
     const names = [
@@ -83,7 +83,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
 
   const pages = createSamplePages(statements)
 
-  /** Each series with the rows of its segments. Short ones are asked for together. */
+  /** Yields each series with the rows of its segments. Short series are read in batches. */
   async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
     let yieldAtMs = performance.now() + stepBudgetMs
     for (let from = 0, count = fewestSeries; from < series.length; ) {
@@ -156,7 +156,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     },
 
     async samples(cluster, { metrics, afterMs, toMs, held }, signal) {
-      // A roll-up is told at the end of its bucket, so the one that began before may end within.
+      // A rollup is reported at the end of its bucket, so a bucket that starts before the range can end within it.
       const segments = segmentsOf(cluster.id, afterMs - widestMs, toMs + 1, 1)
       const found: StoredSeries[] = []
       const beyondMs = (id: number) => Math.max(afterMs, held?.get(id) ?? afterMs)
@@ -179,7 +179,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   }
 }
 
-/** The same few hundred texts come again with every scrape. */
+/** Caches parsed texts, because the same few hundred recur with every scrape. */
 function remembered<T>(parse: (text: string) => T): (text: string) => T {
   const known = new Map<string, T>()
   return (text) => {

@@ -17,7 +17,7 @@ import type { ValueReader } from './valueReader'
 
 const ofEpoch = 'epoch AS e WHERE e.cluster_id = ? AND e.epoch = ?'
 
-/** A key's value at a revision, reconstructed and checked; NOT_COVERED where retention has removed what it was. */
+/** Reads a key's value at a revision. Rejects with NOT_COVERED if retention has pruned that state. */
 export function createValueAt(parts: {
   statements: Statements
   words: RowWords
@@ -26,7 +26,7 @@ export function createValueAt(parts: {
 }): RecordReader['valueAt'] {
   const { statements, words, values, thinned } = parts
   const { dialect } = statements
-  // The key's id first: joined with the key, PostgreSQL reads and sorts all of its changes.
+  // Looks up the key's ID first. With a join, PostgreSQL would read and sort all changes of the key.
   const select = statements
     .select(changeColumns)
     .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}

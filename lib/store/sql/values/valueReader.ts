@@ -4,25 +4,25 @@ import { decodeValue, hashOf } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Select, Statements } from '../engine/statements'
 
-/** A value as it was before it was encoded. */
+/** A decoded value. */
 export interface StoredValue {
   readonly id: number
   readonly raw: Uint8Array
   readonly hash: bigint
-  /** The longest way through its sources to a value that stands alone; 0 for such a one. */
+  /** The length of the longest chain of sources below this value. 0 if it was encoded without any. */
   readonly depth: number
 }
 
 export interface ValueReader {
-  /** Gets what these are made from in two answers, where each statement is a way to a server. */
+  /** Prefetches these values and their sources in two round trips. Does nothing on SQLite. */
   fetch(ids: readonly number[]): void
-  /** Reconstructs and checks against the stored hash. Throws INTERNAL naming the value when it does not fit. */
+  /** Decodes a value and checks its hash. Throws INTERNAL if it is corrupt. */
   read(id: number): StoredValue
 }
 
-/** Links that are kept before their values are read. */
+/** The maximum number of prefetched rows. */
 const fetchLimit = 10_000
-/** A larger one is worth a way of its own, and thousands of them would fill the memory. */
+/** Larger rows are not prefetched. They justify their own round trip, and thousands would exhaust memory. */
 const fetchedBytes = 8 * 1024
 
 const linkColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
@@ -46,10 +46,12 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
       )
       .from(`${small} AND id = ANY (ARRAY(SELECT id FROM source LIMIT ${fetchLimit}))`)
 
-  /** Links that were asked for together, before their values are. */
+  /** Prefetched rows that have not been decoded yet. */
   let fetched = new Map<number, Link>()
 
-  /** The value's own link and those of all that it is made from, as far as they are not at hand: up to thousands. */
+  /**
+   * The rows of a value and of all its uncached sources, which can be thousands. Cached ones are added to `decoded`.
+   */
   function linksOf(id: number, atHand: Map<number, StoredValue>): Link[] {
     const links = new Map<number, Link>()
     const wanted = [id]
@@ -63,11 +65,11 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
       const link = fetched.get(next) ?? linkOf(next, id)
       links.set(next, link)
       for (const source of sourcesOf(link)) {
-        // Sources are always older, so there is no circle.
+        // Sources are always older, which rules out cycles.
         if (source >= next) throw damaged(id, `value ${next} depends on the later value ${source}`)
         wanted.push(source)
       }
-      // What is not at hand lies some dozens of steps away.
+      // Prefetches the remaining sources, because a chain is often dozens of values long.
       if (!fetched.has(next)) fetchWith(closure, wanted)
     }
     return [...links.values()].sort((a, b) => a.id - b.id)
@@ -107,13 +109,13 @@ export function createValueReader(statements: Statements, cacheBytes: number): V
   }
 
   return {
-    // Their own first: who reads in the order of the log has nearly all sources at hand.
+    // Fetches the values' own rows first. When reading in revision order, nearly all sources are already cached.
     fetch: (ids) => void fetchWith(closure, fetchWith(own, ids).flatMap(sourcesOf)),
     read(id) {
       try {
         return readOnce(id)
       } catch {
-        // Between two of its reads retention may have made the value from others and removed what it was made from.
+        // Retries once, because a sweep may have re-encoded the value and deleted its sources between two reads.
         fetched = new Map()
         return readOnce(id)
       }
@@ -137,7 +139,7 @@ function restored(link: Link, atHand: ReadonlyMap<number, StoredValue>): StoredV
   return { id: link.id, raw, hash: link.hash, depth: depthOver(base, aid) }
 }
 
-/** Depth of a value that is made from these. */
+/** The depth of a value that is encoded against these sources. */
 export function depthOver(base: StoredValue | null, aid: StoredValue | null): number {
   return Math.max(base?.depth ?? -1, aid?.depth ?? -1) + 1
 }

@@ -7,50 +7,49 @@ import type { Sweep } from '../retention/sweepTurns'
 import { createValueReader, depthOver, type StoredValue } from './valueReader'
 
 /**
- * Stores values by content: one that was stored before is pointed to, any other is spliced from two earlier ones where
- * they help. The base is the key's previous version, or for a first version the newest first version of a sibling; the
- * aid is the newest value that took the same turn, of its siblings or else of its kind.
+ * Stores values, reusing an equal stored value if there is one (see lib/store/README.md). Other values are
+ * delta-encoded against up to two sources. The base is the key's previous version, or a sibling's first version for a
+ * new key. The aid is the newest value with the same type of change, from the same family or else the same group.
  */
 export interface ValueWriter {
-  /** At the start of each transaction: another process may have stored values of another cluster since. */
+  /** Call at the start of each transaction, because another process may have stored values since. */
   begin(): void
-  /**
-   * Finds what of these is stored already, and the previous values of keys by their ids, in few statements: before many
-   * are put one by one.
-   */
+  /** Prefetches stored copies of these values, and the given previous values, before a series of `put` calls. */
   fetch(values: readonly Uint8Array[], previousIds: readonly number[]): void
-  /** Whether the key's previous value need not be asked for. */
+  /** Whether the key's previous value is cached. */
   isAtHand(keyId: number): boolean
-  /** The id under which the value is stored from now on, and its hash. */
+  /** Stores the value or finds an equal one, and returns its ID and hash. */
   put(value: Uint8Array, place: ValuePlace): Pick<StoredValue, 'id' | 'hash'>
-  /** Reconstructs; the key's newest value stays at hand for its next change. */
+  /** Decodes a key's newest value, and caches it as the base for the key's next change. */
   newestOfKey(keyId: number, valueId: number): StoredValue
-  /** After a delete no base is at hand. */
+  /** Evicts a deleted key's value, so that it is not used as a base. */
   forgetKey(keyId: number): void
-  /** After a transaction that was rolled back: ids that it gave out do not exist. */
+  /** Clears the caches after a rollback, because they can contain IDs that no longer exist. */
   forgetAll(): void
-  /** While set, told of each stored value that a change points to or a difference hangs on from now on. */
+  /** If set, it is called for each value that a new change refers to or that a new value is encoded against. */
   onUse: ((id: number) => void) | null
-  /** The last sweep of this process itself, which is told of what is used. */
+  /** The number of this process's last sweep. That sweep learns of used values through `onUse`. */
   ownTurn: number | null
   /**
-   * At the start of each transaction. Another process knows nothing of what is used here: while it sweeps, nothing is
-   * made from the values that it looks through, and afterwards nothing that was at hand is.
+   * Call at the start of each transaction. A sweep in another process cannot see which values are used here. The values
+   * that it examines are therefore not used while it runs, and the caches are cleared.
    */
   meetSweep(sweep: Sweep): void
 }
 
 export interface ValuePlace {
   readonly keyId: number
-  /** Values of one group resemble each other: a resource, or a folder of plain keys. */
+  /** A set of similar values: a resource, or a folder of plain keys. */
   readonly group: string
-  /** Keys of one family are siblings: Pods of a ReplicaSet, Events of a Pod. Their first versions resemble each other. */
+  /**
+   * A set of sibling keys, such as the Pods of a ReplicaSet or the Events of a Pod. Their first versions are similar.
+   */
   readonly family: string
-  /** What the change did, in a word or two: values of a group that took the same turn have the same parts anew. */
+  /** The type of change, in a word or two. Changes of the same type in a group tend to add the same content. */
   readonly turn: string
-  /** False when the value never comes back, as a heartbeat's: it needs no place in the index of contents. */
+  /** False if the value never recurs, as with a heartbeat. It is then left out of the content index. */
   readonly mayReturn: boolean
-  /** The key's previous value in the store; null when there is none. Asked only when it is not at hand. */
+  /** Returns the ID of the key's previous value, or null if there is none. Only called on a cache miss. */
   readonly previousId: () => number | null
 }
 
@@ -58,25 +57,23 @@ const keyCacheBytes = 32 * 1024 * 1024
 const familyCacheBytes = 8 * 1024 * 1024
 const turnCacheBytes = 16 * 1024 * 1024
 const readCacheBytes = 8 * 1024 * 1024
-/** What serves other keys is small and alike; a huge one would push the others out and resembles nothing. */
+/** Larger values are not sources for other keys. They resemble no other value and would evict many from the cache. */
 const sharedLimitBytes = 128 * 1024
 /**
- * How deep a source may lie. A key's own history is read as a whole most of the time, so it may be long; what serves
- * many keys less, because every value of a history may have another one. What a read then takes stands in
- * docs/adr/0004-size-and-search.md.
+ * The maximum depth of a source. A key's own chain can be long, because its history is usually read in full. Shared
+ * sources are shallower, because each version can use a different one. See docs/adr/0004-size-and-search.md.
  */
 const ownDepth = 96
 const turnInFamilyDepth = 48
 const familyDepth = 32
 const turnDepth = 16
-/** Where each is large, as many would fill the memory. */
+/** Large values get shorter chains, because decoding a long one would exhaust memory. */
 const largeBytes = 64 * 1024
 const largeDepth = 16
-/** Of values with one hash the newest are compared; more of them is somebody's intention, and is stored again. */
+/** Only the newest values with the same hash are compared. More collisions than this are deliberate. */
 const candidateLimit = 4
 /**
- * What is stored in fewer bytes is stored again when it comes back. Its place in the index of contents would take as
- * much, and lies anywhere: a page more to write for each value.
+ * A smaller delta is stored again if it recurs. Its index entry would be as large, and would cost an extra page write.
  */
 const indexedFromBytes = 32
 
@@ -99,7 +96,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
     .from(`value WHERE lookup = 1 AND hash ${statements.dialect.inIntegers} ORDER BY id DESC`)
   const numbers = createNumbers(statements, 'value')
   const hashes = new Map<Uint8Array, bigint>()
-  /** Ids of values by hash, newest first, of all that were looked up together. */
+  /** The prefetched value IDs by hash, newest first. */
   const fetched = new Map<bigint, number[]>()
   let metTurn: number | null = null
   /** Values up to this one may be deleted by another process. */
@@ -170,12 +167,12 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const aid = encoded.usesAid ? sources.aid : null
     if (base !== null) writer.onUse?.(base.id)
     if (aid !== null) writer.onUse?.(aid.id)
-    // A source is older than what is made from it: retention counts on that.
+    // A source must have a lower ID than its dependents. The sweep relies on this.
     const id = numbers.next(Math.max(base?.id ?? 0, aid?.id ?? 0))
     const isIndexed = mayReturn && (base === null || encoded.bytes.length >= indexedFromBytes)
     if (isIndexed) fetched.get(hash)?.unshift(id)
     insert([id, hash, encoded.encoding, base && id - base.id, aid && id - aid.id, isIndexed ? 1 : 0, encoded.bytes])
-    // Copied: the collector's bytes are a window on a whole network message, which must not stay alive for it.
+    // Copies the bytes, because they are a view of a network message that the cache must not keep alive.
     return { id, raw: new Uint8Array(value), hash, depth: depthOver(base, aid) }
   }
 
@@ -204,7 +201,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
       }
       const alike: number[] = []
       for (const { hash, id } of values.length === 0 ? [] : among.all(`[${[...fetched.keys()].join()}]`)) {
-        // Of one hash the newest is nearly always the one.
+        // The newest value with a given hash is nearly always the match.
         if (fetched.get(hash)?.push(id) === 1) alike.push(id)
       }
       reader.fetch([...previousIds, ...alike])
@@ -231,7 +228,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   return writer
 }
 
-/** Names of the values that resemble one; its aid is the newest of the narrowest circle there is. */
+/** The cache keys for similar values, where `turn` is the change type. The aid comes from the most specific match. */
 type Circles = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
 
 function circlesOf({ group, family, turn }: ValuePlace): Circles {

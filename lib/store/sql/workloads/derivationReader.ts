@@ -21,15 +21,15 @@ import type { ValueReader } from '../values/valueReader'
 import { epochIdOf } from './derivedWriter'
 import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColumns } from './workloadColumns'
 
-/** What the derivation of workloads reads of the record, over the writer's connection. */
+/** The reads that workload derivation performs on the writer's connection. */
 
 type Reads = Omit<WorkloadWriter, 'writeDerived' | 'stepBackDerived'>
 
-/** Keys looked at between two turns of the event loop. */
+/** The keys read per batch, before yielding to the event loop. */
 const keysPerPage = 300
-/** Runs of one Job or CronJob that the next one is measured against. */
+/** The number of earlier runs of a Job or CronJob that the next run is compared with. */
 const runsKept = 20
-/** Steps of one object read at first; more when they do not reach back far enough. */
+/** The transitions that are read per object at first. More are read if they do not reach back far enough. */
 const firstSteps = 40
 
 export function createDerivationReader(parts: {
@@ -56,7 +56,7 @@ export function createDerivationReader(parts: {
     )
   }
 
-  /** A damaged value must not hold up the others: verify names it, here it counts as not readable. */
+  /** A corrupt value is treated as unreadable, so that it does not block the others. Verification reports it. */
   function readable(valueId: number): Uint8Array | null {
     try {
       return values.read(valueId).raw
@@ -70,7 +70,7 @@ export function createDerivationReader(parts: {
     .select(stepColumns(labels))
     .from('workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? ORDER BY s.revision DESC LIMIT ?')
 
-  /** `first`: the newest {@link firstSteps}. */
+  /** `first` contains the newest {@link initialLimit} transitions. */
   function recentSteps(
     keyId: number,
     epochId: number,
@@ -87,14 +87,14 @@ export function createDerivationReader(parts: {
       const lived = (life === -1 ? recent : recent.slice(0, life)).toReversed()
       const newest = lived.pop()
       if (newest === undefined) return []
-      // Insights move without a step too: the newest of them are what holds.
+      // Insights can change without a transition, so the newest ones are used.
       return [...lived, { ...newest, insights }]
     }
   }
 
   /**
-   * Declared gaps in which something lies that the filter names. Where other resources go on, the time behind the gap is
-   * none later than theirs.
+   * The recorded gaps that affect the filter's resources. A gap of only some resources ends no later than the next
+   * stored change.
    */
   function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): ResourceGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
@@ -112,7 +112,7 @@ export function createDerivationReader(parts: {
       })
   }
 
-  /** A gap names the keys of whole resources; null while there is none of them. */
+  /** The resource of the keys under a gap's prefix, which always covers an entire resource. Null if it has no keys. */
   function resourceUnder(clusterId: number, prefix: string): string | null {
     const id = `${clusterId} ${prefix}`
     const known = resourceOfPrefix.get(id)
@@ -129,7 +129,7 @@ export function createDerivationReader(parts: {
     return resource
   }
 
-  /** What retention removed before it was read is a gap like any other: behind the horizon the state is exact. */
+  /** Adds a gap for changes that retention pruned before they were derived. The state after the horizon is exact. */
   function gapsOf(epochId: number, through: bigint, declared: readonly ResourceGap[]): ResourceGap[] {
     const removed = statements
       .select({
@@ -162,12 +162,12 @@ export function createDerivationReader(parts: {
     }
   }
 
-  /** Whatever else it selects, `c` is the change and `k` its key; bound by the two lists of {@link wantedIds}. */
+  /** A condition on the change `c` and its key `k`. Binds the two lists from {@link wantedIds}. */
   const wantedRows = `k.resource_id ${dialect.inIntegers}
     AND (c.significance < ${FIRST_MEANINGLESS} OR c.op = ${OP_DELETE}
          OR k.resource_id ${dialect.inIntegers})`
 
-  /** What was derived before a retention cutoff cannot be derived again. */
+  /** State that was derived before a retention cutoff cannot be derived again. */
   const horizonOf = (epochId: number) =>
     statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?').get(epochId) ?? 0n
 
@@ -178,8 +178,8 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * The lowest revision at which rows came late or one of the gaps begins that was declared, by links after `seq`. The
-   * newest row before a gap counts whatever it is: from its time on nothing is said.
+   * The lowest revision at which links after `seq` added a late change or one of the gaps. The last change before a gap
+   * counts even if the filter excludes it, because its time is the start of the gap.
    */
   function lateFrom(
     cluster: ClusterRef,
@@ -329,7 +329,7 @@ export function createDerivationReader(parts: {
       let reached = through
       const last = rows.at(-1)
       if (rows.length === limit && last !== undefined) {
-        // The last revision may go on beyond the limit: it comes whole, now if it is the only one, else next time.
+        // The limit may have cut the last revision. Read it in full if it is the only one, and otherwise defer it.
         const cut = last.revision
         const whole = rows.filter(({ revision }) => revision < cut)
         reached = whole.length > 0 ? cut - 1n : cut
@@ -340,14 +340,14 @@ export function createDerivationReader(parts: {
   }
 }
 
-/** A gap of all keys, or of some resources alone. */
+/** A gap that covers some resources, or all keys if `resources` is null. */
 interface ResourceGap extends DerivationGap {
   readonly resources: readonly string[] | null
 }
 
 const byStart = (a: DerivationGap, b: DerivationGap) => (a.fromRevision < b.fromRevision ? -1 : 1)
 
-/** Gaps of all keys may overlap: nothing is whole again before the last of them ends. */
+/** Merges overlapping gaps that cover all keys, because the state is only complete after the last one ends. */
 function joinedGaps(gaps: readonly ResourceGap[], next: ResourceGap): ResourceGap[] {
   const last = gaps.at(-1)
   if (last === undefined || next.fromRevision > last.toRevision) return [...gaps, next]
@@ -355,7 +355,7 @@ function joinedGaps(gaps: readonly ResourceGap[], next: ResourceGap): ResourceGa
   return [...gaps.slice(0, -1), { ...last, toRevision: end.toRevision, atMs: end.atMs }]
 }
 
-/** Ids of the resources that a filter names. Labels never change, so each is looked at once. */
+/** Finds the label IDs of a filter's resources. Labels never change, so each is checked only once. */
 function createResourceIds(statements: Statements) {
   const kept = new WeakMap<ObjectFilter, { through: number; ids: { id: number; text: string }[] }>()
   const newer = statements.select({ id: int, text }).from('label WHERE id > ? ORDER BY id')
@@ -372,5 +372,5 @@ function createResourceIds(statements: Statements) {
   }
 }
 
-/** Labels are also namespaces and managers, of which some look alike: no key has those as its resource. */
+/** Some namespace and manager labels match too. That is harmless, because no key has them as its resource. */
 const customResource = /^[a-z0-9-]+(\.[a-z0-9-]+)+$/

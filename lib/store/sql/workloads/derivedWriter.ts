@@ -10,8 +10,8 @@ import type { Statements } from '../engine/statements'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /**
- * Stores what was derived and how far, in one transaction. Rows of a revision that was derived before are replaced,
- * so that a derivation can begin anew.
+ * Stores derived rows and the derivation's progress in one transaction. Existing rows of the same revision are
+ * replaced, so a derivation can be repeated.
  */
 export function writeDerivedInTransaction(
   parts: { statements: Statements; labels: LabelWriter; owners: OwnershipTable; pulses: PulseWriter },
@@ -62,7 +62,7 @@ export function writeDerivedInTransaction(
     .from('workload_insight WHERE key_id = ? AND epoch_id = ? AND revision < ? ORDER BY revision DESC LIMIT 1')
   const unsay = statements.run('DELETE FROM workload_insight WHERE key_id = ? AND epoch_id = ? AND revision = ?')
   for (const { keyId, revision, insights } of batch.insights) {
-    // Nothing where nothing was said before needs no row: a derivation that stepped back takes back what it said.
+    // An empty list that follows an empty list needs no row. Delete any row from a derivation that was rewound.
     const isIdle = insights.length === 0 && (before.get(keyId, epochId, revision) ?? null) === null
     if (isIdle) unsay.run(keyId, epochId, revision)
     else insight.run(keyId, epochId, revision, textOfInsights(insights))

@@ -8,8 +8,8 @@ import { epochIdOf } from './derivedWriter'
 import { rolloutColumns, textOfFailures, textOfReplaced } from './workloadColumns'
 
 /**
- * Makes the derived rows of an epoch those that stood when it was derived through an earlier revision. What that
- * leaves of later times, a Pod's node and insights that time alone brought, the next derivation writes over.
+ * Rewinds an epoch's derived rows to their state at an earlier revision. A Pod's node and purely time-based insights
+ * can still reflect later times, until the next derivation overwrites them.
  */
 export function stepBackInTransaction(
   parts: { statements: Statements; owners: OwnershipTable; pulses: PulseWriter },
@@ -19,7 +19,7 @@ export function stepBackInTransaction(
   owners.check(cluster.id, ownership)
   const epochId = epochIdOf(statements, cluster.id, epoch)
   for (const table of ['workload_step', 'workload_insight', 'pod_step']) {
-    // By key, since their order is by key: only behind a gap are there rows of keys that did not change.
+    // Deletes by key, because the tables are ordered by key. Unchanged keys only have new rows after a gap.
     statements
       .run(
         `DELETE FROM ${table} WHERE epoch_id = @epochId AND revision > @through AND key_id IN (
@@ -46,7 +46,7 @@ export function stepBackInTransaction(
 }
 
 function reopenRollouts(statements: Statements, epochId: number, through: bigint): void {
-  // A run is one row from its end on, whenever it began.
+  // A run gets its row when it ends, regardless of when it began.
   statements
     .run(
       'DELETE FROM rollout WHERE epoch_id = @epochId AND (from_revision > @through OR (cause = @run AND ended_revision > @through))',
@@ -75,7 +75,7 @@ function reopenRollouts(statements: Statements, epochId: number, through: bigint
   }
 }
 
-/** Who was there then: of a later life under the same key the steps tell whether there was an earlier one. */
+/** Restores the workloads that existed at `through`. For a recreated key, its transitions show any earlier object. */
 function reviveWorkloads(statements: Statements, epochId: number, through: bigint): void {
   statements
     .run(

@@ -35,7 +35,9 @@ export const insightsAt = (keyId: string, epochId: string) =>
     insightsOfText,
   )
 
-/** Steps before a retention cutoff cannot be derived again. Their health follows their status, in the order of its codes. */
+/**
+ * Transitions before a retention cutoff cannot be derived again. If they have no health, it is mapped from the status.
+ */
 export const healthColumns = (labels: LabelReader) => ({
   health: code(healthCodes)(
     'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)',
@@ -44,7 +46,7 @@ export const healthColumns = (labels: LabelReader) => ({
   healthSinceMs: int('s.at_ms - coalesce(s.health_since, s.since)'),
 })
 
-/** A step `s`. Thousands are read at once, so the revision is read as text: bigint cells cost more than the query. */
+/** A transition `s`. Thousands are read at once, so the revision is read as text, which is much faster than bigint. */
 export const stepColumns = (labels: LabelReader, insights = noInsights) =>
   ofTable('s', {
     keyId: int,
@@ -64,7 +66,7 @@ export const stepColumns = (labels: LabelReader, insights = noInsights) =>
     insights,
   })
 
-/** `[[code, fromMs, untilMs, count, detail, ...keyIds], …]`; nothing when there is none. */
+/** Encodes insights as `[[code, fromMs, untilMs, count, detail, ...keyIds], …]`, or null if there are none. */
 export function textOfInsights(insights: readonly StoredInsight[]): string | null {
   if (insights.length === 0) return null
   return JSON.stringify(
@@ -81,7 +83,7 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
 
 function insightsOfText(text: string | null): readonly StoredInsight[] {
   if (text === null) return none
-  // Written by textOfInsights alone.
+  // Only textOfInsights writes this JSON.
   const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
   return stored.map(([code, fromMs, untilMs, count, detail, ...keyIds]) => ({
     kind: wordOf(insightCodes, code),
@@ -127,7 +129,7 @@ export function textOfFailures(failures: readonly RolloutFailure[]): string | nu
 
 function failuresOfText(text: string | null): RolloutFailure[] {
   if (text === null) return []
-  // Written by textOfFailures alone.
+  // Only textOfFailures writes this JSON.
   const stored = JSON.parse(text) as [string, number, number, string, string | null][]
   return stored.map(([revision, atMs, keyId, reason, message]) => ({
     revision: BigInt(revision),
@@ -138,7 +140,7 @@ function failuresOfText(text: string | null): RolloutFailure[] {
   }))
 }
 
-/** `first,further,further,…`, each further one as the distance from the one before. */
+/** Encodes revisions as a comma-separated list, each as the difference from the previous one. */
 export function textOfReplaced(revisions: readonly bigint[]): string | null {
   if (revisions.length === 0) return null
   return revisions.map((revision, at) => revision - (revisions[at - 1] ?? 0n)).join(',')

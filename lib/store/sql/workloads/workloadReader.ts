@@ -27,11 +27,9 @@ import {
   stepColumns,
 } from './workloadColumns'
 
-/** Reads what was derived about workloads. */
-
-/** Objects looked at between two turns of the event loop. */
+/** The objects read per batch, before yielding to the event loop. */
 const perTurn = 2_000
-/** Each may have thousands of steps. */
+/** Lanes are read in smaller batches, because each can have thousands of transitions. */
 const lanesPerTurn = 100
 
 export function createWorkloadReader(parts: {
@@ -47,7 +45,7 @@ export function createWorkloadReader(parts: {
   const laneStep = { ...laneColumns, ...healthColumns(labels) }
   const epochIds = new Map<string, number>()
 
-  /** An epoch keeps its id. */
+  /** Cached, because an epoch's ID never changes. */
   function epochIdOf(cluster: ClusterRef, epoch: number): number {
     const name = `${cluster.id} ${epoch}`
     if (!epochIds.has(name)) {
@@ -148,7 +146,7 @@ export function createWorkloadReader(parts: {
       const [kindId] = labels.idsOf([kind])
       const groupId = group === null ? null : (labels.idsOf([group])[0] ?? -1)
       if (kindId === undefined) return null
-      // All keys of a kind begin alike: any one of them shows how, and then the key is known.
+      // All keys of a kind share a prefix, so the wanted key can be built from any one of them.
       const samples = statements
         .select({ groupId: int('one.group_id'), sample: keyName })
         .from(`(SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
@@ -274,7 +272,9 @@ export function createWorkloadReader(parts: {
   }
 }
 
-/** Steps `s` up to a revision, from the one that holds at an earlier one. Binds: key, epoch, to, key, epoch, from. */
+/**
+ * The transitions `s` up to `to`, starting with the one in effect at `from`. Binds: key, epoch, to, key, epoch, from.
+ */
 const stepsInForce = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
   (SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1), 0)`
 

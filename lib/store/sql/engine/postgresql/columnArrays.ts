@@ -2,8 +2,8 @@ import type { Cell, Insert } from '../database'
 import { type Run, storedText } from './messages'
 
 /**
- * Many rows as one statement with an array for each column. The server prepares it once for any number of rows, and the
- * thread and the driver handle a dozen texts instead of thousands of cells.
+ * Inserts many rows with one statement that has an array per column. The server prepares it once for any number of
+ * rows, and the thread and the driver handle a dozen strings instead of thousands of cells.
  */
 export function insertOfArrays({ table, columns, update }: Insert, cells: readonly Cell[], shape: TableShape): Run {
   const arrays = columns.map((name, at) => `$${at + 1}::text::${shape.types[shape.columns.indexOf(name)]}[]`)

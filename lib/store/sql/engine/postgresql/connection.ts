@@ -13,23 +13,24 @@ import {
 
 const [answered, commits] = [0, 1]
 
-/** Our longest statement is far below; a server or a network that says nothing is not waited for. */
+/** Bounds the wait for an unresponsive server or network. Our own statements are much shorter. */
 const statementSeconds = 60
 /**
- * The store's questions name few rows and the way to them, as SQLite needs it. Left to guess, by what it knew of the tables
- * when they were smaller, the planner reads a whole one for a dozen of its rows, and compiles what is answered sooner.
+ * The store's queries read few rows and spell out their access path, as SQLite requires. These settings make the
+ * planner follow it. With stale statistics, it would scan entire tables and JIT-compile queries that are faster
+ * without.
  */
 const asWritten = {
   enable_seqscan: 'off',
   enable_hashjoin: 'off',
   enable_mergejoin: 'off',
   join_collapse_limit: 1,
-  // By its statistics a cluster or an epoch that came later has no rows, and any way through it seems as good as another.
+  // Stale statistics show no rows for a new cluster or epoch, so a custom plan could choose any access path.
   plan_cache_mode: 'force_generic_plan',
   random_page_cost: 1.1,
   jit: 'off',
 }
-/** Where the server does not tell of commits. */
+/** The polling interval for commits if LISTEN is not available. */
 const lookEveryMs = 500
 
 const whole = (text: string): bigint => BigInt(text)
@@ -40,7 +41,7 @@ function truthOf(value: unknown): string {
 
 const keptCounts = 1_000
 
-/** A standby that takes over begins another time line; a copy that is filled anew has another identifier. */
+/** Identifies the server. A promoted standby has a new timeline, and a rebuilt copy has a new system identifier. */
 const identitySql = `SELECT (pg_control_system()).system_identifier, substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)`
 
 function failureOf(error: unknown): Failure {
@@ -54,7 +55,7 @@ async function createSchema(on: ReservedSql, quoted: string): Promise<void> {
   if (row?.[0] === null) await on.unsafe(`CREATE SCHEMA IF NOT EXISTS ${quoted}`)
 }
 
-/** A pooler greets its clients with a process ID of its own. */
+/** A pooler reports its own process ID at connection startup, not that of the backend. */
 async function isBehindPooler(on: ReservedSql): Promise<boolean> {
   const result = await on.unsafe('SELECT pg_backend_pid()').values()
   return Number(result[0]?.[0]) !== result.state.pid
@@ -73,13 +74,13 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
 }
 
 /**
- * A store's connection, in the thread that holds those of its process. Statements without an answer are sent behind each
- * other without waiting; the first that fails is told with the next answer, and nothing of its transaction is kept.
+ * Serves one store's connection in the connection thread. Statements without a result are pipelined. The first one that
+ * fails is reported in the next response, and its transaction is rolled back.
  */
 export function holdConnection(given: Settings): void {
   const { url, schema, readOnly, lockTimeoutMs, counters, answers, news } = given
   const counts = new Int32Array(counters)
-  // For `read-write` the driver goes by the session's default alone: it would take a standby, and nothing for a reader.
+  // For `read-write`, the driver checks only the session default. It would accept a standby and fail for a reader.
   const wantsLeading = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
@@ -107,7 +108,7 @@ export function holdConnection(given: Settings): void {
     connection: { application_name: 'etcdscope' },
     types: {
       whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: whole },
-      // Sums of whole numbers are of this type, averages too.
+      // Both sums and averages of integers have this type.
       numeric: {
         to: 1700,
         from: [1700],
@@ -129,14 +130,14 @@ export function holdConnection(given: Settings): void {
 
   let held: Promise<ReservedSql> | null = null
   let servers = 0
-  /** Which one answers; null where it does not say. */
+  /** The identity of the connected server. Null if it does not report one. */
   let known: string | null = null
   let isOpen = false
-  /** What broke the present transaction: until it is rolled back, nothing of it may reach the next connection. */
+  /** The error that broke the current transaction. Its remaining statements must not run on the next connection. */
   let broken: Failure | null = null
   let pending: Promise<void>[] = []
   let failure: Failure | null = null
-  /** Rows changed by the latest runs, by number. */
+  /** The row counts of the latest statements, by statement number. */
   const changed = new Map<number, number>()
   let runs = 0
   let looking: ReturnType<typeof setInterval> | undefined
@@ -168,7 +169,7 @@ export function holdConnection(given: Settings): void {
     return held
   }
 
-  /** Keeps what belongs together on one connection: what is left of a transaction whose connection broke fails. */
+  /** Keeps a transaction on one connection. If the connection breaks, the rest of the transaction fails. */
   async function ask<T>(text: string, work: (on: ReservedSql) => Promise<T>, isAgain = false): Promise<T> {
     const ends = /^(COMMIT|ROLLBACK)/.test(text)
     if (broken !== null) {
@@ -193,12 +194,12 @@ export function holdConnection(given: Settings): void {
       return result as T
     } catch (error) {
       const failed = failureOf(error)
-      // Five characters are the server's own word: the connection stands.
+      // A five-character SQLSTATE comes from the server, so the connection is intact, except for these classes.
       if (!/^[0-9A-Z]{5}$/.test(failed.code) || /^(57P|08|25P03)/.test(failed.code)) {
-        // Another question of the same connection may have begun the next one.
+        // A concurrent request may already have opened the next connection.
         if (held === on) held = null
         if (isOpen && !ends) broken = failed
-        // After a restart the next connection has the answer.
+        // A read is retried once on a new connection, in case the server restarted.
         else if (!isAgain && /^SELECT\b/.test(text)) return ask(text, work, true)
       }
       throw error
@@ -258,7 +259,7 @@ export function holdConnection(given: Settings): void {
     news.postMessage(null)
   }
 
-  /** After a connection that broke, what came meanwhile is not known: it counts as a commit. */
+  /** A reconnect counts as a commit, because notifications may have been missed. */
   async function listen(): Promise<void> {
     await connected().catch(() => undefined)
     if (!isPooled && (await sql.listen('etcdscope', heard, heard).catch(() => null)) !== null) return
@@ -280,7 +281,7 @@ export function holdConnection(given: Settings): void {
     if (question.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
     const waited = pending
     pending = []
-    // What they did is known when they are done; anything else is sent at once, behind them.
+    // A row count is known only after the statement finishes. Other requests are pipelined immediately.
     if (question.kind === 'countOf') await Promise.all(waited)
     const asked = answerTo(question).catch((error: unknown): Answer => ({ failure: failureOf(error) }))
     await Promise.all(waited)

@@ -2,12 +2,12 @@ import { shownDatabase } from '@/lib/config/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from '../database'
 
-/** Of no other use. */
+/** An advisory lock ID that only this check uses. */
 const triedLock = 7_310_579_629
 
 /**
- * Some databases that speak PostgreSQL's language accept the locks that keep writers apart, and hold nothing. Two
- * collectors over one of them would damage the record without a word.
+ * Some PostgreSQL-compatible databases accept advisory locks but do not enforce them. Two collectors would silently
+ * corrupt the history on such a database.
  */
 export function refuseWithoutLocks(url: string, open: () => Database): void {
   const [first, second] = [open(), open()]

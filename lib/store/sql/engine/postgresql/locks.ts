@@ -1,8 +1,8 @@
 import type { SharedPart } from '../database'
 
 /**
- * The advisory locks that keep writers apart. A transaction without a scope holds the writers' lock alone. A transaction
- * with a scope shares it, and waits only for others of the same scope.
+ * The advisory locks that serialize writers. A transaction without a scope takes the writers' lock exclusively. A
+ * transaction with a scope shares it, and waits only for others of the same scope.
  */
 
 const writersLock = 7_310_579_628

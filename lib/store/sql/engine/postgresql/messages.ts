@@ -1,26 +1,26 @@
 import type { MessagePort } from 'node:worker_threads'
 
-/** What a store and the thread that holds its connection to PostgreSQL say to each other. */
+/** The messages between a store and the thread that owns its PostgreSQL connection. */
 
 export type Cell = bigint | number | string | Uint8Array | null
 
 export interface Settings {
   readonly url: string
-  /** Null: the server's search path. */
+  /** If null, the server's search path applies. */
   readonly schema: string | null
   /** Whether a pooler can change the session between transactions. Null detects a pooler. */
   readonly isPooled: boolean | null
   readonly readOnly: boolean
   /** How long to wait for a lock that another transaction holds. */
   readonly lockTimeoutMs: number
-  /** Two numbers: of the last question that was answered, and how many commits were heard of. */
+  /** Two Int32 values: the number of the last completed request, and the count of commit notifications. */
   readonly counters: SharedArrayBuffer
   readonly answers: MessagePort
-  /** A word for each commit. */
+  /** Receives one message per commit. */
   readonly news: MessagePort
 }
 
-/** A statement without an answer: what it did is asked for later, or never. */
+/** A pipelined statement. It has no response, but its row count can be requested later. */
 export interface Run {
   readonly text: string
   readonly values: readonly unknown[]
@@ -33,21 +33,21 @@ export interface RowsQuestion extends Run {
 
 export type Question =
   | RowsQuestion
-  /** Sent behind each other, answered together. */
+  /** Pipelined queries with a single response. */
   | { readonly kind: 'together'; readonly questions: readonly RowsQuestion[] }
   | ({ readonly kind: 'count' } & Run)
-  /** Several statements without values. */
+  /** Several statements without parameters. */
   | { readonly kind: 'script'; readonly text: string }
-  /** How many rows the run with this number changed. */
+  /** Requests the row count of the pipelined statement with this number. */
   | { readonly kind: 'countOf'; readonly run: number }
-  /** To be told of commits from now on. */
+  /** Subscribes to commit notifications. */
   | { readonly kind: 'listen' }
-  /** Stops the running reads. It has no answer of its own. */
+  /** Cancels the running reads. It has no response. */
   | { readonly kind: 'cancel' }
   | { readonly kind: 'close' }
 
 export interface Message {
-  /** Of the question: an answer that comes too late is told by it. */
+  /** The request number. It identifies a response that arrives after its timeout. */
   readonly number: number
   readonly runs: readonly Run[]
   readonly question: Question | null
@@ -55,7 +55,7 @@ export interface Message {
 
 export interface Answered {
   readonly number: number
-  /** Counts the servers that answered one after the other; one that was only restarted is the same. */
+  /** Increases when the connection reaches a different server. A restart of the same server does not count. */
   readonly server: number
   readonly answer: Answer
 }
@@ -68,11 +68,14 @@ export type Answer =
 
 export interface Failure {
   readonly message: string
-  /** PostgreSQL's five characters, or the name of a failure of the network. */
+  /** The five-character SQLSTATE, or the code of a network error. */
   readonly code: string
 }
 
-/** PostgreSQL's text cannot hold a zero byte, which names in etcd may have: this stands for it there, and twice for itself. */
+/**
+ * PostgreSQL text cannot contain NUL, but etcd keys can. NUL is stored as this character and "0". The character itself
+ * is doubled.
+ */
 const standIn = '\u{10ffff}'
 
 export function storedText(text: string): string {

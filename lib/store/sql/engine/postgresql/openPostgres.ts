@@ -23,26 +23,24 @@ import { PostgresError } from './postgresError'
 import { usageOf } from './usage'
 
 /**
- * PostgreSQL behind the interface that the store has for SQLite, whose calls are synchronous: a thread holds the
- * connection, and who asks waits for it (docs/adr/0015-postgresql.md says why). What only writes is not waited for
- * before the transaction ends.
+ * Implements the synchronous `Database` interface on PostgreSQL. A worker thread owns the connection, and the caller
+ * blocks until it responds (see docs/adr/0015-postgresql.md). Writes are pipelined and only awaited at the commit.
  */
 
-/** Above the longest that a statement may take, which the thread ends. */
+/** Longer than the statement timeout, which the thread enforces. */
 const answerTimeoutMs = 90_000
 const cancelCheckMs = 200
-/** Statements sent together. */
 const runsAMessage = 64
-/** Rows that are sent on while more are made: the server stores them meanwhile. */
+/** A full batch of rows is sent at once, so that the server stores it while the next one is built. */
 const rowsAMessage = 256
-/** Statements and rows that may wait unanswered: they take memory in three places. */
+/** Limits pipelined statements and rows, because they take memory in three places. */
 const runsUnanswered = 5_000
 
 let thread: Worker | null = null
 
 function startThread(): Worker {
   const started = new Worker(bundleFile('postgresql.js'))
-  // It ends with the process, and keeps none alive.
+  // The thread must not keep the process alive.
   started.unref()
   return started
 }
@@ -100,7 +98,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         continue
       }
       const { number, server: answering, answer } = found.message
-      // To a question that was given up.
+      // This is a late response to a request that timed out.
       if (number !== asked) continue
       const isOther = server !== 0 && answering !== server
       server = answering
@@ -118,7 +116,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     for (const listener of [...listeners]) listener()
   }
 
-  /** Its number; nobody waits for it. */
+  /** Queues a statement without waiting for it, and returns its number. */
   function runLater(run: Run): number {
     held.release()
     waiting.push(run)
@@ -144,7 +142,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     return shape
   }
 
-  /** What a statement of this connection asks with these values. */
+  /** For each statement of this connection, the function that builds its request. */
   const questions = new WeakMap<Statement, (values: unknown[]) => RowsQuestion>()
 
   function prepare(written: string, bigIntegers = false): Statement {
@@ -216,7 +214,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       traced('store transaction', { facts: { 'db.system.name': 'postgresql' } }, () => {
         inTransaction = true
         try {
-          // Each statement sees what was committed while the locks were waited for.
+          // Each statement must see what was committed while this transaction waited for its locks.
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
           for (const text of transactionPreamble(scope)) begin(text)
           const result = work()
@@ -227,7 +225,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           try {
             ask({ kind: 'count', text: 'ROLLBACK', values: [] })
           } catch {
-            // The connection is gone, and the transaction with it.
+            // The connection is lost, which has already ended the transaction.
           }
           throw error
         } finally {
@@ -240,7 +238,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     continueIds() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
-        // Never back: what was given out may not be stored yet. Values have their numbers from the sequence of the keys.
+        // Never lowers a sequence, because reserved IDs may still be stored. Value IDs come from the key sequence.
         const behind = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
         const next = [
           'last_value + is_called::INT',
@@ -257,7 +255,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     },
     onOtherServer: (forget) => void forgetters.push(forget),
     onCommit(heard) {
-      // Only while somebody listens does the thread wake this one.
+      // Subscribes only while there are listeners, so that commits do not wake this thread needlessly.
       if (listeners.size === 0) commits.on('message', tell)
       commits.unref()
       listeners.add(heard)
@@ -273,7 +271,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       try {
         ask({ kind: 'close' })
       } catch {
-        // It was gone already.
+        // The connection was already lost.
       }
       isOpen = false
       port.close()
@@ -289,7 +287,7 @@ function placed({ names, places }: Translated, values: readonly unknown[], writt
   return ordered.map((value) => {
     if (value === undefined) throw missing(places, written)
     if (typeof value === 'string') return storedText(value)
-    // A window on a whole network message would be copied with all of it.
+    // Copies only the view's bytes. Posting a view would copy its entire underlying network buffer.
     if (value instanceof Uint8Array && value.byteLength < value.buffer.byteLength) return new Uint8Array(value)
     return value
   })
@@ -302,7 +300,7 @@ const identitiesSql = `SELECT table_name::text, column_name::text, pg_get_serial
   FROM information_schema.columns
   WHERE table_schema = current_schema() AND is_identity = 'YES'`
 
-/** In the order of the primary key; what is made of other columns cannot be written. */
+/** Each column with its position in the primary key. Generated columns are omitted because they cannot be written. */
 const shapesSql = `SELECT c.relname, a.attname, coalesce(array_position(i.indkey::int2[], a.attnum), -1),
     format_type(a.atttypid, NULL)
   FROM pg_class AS c JOIN pg_attribute AS a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped

@@ -2,12 +2,12 @@
 
 export interface Translated {
   readonly sql: string
-  /** In the order of `$1`, `$2` …; null where the statement counts its places by `?`. */
+  /** The parameter names in the order of `$1`, `$2` and so on. Null if the statement uses `?`. */
   readonly names: readonly string[] | null
   readonly places: number
 }
 
-/** Literals and quoted names, so that nothing in them counts, and placeholders. */
+/** Matches placeholders. It also matches literals and quoted names, so that their content is skipped. */
 const placeholders = /'[^']*'|"[^"]*"|\?|@\w+/g
 
 export function translate(written: string): Translated {

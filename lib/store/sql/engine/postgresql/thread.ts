@@ -2,5 +2,5 @@ import { parentPort } from 'node:worker_threads'
 import { holdConnection } from './connection'
 import type { Settings } from './messages'
 
-/** The thread of a process that holds all of its connections; each store opens its own. */
+/** The worker thread that owns all PostgreSQL connections of a process. Each store opens its own connection. */
 parentPort?.on('message', (settings: Settings) => holdConnection(settings))

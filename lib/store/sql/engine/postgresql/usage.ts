@@ -4,14 +4,14 @@ import type { Row } from '../database'
 import { PostgresError } from './postgresError'
 
 /**
- * How much of its files PostgreSQL uses. It does not say, so it is worked out from how many rows each table has and how wide
- * they are; indexes and long values are taken to be as full as their table. Of full tables that gives 93 % to 96 %.
+ * PostgreSQL does not report how full its files are, so this is estimated from each table's row count and width.
+ * Indexes and TOAST data are assumed to be as full as their table. For full tables, the estimate is 93% to 96%.
  */
 
 const fullShare = 0.93
 const rowHeadBytes = 28
 
-/** These hold nearly all: unless the server knows how full they are, it does not tell what removing frees. */
+/** These tables contain nearly all data. Without their statistics, free space cannot be estimated. */
 const largest = ['change', 'value']
 
 const usageColumns = columnOf({
@@ -25,7 +25,7 @@ const usageSql = `SELECT ${sqlOf(usageColumns)}
         FROM pg_stat_user_tables AS s
         JOIN (SELECT tablename, sum(avg_width * (1 - null_frac)) AS bytes FROM pg_stats
               WHERE schemaname = current_schema() GROUP BY tablename) AS w ON w.tablename = s.relname
-        -- After a crash it has forgotten how many rows there are.
+        -- A crash resets the row counts.
         WHERE s.schemaname = current_schema() AND coalesce(s.last_autoanalyze, s.last_analyze) IS NOT NULL) AS sized`
 
 interface Server {
@@ -45,14 +45,14 @@ export function usageOf({ readOnly, rows, exec }: Server): StoreUsage {
   }
   try {
     if (readOnly) return look()
-    // What this connection has just removed would count for another second.
+    // Without a flush, rows that this connection has just deleted would be counted for another second.
     rows('SELECT pg_stat_force_next_flush()')
     const found = look()
     if (found.tellsFreed !== false) return found
     exec(`ANALYZE ${largest.map((table) => `"${table}"`).join(', ')}`)
     return look()
   } catch (error) {
-    // A relative of PostgreSQL that keeps no such statistics.
+    // Some PostgreSQL-compatible databases do not have these statistics.
     if (!(error instanceof PostgresError) || !error.code.startsWith('42')) throw error
     const databaseBytes = Number(rows('SELECT pg_database_size(current_database())')[0]?.[0])
     return { databaseBytes, usedBytes: databaseBytes, tellsFreed: false }
