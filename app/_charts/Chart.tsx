@@ -29,7 +29,7 @@ export interface ChartProps {
   readonly log?: boolean | undefined
   /** For steps: the series that has an area under it. */
   readonly filled?: string | undefined
-  /** For steps: nothing is known after this time. */
+  /** For steps: the line ends at this time. */
   readonly endMs?: number | undefined
   /** For bars: the duration of one bar. */
   readonly stepMs?: number | undefined

@@ -8,18 +8,18 @@ import { ChartDialog } from './ChartDialog'
 import type { ImageLegend } from './chartImage'
 import { type ChartTable, tableCsv, tableJson } from './chartTable'
 
-/** The copy formats have every row. */
+/** The row limit of the table dialog. The copied formats include every row. */
 const ROWS_SHOWN = 500
 
 interface ChartMenuProps {
   readonly label: string
-  /** Made when it is asked for. */
+  /** Builds the table on demand. */
   readonly table: () => ChartTable
   readonly legend: ImageLegend
   readonly plot: RefObject<HTMLElement | null>
 }
 
-/** A chart as an image, as rows for a sheet or a program, and as a table to read. */
+/** A menu that copies a chart as an image, CSV or JSON, or shows its data as a table. */
 export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
   const [shown, setShown] = useState<ChartTable | null>(null)
   const copy = (text: string) => void navigator.clipboard.writeText(text)
@@ -28,7 +28,7 @@ export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
     if (whole === null) return
     const { imageOf } = await import('./chartImage')
     const image = imageOf(whole, label, legend)
-    // Where the browser lets nothing be copied, as over plain http, it is a file.
+    // If the clipboard is unavailable, as over plain HTTP, the image is downloaded instead.
     const item = typeof ClipboardItem === 'undefined' ? null : new ClipboardItem({ 'image/png': image })
     const copied = item === null ? Promise.reject(new Error('no clipboard')) : navigator.clipboard.write([item])
     await copied.catch(async () => saveFile(`${label}.png`, await image))

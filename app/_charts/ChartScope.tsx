@@ -12,8 +12,8 @@ import { useSame } from './useSame'
 import { type Anchor, revisionScale, roundMoments, timeScale, type XScale } from './xScale'
 
 /**
- * What all charts of a screen share: scale, gaps of the record, marks, and what a drag does. The frame opens one for
- * the page's range; a panel with a range of its own opens another with `span`.
+ * The state that the charts of a screen share: the scale, gaps, markers and zoom. `Frame` provides one scope for the
+ * page's range. A panel with its own range nests another with `span`.
  */
 export interface Scope {
   readonly cluster: string | null
@@ -42,10 +42,10 @@ const ANCHORS = 12
 
 export interface ChartScopeProps {
   readonly cluster: string | null
-  /** Default: the range of the page. */
+  /** Defaults to the page's range. */
   readonly span?: Span | undefined
   readonly marks?: readonly ChartMark[] | undefined
-  /** Default: the record's gaps. */
+  /** Defaults to the gaps in the cluster's history. */
   readonly gaps?: readonly ChartGap[] | undefined
   readonly children: ReactNode
 }
@@ -77,7 +77,10 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
   return <ScopeContext value={scope}>{children}</ScopeContext>
 }
 
-/** Revisions at round moments around the span; the head of the record ends a span that reaches to now. */
+/**
+ * Returns the revisions at round times in and before the span. If the span reaches the present, the latest stored
+ * revision is the last anchor.
+ */
 function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
   const { stepMs, moments } = roundMoments(span, ANCHORS)
@@ -85,7 +88,7 @@ function useAnchors(cluster: string | null, span: Span, storedRevision: string |
   const revisions = useRevisionsAt(cluster, cluster === null ? [] : around)
   const key = [...revisions].join(' ')
   return useMemo(() => {
-    // The head moves all the time; a scale by time must not move with it.
+    // The stored revision changes constantly, which must not invalidate a time scale.
     if (cluster === null) return noAnchors
     const anchors = [...revisions].map(([ms, revision]) => ({ ms, revision: Number(revision) }))
     if (storedRevision !== null && nowMs <= span.toMs + stepMs)

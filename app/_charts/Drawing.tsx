@@ -105,7 +105,7 @@ export default memo(function Drawing(props: DrawingProps) {
           allowDecimals={!props.isCount}
           tick={yTick}
         />
-        {/* It gives the value axis its extent, also while there is no data. */}
+        {/* This invisible line sets the extent of the value axis, even without data. */}
         <Line
           {...still}
           data={useMemo(() => [0, 1].map((x) => ({ x, y: top || 1 })), [top])}

@@ -16,11 +16,11 @@ export interface HeatMapProps {
   readonly label: string
   readonly rows: readonly HeatRow[]
   readonly stepMs: number
-  /** What a value is: "changes". */
+  /** What the values count, such as "changes". */
   readonly noun: string
 }
 
-/** Rows by time; the shades' scale stands in {@link HeatScale}, which belongs into the panel's head. */
+/** A heat map with time on the x axis. Its legend is {@link HeatScale}, which belongs in the panel header. */
 export function HeatMap({ label, rows, stepMs, noun }: HeatMapProps) {
   const { scale, gaps } = useChartScope()
   const high = useMemo(() => heatHigh(rows), [rows])

@@ -17,18 +17,21 @@ import { ZoomButtons } from './ZoomButtons'
 export interface LanesProps {
   readonly label: string
   readonly states: readonly LaneState[]
-  /** Member ids in the order of the member list: fixes the colours. */
+  /** The member IDs in display order, which also determines their colours. */
   readonly order: readonly string[]
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
   readonly onPick?: ((ms: number) => void) | undefined
   readonly selectedMarkId?: string | null | undefined
-  /** Above the tags: "Term". */
+  /** The title of the marker row, such as "Term". */
   readonly markTitle?: string | undefined
-  /** Words beside a tag: "term 118". */
+  /** The caption next to a marker, such as "term 118". */
   readonly markWords?: ((mark: ChartMark) => string) | undefined
 }
 
-/** Leader lanes: a filled bar where a member led, a line where it followed, hatched where it did not answer. */
+/**
+ * One lane per member: a filled bar while it was leader, a line while it was a follower, and hatching while it was
+ * down.
+ */
 export function Lanes(props: LanesProps) {
   const [isEnlarged, setEnlarged] = useState(false)
   return (
@@ -131,11 +134,11 @@ const statesTable = (states: readonly LaneState[]): ChartTable => ({
   rows: states.map(({ name, state, holder, term, from, to }) => [name, holder ?? laneWords(state), term, from, to]),
 })
 
-/** Mean width of a letter in a bar, and the room at its ends. */
+/** The mean character width of a bar's caption, and the padding at its ends. */
 const CHAR_PX = 5.8
 const ENDS_PX = 16
 
-/** All the words where they fit, else the first of them ("leader"), else none: never cut in the middle. */
+/** Shows the full caption if it fits, else its first word, else nothing. It never truncates a word. */
 function Words({ words, widthPx }: { words: string; widthPx: number }) {
   const fitting = [words, words.split(/,? /)[0] ?? ''].find((some) => some.length * CHAR_PX + ENDS_PX <= widthPx)
   return fitting === undefined || fitting === '' ? null : <em>{fitting}</em>
@@ -149,7 +152,7 @@ interface MarkRowProps {
   readonly width: number
 }
 
-/** A label needs this much free room to the right of its tag. */
+/** A caption needs this much free space to the right of its marker. */
 const WORDS_PX = 74
 
 function MarkRow({ title, words, onOpen, selectedId, width }: MarkRowProps) {

@@ -9,18 +9,18 @@ export interface StripRow {
   readonly marks: readonly {
     readonly ms: number
     readonly title: string
-    /** Dashed: somebody asked for it. */
+    /** Planned events are drawn dashed. */
     readonly isPlanned?: boolean
   }[]
-  /** The marks in words, at the right end. */
+  /** A summary of the marks, shown at the right end. */
   readonly words: string
 }
 
-/** When something happened, one line each thing: few marks on much time. */
+/** A timeline of sparse events, with one row per subject. */
 export function MomentStrip({ rows, span, isLive }: { rows: readonly StripRow[]; span: Span; isLive: boolean }) {
   const lengthMs = span.toMs - span.fromMs
   const place = (ms: number) => `${Math.min(100, Math.max(0, ((ms - span.fromMs) / lengthMs) * 100))}%`
-  // The first and the last quarter belong to the edges.
+  // In a live range, the last quarter is reserved for the "now" label.
   const ticks = roundMoments(span, 3).moments.filter((ms) => !isLive || span.toMs - ms > lengthMs * 0.25)
   return (
     <div className="strip">

@@ -7,11 +7,11 @@ import { useChartScope } from './ChartScope'
 import { type ChartMark, placeMarks } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
 
-/** Layers that stand behind or over the data of a plot, placed in percent so that they never drift from it. */
+/** The layers behind and over a plot are positioned in percent, so that they stay aligned with the data. */
 
 const percent = (place: number) => `${place * 100}%`
 
-/** The reason beside the hatch only where it fits; always on hover and for screen readers. */
+/** A narrower gap shows its reason only on hover and to screen readers. */
 const LABEL_MIN_PX = 150
 
 export function gapLabel(gap: ChartGap, nowMs: number): string {
@@ -49,7 +49,7 @@ export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
 
 export interface MarkLayerProps {
   readonly widthPx: number
-  /** Tags on top of their lines; without, the lines only. */
+  /** Draws a button at the top of each marker line. */
   readonly tags?: boolean | undefined
   readonly onOpen?: ((mark: ChartMark) => void) | undefined
   readonly selectedId?: string | null | undefined
@@ -85,12 +85,12 @@ export function MarkLayer({ widthPx, tags = false, onOpen, selectedId }: MarkLay
 }
 
 export interface Threshold {
-  /** In the series' own unit. */
+  /** The value in the unit of the series. */
   readonly value: number
-  /** In words: "warns at 500 ms". */
+  /** The caption, such as "warns at 500 ms". */
   readonly label: string
   readonly severity: 'warn' | 'critical'
-  /** Gives it a handle that drags and takes arrow keys: see ThresholdHandle. */
+  /** Makes the threshold adjustable by dragging and with arrow keys. See ThresholdHandle. */
   readonly onMove?: ((value: number) => void) | undefined
 }
 
@@ -101,11 +101,11 @@ export interface Band {
   readonly label?: string | undefined
 }
 
-/** Mean width of a letter in a band, and the room at its ends. */
+/** The mean character width of a band's label, and the padding at its ends. */
 const BAND_CHAR_PX = 5.4
 const BAND_ENDS_PX = 10
 
-/** With `widthPx`, words that do not fit into their band are left out; without, they stand. */
+/** If `widthPx` is given, labels that do not fit their band are omitted. */
 export function BandLayer({ bands, widthPx }: { bands: readonly Band[]; widthPx?: number }) {
   const { scale } = useChartScope()
   return (

@@ -13,20 +13,20 @@ import { useCursor, useCursorStore } from './cursor'
 const DRAG_PX = 5
 
 const noLegend: ImageLegend = []
-/** Loaded when somebody comes near a chart. */
+/** The menu is loaded when a chart is first hovered or focused. */
 const ChartMenu = dynamic(async () => (await import('./ChartMenu')).ChartMenu, { ssr: false })
 
 export interface PlotAreaProps {
   readonly label: string
-  /** What is drawn, as rows. */
+  /** Returns the chart's data as a table. */
   readonly table?: (() => ChartTable) | undefined
-  /** Names and colours, where the chart does not tell them itself: for its image. */
+  /** The legend for the exported image, if the chart does not render its own. */
   readonly legend?: ImageLegend | undefined
-  /** The same in a sentence, for those who do not see it. */
+  /** A text summary of the chart for screen readers. */
   readonly words?: string | undefined
   readonly heightPx?: number | undefined
   readonly className?: string | undefined
-  /** A click without a drag, with the moment under the pointer. */
+  /** Called for a click without a drag, with the time under the pointer. */
   readonly onPick?: ((ms: number) => void) | undefined
   readonly onEnlarge?: (() => void) | undefined
   /** The rows of the tooltip for the time under the cursor. */
@@ -58,7 +58,7 @@ export function PlotArea({
   const [isActive, setActive] = useState(false)
   const [brush, setBrush] = useState<readonly [number, number] | null>(null)
 
-  // React hands on what happens in a menu that was opened from here, wherever that stands.
+  // React bubbles events from portals, such as the menu, although they are outside this element.
   const isOwn = (event: SyntheticEvent) => event.target instanceof Node && element.current?.contains(event.target)
   const isButton = ({ target }: SyntheticEvent) => target instanceof Element && target.closest('button, a') !== null
   const placeOf = (event: PointerEvent) => {
@@ -158,7 +158,7 @@ export function PlotArea({
   )
 }
 
-/** The hair-line; nothing while the pointer is elsewhere or the moment lies outside. */
+/** The vertical cursor line. It is hidden if there is no cursor or its time is outside the range. */
 function CursorLine() {
   const { scale } = useChartScope()
   const ms = useCursor()

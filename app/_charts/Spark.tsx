@@ -6,7 +6,7 @@ import { prepareSpark } from './prepareSpark'
 const WIDTH = 1000
 
 export interface SparkProps {
-  /** In words, with the newest value: the picture is not read out. */
+  /** The accessible name. It should include the latest value. */
   readonly label: string
   readonly points: readonly (readonly [number, number | null])[]
   readonly span: Span

@@ -9,17 +9,17 @@ import { useWidth } from './useWidth'
 import type { XScale } from './xScale'
 
 export interface StepSparkProps {
-  /** In words: the picture is not read out. */
+  /** The accessible name. */
   readonly label: string
   readonly actual: readonly StepPoint[]
   readonly desired?: readonly StepPoint[] | undefined
-  /** Washes behind the lines: when it was not as it should be. */
+  /** Shaded intervals behind the lines, in which the state was unhealthy. */
   readonly washes?: readonly { readonly fromMs: number; readonly toMs: number; readonly tone: string }[] | undefined
   readonly endMs: number
   readonly heightPx?: number | undefined
 }
 
-/** Desired and actual in a table cell, on the page's x scale and with its gaps. */
+/** A small chart of desired and actual values for a table cell. It uses the page's x scale and gaps. */
 export const StepSpark = memo(function StepSpark(props: StepSparkProps) {
   const { label, actual, desired, washes = [], heightPx = 26 } = props
   const { scale, gaps } = useChartScope()

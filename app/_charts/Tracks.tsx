@@ -2,11 +2,11 @@ import type { ReactNode } from 'react'
 import { XAxisRow } from './XAxisRow'
 
 export interface TracksProps {
-  /** `<Lanes>` and `<Chart track={{title}}>`, top to bottom: cause over effect. */
+  /** `<Lanes>` and `<Chart track={{title}}>` elements from top to bottom. Put causes above their effects. */
   readonly children: ReactNode
 }
 
-/** Lanes and charts in one panel: one x scale, one label column, one axis at the bottom. */
+/** Stacks lanes and charts in one panel, with a shared x scale, label column and bottom axis. */
 export function Tracks({ children }: TracksProps) {
   return (
     <div className="tracks">

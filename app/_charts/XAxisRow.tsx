@@ -12,7 +12,7 @@ const REVISION_TICK_PX = 110
 /** Keeps the first and last label inside the plot. */
 const edge = (place: number) => (place < 0.03 ? 'first' : place > 0.97 ? 'last' : undefined)
 
-/** The x axis under the lowest plot, with the cursor's label: clock and revision. */
+/** The x axis under the lowest plot. It also shows the time and revision at the cursor. */
 export function XAxisRow() {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()

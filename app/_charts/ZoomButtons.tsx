@@ -3,7 +3,7 @@
 import { Button, IconButton } from '../_ui/Button'
 import { useChartScope } from './ChartScope'
 
-/** Zoom out is always there. While zoomed in, the range can also be shifted and reset. */
+/** Zooming out is always available. While zoomed in, the range can also be shifted and reset. */
 export function ZoomButtons() {
   const { scale, isZoomed, zoomTo, zoomOut } = useChartScope()
   const { fromMs, toMs } = scale.span

@@ -1,11 +1,11 @@
-/** Paints a chart as it stands on the page into a PNG: its drawing, axes, legend and words. */
+/** Renders a chart from the page to a PNG, including its axes, legend and text. */
 
-/** Sharp in a document, not only on this screen. */
+/** Double resolution keeps the image sharp in documents. */
 const SCALE = 2
 const MARGIN_PX = 12
 const LINE_PX = 20
 
-/** The names of what is drawn, where they do not stand in the chart itself. */
+/** The series names and colours, for charts that do not render their own legend. */
 export type ImageLegend = readonly { readonly name: string; readonly color: string }[]
 
 export async function imageOf(chart: HTMLElement, title: string, legend: ImageLegend): Promise<Blob> {
@@ -120,7 +120,7 @@ const drawn = [
   'opacity',
 ]
 
-/** An image knows nothing of the page's styles: each shape takes its own along. */
+/** A serialized SVG cannot use the page's styles, so the computed styles are copied to each shape. */
 async function paintSvg(paint: CanvasRenderingContext2D, svg: SVGSVGElement, box: DOMRect): Promise<void> {
   if (box.width === 0 || box.height === 0) return
   const copy = svg.cloneNode(true) as SVGSVGElement

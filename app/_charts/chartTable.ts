@@ -2,17 +2,17 @@ import { formatMetric } from '../_client/format'
 import { toCsv } from '../_ui/table'
 import type { ChartSeries } from './prepareSeries'
 
-/** What a chart shows, as rows: for copies, for a table on the page, and for those who hear it. Pure. */
+/** A chart's data as rows, for the clipboard and the table dialog. */
 
 export interface ChartTable {
   readonly heads: readonly string[]
-  /** Null where nothing was measured. */
+  /** A cell is null if nothing was measured. */
   readonly rows: readonly (readonly (string | number | null)[])[]
 }
 
 const isoOf = (ms: number) => new Date(ms).toISOString()
 
-/** One row a moment, one column a series. */
+/** Builds one row per timestamp and one column per series. */
 export function seriesTable(series: readonly Pick<ChartSeries, 'name' | 'points'>[]): ChartTable {
   const moments = [...new Set(series.flatMap(({ points }) => points.map(([ms]) => ms)))].sort((a, b) => a - b)
   const values = series.map(({ points }) => new Map(points))
@@ -37,7 +37,7 @@ export function tableJson({ heads, rows }: ChartTable): string {
   )
 }
 
-/** "etcd-1: now 4 ms, 1 ms to 12 ms": what the eye takes from a line at once. */
+/** Summarizes each series for screen readers with its latest value and range, such as "etcd-1: 4 ms, 1 ms to 12 ms". */
 export function seriesWords(series: readonly Pick<ChartSeries, 'name' | 'points'>[], unit: string): string {
   const told = series.map(({ name, points }) => {
     const values = points.flatMap(([, value]) => (value === null ? [] : [value]))

@@ -37,7 +37,7 @@ export function useCursorStore(): CursorStore {
 
 const nowhere = () => null
 
-/** The moment under the pointer, or null. Re-renders its caller with each move. */
+/** Returns the time under the pointer, or null. The caller re-renders on every pointer move. */
 export function useCursor(): number | null {
   const store = useCursorStore()
   return useSyncExternalStore(store.subscribe, store.get, nowhere)

@@ -1,10 +1,10 @@
 import type { Band } from './Overlays'
 import type { XScale } from './xScale'
 
-/** Closer than this, two bands of one tone are one: thousands of short ones must not become thousands of elements. */
+/** Bands of the same tone that are closer than this are merged, to limit the number of DOM elements. */
 const JOIN_PX = 2
 
-/** Bands inside the plot, in their order; neighbours of one tone that cannot be told apart are joined. Pure. */
+/** Drops bands outside the plot and merges adjacent ones that would be indistinguishable. */
 export function joinBands(bands: readonly Band[], scale: XScale, widthPx: number): readonly Band[] {
   const joined: Band[] = []
   for (const band of bands) {

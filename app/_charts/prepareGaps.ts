@@ -4,8 +4,8 @@ import type { Span } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
 /**
- * What of a span is not in the record: declared gaps, and the time before the record begins. The stretch from the
- * last recorded revision to the first one after a gap is what is unknown. Pure.
+ * Returns the parts of a span that history does not cover: recorded gaps, the time before recording began, and the time
+ * since it stopped. A gap extends from the last revision before it to the first one after it.
  */
 export function recordGaps(cluster: Cluster | undefined, span: Span): readonly ChartGap[] {
   if (cluster === undefined) return []
@@ -18,7 +18,7 @@ export function recordGaps(cluster: Cluster | undefined, span: Span): readonly C
   return [...declared, ...beforeRecord(cluster, span), ...openGap(cluster, span)].sort((a, b) => a.fromMs - b.fromMs)
 }
 
-/** While the recorder is away, what happens since is not known yet: it may still be caught up. */
+/** While the collector is disconnected, the time since then is shown as a gap, although it may still be backfilled. */
 function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
   if (fromMs >= span.toMs) return []
@@ -36,7 +36,7 @@ function beforeRecord(cluster: Cluster, span: Span): readonly ChartGap[] {
   return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]
 }
 
-/** Stretches of a sampled series without any measurement, longer than three samples: the collector was away. */
+/** Returns the intervals in which a series has no sample for more than three sampling periods. */
 export function silentGaps(
   points: readonly (readonly [number, number | null])[],
   span: Span,

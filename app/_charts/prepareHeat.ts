@@ -1,7 +1,7 @@
 import type { ChartGap } from './prepareSeries'
 import type { XScale } from './xScale'
 
-/** Cells of a heat-map: six shades on a square-root scale, so that small values stay visible beside bursts. Pure. */
+/** One row of a heat map. */
 
 export interface HeatRow {
   readonly id: string
@@ -14,7 +14,7 @@ export interface HeatCell {
   readonly width: number
   readonly ms: number
   readonly value: number
-  /** 0 to 5. */
+  /** From 0 to 5 on a square-root scale, so that small values stay visible next to bursts. */
   readonly shade: number
 }
 

@@ -3,12 +3,12 @@ import { formatDuration } from '../_client/format'
 import { seriesLook } from './prepareSeries'
 import type { XScale } from './xScale'
 
-/** Member stretches as lanes: one lane a member, its colour and line style the same on every screen. Pure. */
+/** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
 
 /** An observed member state, or the interval within which the cluster lost and regained its leader. */
 export interface LaneState extends Omit<MemberState, 'state'> {
   readonly state: MemberState['state'] | 'leaderless-bound' | 'free'
-  /** In the lane of an application: who leads. */
+  /** The current leader, in the lane of an application. */
   readonly holder?: string
 }
 
@@ -16,9 +16,9 @@ export interface LaneSegment {
   readonly from: number
   readonly width: number
   readonly state: LaneState['state']
-  /** Hover text: what, from when, how long. */
+  /** The hover text, with the state and its duration. */
   readonly label: string
-  /** Words inside the bar; empty unless it is a leader's. */
+  /** The text inside the bar. Only leader bars have one. */
   readonly words: string
 }
 
@@ -44,10 +44,10 @@ const words: Readonly<Record<LaneState['state'], string>> = {
 
 export const laneWords = (state: LaneState['state'] | null) => (state === null ? 'unknown' : words[state])
 
-/** `order` fixes the lanes (and so the colours): member ids as the member list has them. */
+/** `order` lists the member IDs. It determines the order and colours of the lanes. */
 export function prepareLanes(states: readonly LaneState[], order: readonly string[], scale: XScale): readonly Lane[] {
   const ids = [...order, ...new Set(states.map((s) => s.memberId).filter((id) => !order.includes(id)))]
-  return ids.map((id, index) => {
+  return ids.map((id, index): Lane => {
     const own = states.filter((state) => state.memberId === id).sort((a, b) => Date.parse(a.from) - Date.parse(b.from))
     const newest = own.findLast(({ state }) => state !== 'leaderless-bound')
     return {
@@ -61,7 +61,7 @@ export function prepareLanes(states: readonly LaneState[], order: readonly strin
   })
 }
 
-/** A new term alone does not end a bar: the same role goes on. Only a pause between stretches does. */
+/** Merges adjacent intervals with the same state. A new term or holder splits only a leader's bar. */
 function joined(states: readonly LaneState[]): readonly LaneState[] {
   const result: LaneState[] = []
   for (const state of states) {

@@ -3,7 +3,7 @@ import { formatClock } from '../_client/format'
 import { leaderChangeLabels, leaderlessText } from './leaderChangeLabels'
 import type { XScale } from './xScale'
 
-/** Letters on a time axis: what happened, each a button that may open its side panel. Pure. */
+/** The kinds of markers on a time axis. Each is drawn as a letter and can open a side panel. */
 
 export type MarkKind =
   | 'leader'
@@ -20,14 +20,14 @@ export interface ChartMark {
   readonly id: string
   readonly ms: number
   readonly kind: MarkKind
-  /** One sentence: hover text and accessible name. */
+  /** The hover text and accessible name. */
   readonly label: string
 }
 
 export interface PlacedMark {
   readonly place: number
   readonly mark: ChartMark
-  /** Marks that stand closer than the limit, the first one included. */
+  /** All markers that were merged into this one, including `mark`. */
   readonly together: readonly ChartMark[]
 }
 
@@ -43,7 +43,7 @@ export const markLetter: Readonly<Record<MarkKind, string>> = {
   compaction: 'C',
 }
 
-/** What nobody asked for outranks what somebody did, where only one tag fits. */
+/** If only one marker fits, unplanned events take priority over planned ones. */
 const rank: Readonly<Record<MarkKind, number>> = {
   alert: 0,
   leader: 1,
@@ -56,7 +56,7 @@ const rank: Readonly<Record<MarkKind, number>> = {
   rollout: 7,
 }
 
-/** Marks inside the plot, those closer than `apartPx` stacked into one. */
+/** Positions the markers inside the plot, and merges those that are closer than `apartPx`. */
 export function placeMarks(
   marks: readonly ChartMark[],
   scale: XScale,
@@ -73,7 +73,7 @@ export function placeMarks(
     if (last !== undefined && (place - last.place) * widthPx < apartPx) last.together.push(mark)
     else placed.push({ place, together: [mark] })
   }
-  return placed.flatMap(({ place, together }) => {
+  return placed.flatMap(({ place, together }): PlacedMark[] => {
     const [mark] = [...together].sort((a, b) => rank[a.kind] - rank[b.kind])
     return mark === undefined ? [] : [{ place, mark, together }]
   })

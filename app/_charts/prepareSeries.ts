@@ -1,8 +1,8 @@
 import type { XScale } from './xScale'
 
 /**
- * From the API's series to what a chart draws: rows by place, cut at gaps, stacked where asked. Pure; the chart
- * components only draw. Missing stays missing: a null never becomes a zero, also not inside a stack.
+ * Converts API series to the rows that a chart draws. Rows are cut at gaps and optionally stacked. A time without any
+ * value stays null and is never drawn as zero.
  */
 
 export type ChartKind = 'line' | 'area' | 'stacked' | 'step' | 'bars'
@@ -10,43 +10,43 @@ export type ChartKind = 'line' | 'area' | 'stacked' | 'step' | 'bars'
 export type LineStyle = 'solid' | 'dashed' | 'dotted'
 
 export interface ChartSeries {
-  /** Stable over time: keeps the colour and stands in the URL when isolated. */
+  /** A stable ID. It determines the colour, and appears in the URL when the series is isolated. */
   readonly id: string
   readonly name: string
   readonly points: readonly (readonly [ms: number, value: number | null])[]
-  /** A CSS colour: `var(--chart-1)`. */
+  /** A CSS colour, such as `var(--chart-1)`. */
   readonly color: string
   readonly style?: LineStyle | undefined
-  /** A value holds until the next point, however far that is; otherwise points are samples. */
+  /** Each value stays in effect until the next point. Otherwise, points are samples. */
   readonly holds?: true | undefined
 }
 
-/** `[epoch ms, value]`; the value holds until the next one, null where there is none. */
+/** The value stays in effect until the next point. Null means that there is no value. */
 export type StepPoint = readonly [ms: number, value: number | null]
 
-/** Drawn from `fromMs` to `toMs`, hatched, with its reason in words. */
+/** An interval without data. It is drawn hatched and labelled with its reason. */
 export interface ChartGap {
   readonly fromMs: number
   readonly toMs: number
   readonly reason: string
-  /** before: the record had not begun; nothing is missing, so it is not hatched. */
+  /** `before` marks time outside the recording. No data is missing there, so it is not hatched. */
   readonly kind?: 'before' | undefined
 }
 
 export interface ChartRow {
   readonly ms: number
   readonly place: number
-  /** One entry a series, in order: a value, or bottom and top of its part of the stack; null where nothing is. */
+  /** One entry per series: its value, the bottom and top of its part of a stack, or null. */
   readonly values: readonly (number | readonly [number, number] | null)[]
 }
 
-/** No chart draws more series than this: the rest belong into "other", and the legend says so. */
+/** The maximum number of series in a chart. Callers should combine the rest into "other". */
 export const MAX_SERIES = 25
 
 export const seriesColors = [1, 2, 3, 4, 5, 6, 7, 8].map((n) => `var(--chart-${n})`)
 const styles: readonly LineStyle[] = ['solid', 'dashed', 'dotted']
 
-/** The colour and line style of the n-th series or member: given in order, so that they stay on every screen. */
+/** The colour and line style of a series or member. They depend only on the index, so they match across screens. */
 export function seriesLook(index: number): { readonly color: string; readonly style: LineStyle } {
   return {
     color: seriesColors[index % seriesColors.length] ?? 'var(--chart-other)',
@@ -75,7 +75,7 @@ export function prepareRows(series: readonly ChartSeries[], scale: XScale, optio
       row[index] = value
     }
   })
-  // A line must stop at a gap's edge, also when no point fell into it: an empty row in the middle cuts it.
+  // An empty row in the middle of each gap breaks the line, even if no point falls into the gap.
   for (const gap of gaps) {
     const middle = (gap.fromMs + gap.toMs) / 2
     if (!byMoment.has(middle))
@@ -86,14 +86,16 @@ export function prepareRows(series: readonly ChartSeries[], scale: XScale, optio
   }
   return [...byMoment.entries()]
     .sort(([a], [b]) => a - b)
-    .map(([ms, values]) => ({
-      ms,
-      place: scale.place(ms),
-      values: inGap(ms, gaps) ? values.map(() => null) : options.stacked === true ? stack(values) : values,
-    }))
+    .map(
+      ([ms, values]): ChartRow => ({
+        ms,
+        place: scale.place(ms),
+        values: inGap(ms, gaps) ? values.map(() => null) : options.stacked === true ? stack(values) : values,
+      }),
+    )
 }
 
-/** Bottom and top for each; a moment at which nothing at all was measured stays empty. */
+/** Returns the bottom and top of each part. If all values are missing, all parts are null. */
 function stack(values: readonly (number | null)[]): (readonly [number, number] | null)[] {
   if (values.every((value) => value === null)) return values.map(() => null)
   let bottom = 0
@@ -105,7 +107,7 @@ function stack(values: readonly (number | null)[]): (readonly [number, number] |
   })
 }
 
-/** The value of a series at a moment: its newest point at or before it, if that is not older than `reachMs`. */
+/** Returns the latest value at or before a time, unless it is older than `reachMs`. */
 export function valueAt(series: ChartSeries, ms: number, reachMs: number): number | null {
   const { points } = series
   let low = 0
@@ -119,10 +121,10 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
   return point === undefined || ms - point[0] > reachMs ? null : point[1]
 }
 
-/** The step in which recording starts begins before it, and has values. */
+/** Omits the interval before recording began, because the first bucket starts inside it and has values. */
 export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 
-/** Three scrapes. */
+/** Three scrape intervals. */
 const CURRENT_MS = 15_000
 
 /** The newest value, unless the series has stopped before the end of the range. */
@@ -157,7 +159,7 @@ const roundStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7
   (s) => s * 1000,
 )
 
-/** The step to ask the API for: a round one, about `points` over the span (300 to 600 are plenty for a chart). */
+/** Returns the smallest round query step that gives at most `points` points. A chart needs 300 to 600. */
 export function stepForSpan(spanMs: number, points = 300): number {
   return roundStepsMs.find((step) => spanMs / step <= points) ?? 86_400_000
 }

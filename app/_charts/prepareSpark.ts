@@ -1,7 +1,7 @@
 import type { Span } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
-/** SVG paths of a small line: cut where nothing was measured. Pure. */
+/** The SVG paths of a sparkline. They break where nothing was measured. */
 
 export interface SparkPaths {
   readonly line: string

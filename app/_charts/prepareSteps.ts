@@ -2,34 +2,33 @@ import type { ChartGap, StepPoint } from './prepareSeries'
 import type { XScale } from './xScale'
 
 /**
- * From exact steps to what a step line draws. A value holds until the next step, so a line is made of stretches, not
- * of points: each is cut at the gaps of the record and at the plot's edges. Stretches that are narrower than a pixel
- * are drawn as one column from their lowest to their highest value, so that ten thousand steps cost a path of a few
- * thousand places and no spike is lost; any stretch that is wider stands exactly where it is. Pure.
+ * Converts exact steps to the segments of a step line, cut at gaps and at the plot's edges. Segments narrower than a
+ * pixel are merged into one column from their lowest to their highest value. This bounds the size of the path without
+ * losing spikes. Wider segments keep their exact position.
  */
 
-/** Places in px from the left edge; `toPx` of one stretch is `fromPx` of the next within a run. */
+/** Positions are in pixels from the left edge. Within a run, each segment begins where the previous one ends. */
 export interface StepStretch {
   readonly fromPx: number
   readonly toPx: number
-  /** What holds at the end; `low` and `high` are what it went through on the way. */
+  /** The value at the end of the segment. `low` and `high` are the extremes of the merged values. */
   readonly value: number
   readonly low: number
   readonly high: number
 }
 
-/** Drawn without a break. */
+/** Consecutive segments that are drawn without a break. */
 export type StepRun = readonly StepStretch[]
 
 export interface StepOptions {
   readonly scale: XScale
   readonly widthPx: number
   readonly gaps?: readonly ChartGap[] | undefined
-  /** Nothing is known after it: now, or the end of the record. */
+  /** The end of the data: the present, or the end of history. */
   readonly endMs: number
 }
 
-/** Narrower than this, stretches share a column. */
+/** Segments narrower than this share a column. */
 const COLUMN_PX = 1
 
 interface Piece {
@@ -54,7 +53,7 @@ export function prepareSteps(points: readonly StepPoint[], options: StepOptions)
   return runs
 }
 
-/** Joins the stretch to the last column while both are within one. */
+/** Appends a segment. It is merged with the previous one if they have the same value or fit in one column. */
 function add(run: StepStretch[], fromPx: number, toPx: number, value: number): void {
   const last = run[run.length - 1]
   if (last !== undefined && last.value === value && last.low === value && last.high === value) {
@@ -69,7 +68,7 @@ function add(run: StepStretch[], fromPx: number, toPx: number, value: number): v
   run.push({ fromPx, toPx, value, low: value, high: value })
 }
 
-/** What holds from when to when, without what lies outside the plot, in a gap, or is not known. */
+/** Yields the intervals of constant value, excluding gaps, null values and anything outside the plot. */
 function* pieces(points: readonly StepPoint[], options: StepOptions): Generator<Piece> {
   const { span } = options.scale
   const gaps = options.gaps ?? []
@@ -101,7 +100,7 @@ export interface StepPaths {
 
 const round = (px: number) => Math.round(px * 10) / 10
 
-/** SVG paths of runs; `y` takes a value to px from the top, `basePx` is where an area stands. */
+/** Builds SVG paths. `y` maps a value to pixels from the top, and `basePx` is the baseline of the area. */
 export function stepPaths(runs: readonly StepRun[], y: (value: number) => number, basePx: number): StepPaths {
   let line = ''
   let area = ''

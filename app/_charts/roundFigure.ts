@@ -1,4 +1,4 @@
-/** Two significant figures: what a person would have typed. Pure. */
+/** Rounds to two significant digits. */
 export function roundFigure(value: number): number {
   return value === 0 || !Number.isFinite(value) ? 0 : Number(value.toPrecision(2))
 }

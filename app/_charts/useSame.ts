@@ -3,8 +3,8 @@
 import { useState } from 'react'
 
 /**
- * The earlier value as long as a new one says the same: what is computed from an answer that is asked for each
- * second must not redraw every chart each second. For small plain data only, it is compared as text.
+ * Returns the previous object while the value is deeply equal, so that a refetch does not redraw every chart. It
+ * compares JSON, so use it only for small plain data.
  */
 export function useSame<T>(value: T): T {
   const text = JSON.stringify(value)

@@ -9,7 +9,7 @@ export function useWidth<T extends HTMLElement>(): readonly [RefObject<T | null>
   useEffect(() => {
     const element = ref.current
     if (element === null) return
-    // It tells the first width too, without a layout of its own.
+    // The observer also reports the initial width, without forcing a layout.
     const observer = new ResizeObserver(() => setWidth(Math.round(element.clientWidth)))
     observer.observe(element)
     return () => observer.disconnect()

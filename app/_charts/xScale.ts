@@ -2,11 +2,11 @@ import { formatClock, formatClockShort, formatDay, zoneOffsetMs } from '../_clie
 import type { Axis, Span } from '../_client/urlState'
 
 /**
- * The one x scale of a screen: moments to places (0 at the left edge, 1 at the right) and back, by time or by
- * revision. Charts, lanes and heat maps share it, so that they are aligned. Pure.
+ * The x scale maps times to positions from 0 (left edge) to 1 (right edge) and back, by time or by revision. The
+ * charts, lanes and heat maps of a screen share it, so that they are aligned.
  */
 
-/** A known pair of the record: the newest revision at or before a moment. */
+/** A time and the latest revision at or before it. */
 export interface Anchor {
   readonly ms: number
   readonly revision: number
@@ -16,14 +16,14 @@ export interface XTick {
   readonly place: number
   readonly ms: number
   readonly label: string
-  /** Set on the revision axis: the tick's exact revision. */
+  /** The exact revision of a tick on the revision axis. It is null on the time axis. */
   readonly revision: string | null
 }
 
 export interface XScale {
   readonly axis: Axis
   readonly span: Span
-  /** May lie outside 0 to 1 for moments outside the span. */
+  /** The result is outside 0 to 1 for times outside the span. */
   readonly place: (ms: number) => number
   readonly msAt: (place: number) => number
   /** At most `count` ticks at round values, left to right. */
@@ -43,7 +43,7 @@ function stepFor(lengthMs: number, count: number): number {
   return steps.find((step) => lengthMs / step <= Math.max(1, count)) ?? steps[steps.length - 1] ?? DAY
 }
 
-/** Round local moments within the span, at most `count` of them. */
+/** Returns at most `count` round local times within the span. */
 export function roundMoments(
   span: Span,
   count: number,
@@ -74,14 +74,14 @@ export function timeScale(span: Span): XScale {
     msAt: (at) => span.fromMs + at * length,
     ticks: (count) => {
       const { stepMs, moments } = roundMoments(span, count)
-      return moments.map((ms) => ({ ms, place: place(ms), label: momentLabel(ms, stepMs), revision: null }))
+      return moments.map((ms): XTick => ({ ms, place: place(ms), label: momentLabel(ms, stepMs), revision: null }))
     },
   }
 }
 
 /**
- * By revision: straight between anchors. Where no revision passed, time stands still on this axis, which is what it
- * is for. Needs two anchors with different revisions; otherwise the answer is null and the screen stays on time.
+ * A scale that interpolates revisions linearly between anchors, so idle periods take no space. Returns null unless two
+ * anchors have different revisions.
  */
 export function revisionScale(span: Span, anchors: readonly Anchor[]): XScale | null {
   const known = [...anchors]
@@ -102,14 +102,14 @@ export function revisionScale(span: Span, anchors: readonly Anchor[]): XScale | 
     place,
     msAt,
     ticks: (count) =>
-      roundNumbers(clampedFrom, clampedTo, count).map((revision) => {
+      roundNumbers(clampedFrom, clampedTo, count).map((revision): XTick => {
         const at = (revision - clampedFrom) / length
         return { ms: msAt(at), place: at, label: String(revision), revision: String(revision) }
       }),
   }
 }
 
-/** Piecewise linear; flat outside the anchors. */
+/** Interpolates linearly between anchors. Outside them, the result is constant. */
 function interpolate(anchors: readonly Anchor[], value: number, from: keyof Anchor, to: keyof Anchor): number {
   let before = anchors[0]
   if (before === undefined) return 0
@@ -124,7 +124,7 @@ function interpolate(anchors: readonly Anchor[], value: number, from: keyof Anch
   return before[to]
 }
 
-/** Whole numbers at a step of 1, 2 or 5 times a power of ten. */
+/** Returns integers at a step of 1, 2 or 5 times a power of ten. */
 export function roundNumbers(from: number, to: number, count: number): readonly number[] {
   const rough = Math.max(1, (to - from) / Math.max(1, count))
   const power = 10 ** Math.floor(Math.log10(rough))

@@ -6,25 +6,25 @@ import { problemOf, unreachable } from './apiProblem'
 import { contact } from './live/contact'
 
 /**
- * The one way from the pages to the server: an endpoint by its name, with the parameters and the answer that the
- * contract gives it. Everything that fails throws an ApiProblem.
+ * The UI's API client. Endpoints are called by name, with parameter and response types from the contract. Every failure
+ * throws an ApiProblem.
  */
 
 type Endpoints = typeof endpoints
 
-/** `from` and `to` as the API takes them: RFC 3339, epoch ms, or relative (`-1h`, `now`). */
+/** `from` and `to` are RFC 3339 times, epoch milliseconds or relative times (`-1h`, `now`). */
 export interface RangeParams {
   readonly from: string
   readonly to: string
 }
 
-/** As pages send it: figures as figures, lists as lists. */
+/** The type of a parameter in the UI, which passes numbers and arrays instead of their string forms. */
 type Sent<Given, Read> = unknown extends Given
   ? string | number | undefined
   : [NonNullable<Read>] extends [readonly (infer Item)[]]
     ? readonly Item[] | undefined
     : Given
-/** A schema without fields accepts nothing, and adds nothing here. */
+/** An empty schema is typed as a record that accepts no fields. It must not constrain the intersection. */
 type Fields<T> = string extends keyof T ? unknown : T
 type SentAll<Given, Read> = Fields<{
   readonly [K in keyof Given]: Sent<Given[K], K extends keyof Read ? Read[K] : unknown>
@@ -32,12 +32,12 @@ type SentAll<Given, Read> = Fields<{
 
 type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.input<B> } : unknown
 
-/** The parameters behind the `?` of an endpoint. */
+/** The query parameters of an endpoint. */
 export type Query<N extends EndpointName> = SentAll<z.input<Endpoints[N]['query']>, z.output<Endpoints[N]['query']>>
-/** All that an endpoint is asked with: what stands in its path, behind the `?`, and its body. */
+/** The path parameters, query parameters and body of an endpoint. */
 export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params']>> & Query<N> & BodyOf<Endpoints[N]>
 
-/** The address of an endpoint with its parameters: undefined and empty ones are left out, lists are comma-separated. */
+/** Returns the URL of an endpoint. Undefined and empty parameters are omitted, and lists are comma-separated. */
 export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<N>, 'body'>): string {
   const search = new URLSearchParams()
   let path = withBasePath(routes[name].path)
@@ -51,7 +51,7 @@ export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<
   return query === '' ? path : `${path}?${query}`
 }
 
-/** Asks an endpoint. A refused body names its field in `ApiProblem.parameter`. */
+/** Calls an endpoint. If the body is rejected, `ApiProblem.parameter` names the invalid field. */
 export async function ask<N extends EndpointName>(
   name: N,
   input: Input<N>,
@@ -65,7 +65,7 @@ export async function ask<N extends EndpointName>(
     headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   }).catch((error) => {
-    // An aborted request is the caller's wish, not a failure to show.
+    // The caller aborted the request, which is not a connection failure.
     if (signal?.aborted === true) throw error
     contact.lost()
     throw unreachable()
@@ -77,6 +77,6 @@ export async function ask<N extends EndpointName>(
     throw problem
   }
   contact.heard()
-  // The server checks in tests that each answer keeps the contract; checking it here too would load all its schemas.
+  // Server tests check responses against the contract. Validating here would add all schemas to the bundle.
   return parseExactJson(await response.text()) as AnswerOf<N>
 }

@@ -1,19 +1,18 @@
 import type { Problem } from '@/lib/contract'
 
-/** Status 0 stands for "no answer at all": the server is away or the network is. */
+/** Status 0 means that there was no response, because the server or the network is down. */
 const NO_ANSWER = 0
 
 /**
- * What a request failed with, in the words of the server's RFC 9457 document. Screens show `detail` as it is:
- * it is one sentence written for people.
+ * A failed request, with the fields of the server's RFC 9457 problem document. `detail` is shown to the user unchanged.
  */
 export class ApiProblem extends Error {
   readonly status: number
   readonly code: string
   readonly detail: string
-  /** The request parameter at fault, when the server named one. */
+  /** The invalid request parameter, if the server named one. */
   readonly parameter: string | null
-  /** With NOT_COVERED: the nearest range that the record holds. */
+  /** For NOT_COVERED, the nearest range that history covers. */
   readonly nearest: Problem['nearest'] | null
 
   constructor(given: Pick<Problem, 'status' | 'code' | 'detail'> & Partial<Pick<Problem, 'parameter' | 'nearest'>>) {
@@ -27,11 +26,11 @@ export class ApiProblem extends Error {
   }
 }
 
-/** Reads a failed response; an answer that is no problem document still becomes one sentence. */
+/** Converts a failed response, even if it is not a problem document. */
 export async function problemOf(response: Response): Promise<ApiProblem> {
   const body: unknown = await response.json().catch(() => null)
   if (isProblem(body)) return new ApiProblem(body)
-  // A proxy in front of a server that is away says so in its own words.
+  // A proxy returns its own error page when the server is down.
   if (gatewayStatuses.has(response.status)) return unreachable()
   return new ApiProblem({
     status: response.status,
@@ -51,13 +50,13 @@ export function unreachable(): ApiProblem {
   return new ApiProblem({ status: NO_ANSWER, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
 }
 
-/** The sentence to show for whatever a query failed with. */
+/** Returns the message to show for a query error. */
 export function problemSentence(error: unknown): string {
   if (error instanceof ApiProblem) return error.detail
   return error instanceof Error ? error.message : String(error)
 }
 
-/** Worth another try by itself: no answer, the server's own trouble, or too much at once. A wrong request stays wrong. */
+/** Connection failures, rate limits and server errors are retried. An invalid request would fail again. */
 export function isWorthRetrying(error: unknown): boolean {
   return error instanceof ApiProblem && (error.status === NO_ANSWER || error.status === 429 || error.status >= 500)
 }

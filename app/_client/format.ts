@@ -1,2 +1,2 @@
-/** Numbers and times read the same on every screen and at the terminal: their one place is lib/words. */
+/** The UI and the CLI share their number and time formats through lib/format. */
 export * from '@/lib/words/format'

@@ -1,15 +1,15 @@
 import type { Query } from '@tanstack/react-query'
 
-/** Parameters that say of when, and how closely: an answer for another time is still one to the same question. */
+/** Queries that differ only in these time parameters have the same subject. */
 const ofTime: ReadonlySet<string> = new Set(['from', 'to', 'stepMs', 'at'])
 
-/** Behind the topic, which says when to ask again and not what. */
+/** Skips the first element, the stream topic, which only controls refetching. */
 const questionOf = ([, ...question]: readonly unknown[]): string =>
   JSON.stringify(question, (name, value) => (ofTime.has(name) ? undefined : value))
 
 /**
- * Adds to a query that its last answer stays on screen while the range moves and the new one is not there yet. Never the
- * answer to another question: it would stand under the new one's name.
+ * Keeps a query's previous data on screen while a new time range loads. Data for a different subject is never kept,
+ * because it would appear under the wrong name.
  */
 export function keepAnswer<T extends { readonly queryKey: readonly unknown[] }>(query: T) {
   const question = questionOf(query.queryKey)

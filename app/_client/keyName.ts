@@ -1,13 +1,13 @@
 import type { KeyName } from '@/lib/contract'
 
 /**
- * Keys are bytes. What is text is shown as text; bytes that are not, and characters that would not be seen or would
- * turn the line around, are written as escapes, so that two different keys never look the same.
+ * The display form of a key. Keys are bytes, so invalid UTF-8, invisible characters and direction overrides are
+ * escaped. Two different keys therefore never look the same.
  */
 
 export interface Shown {
   readonly text: string
-  /** Something was written as an escape: the copy of this text is not the key. */
+  /** True if the text contains escapes, so that copying it does not give the key. */
   readonly escaped: boolean
 }
 
@@ -23,18 +23,18 @@ function escapeOf(char: string): string {
   return short[char] ?? (code < 0x80 ? `\\x${hex(code, 2)}` : `\\u{${hex(code, 4)}}`)
 }
 
-/** Valid text: a backslash stands doubled only where escapes are written too, so that both can be told apart. */
+/** Escapes invisible characters. Backslashes are doubled only if there are escapes to distinguish them from. */
 export function showText(text: string): Shown {
   if (text.search(unseen) === -1) return { text, escaped: false }
   return { text: text.replaceAll('\\', '\\\\').replace(unseen, escapeOf), escaped: true }
 }
 
-/** A line of a value: its tabs and backslashes stay as they are. */
+/** Escapes a line of a value. It keeps tabs and backslashes. */
 export function showLine(text: string): string {
   return text.replace(unseen, (char) => (char === '\t' ? char : escapeOf(char)))
 }
 
-/** Bytes: their valid UTF-8 as text, every other byte as `\xNN`. */
+/** Decodes valid UTF-8 and escapes every other byte as `\xNN`. */
 export function showBytes(bytes: Uint8Array): Shown {
   let text = ''
   let escaped = false
@@ -55,7 +55,7 @@ export function showBytes(bytes: Uint8Array): Shown {
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Length of the valid UTF-8 sequence that begins here; 0 when there is none. */
+/** Returns the length of the valid UTF-8 sequence at this offset, or 0. */
 function sequenceAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0
   const length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0
@@ -64,7 +64,7 @@ function sequenceAt(bytes: Uint8Array, at: number): number {
     strict.decode(bytes.subarray(at, at + length))
     return length
   } catch {
-    return 0 // the decoder's only way to say "not UTF-8"
+    return 0 // The bytes are not valid UTF-8.
   }
 }
 
@@ -73,7 +73,7 @@ export function bytesOfBase64(base64: string): Uint8Array {
   return Uint8Array.from(binary, (char) => char.charCodeAt(0))
 }
 
-/** What of a key stands behind its branch. */
+/** Returns the part of a key after its prefix. */
 export function showName(name: KeyName, behindBytes: number, behindText: string): Shown {
   if (name.keyBase64 !== undefined) return showBytes(bytesOfBase64(name.keyBase64).subarray(behindBytes))
   return showText((name.key ?? '').slice(behindText.length))
@@ -81,15 +81,15 @@ export function showName(name: KeyName, behindBytes: number, behindText: string)
 
 export const showKey = (name: KeyName): Shown => showName(name, 0, '')
 
-/** What tells two keys apart, as text. */
+/** A string that identifies a key. */
 export const keyText = (name: KeyName): string => name.key ?? name.keyBase64 ?? ''
 
-/** A lease as `etcdctl lease list` prints it: 16 hex digits. */
+/** Formats a lease ID like `etcdctl lease list`, as 16 hex digits. */
 export function leaseHex(leaseId: string): string {
   return BigInt(leaseId).toString(16).padStart(16, '0')
 }
 
-/** The branches that a key lies in, from the outside: `/a/b` lies in `/` and `/a/`. */
+/** Returns all directory prefixes of a key, outermost first. For `/a/b`, they are `/` and `/a/`. */
 export function branchesOf(key: string): readonly string[] {
   const found: string[] = []
   for (let at = key.indexOf('/'); at !== -1 && at < key.length; at = key.indexOf('/', at + 1)) {
@@ -98,5 +98,5 @@ export function branchesOf(key: string): readonly string[] {
   return found
 }
 
-/** The branch that a key stands in; empty when it stands in none. */
+/** Returns the innermost directory prefix of a key, or an empty string. */
 export const branchOf = (key: string): string => key.slice(0, key.lastIndexOf('/') + 1)

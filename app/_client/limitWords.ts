@@ -1,6 +1,6 @@
 import type { Grant } from '@/lib/contract'
 
-/** "prod, other; namespaces shop": where a role holds. */
+/** Describes where a role applies, such as "prod, other; namespaces shop". */
 export function limitWords({ clusters, namespaces }: Pick<Grant, 'clusters' | 'namespaces'>): string {
   const ofClusters = clusters === null ? 'all clusters' : clusters.join(', ')
   return namespaces === null ? ofClusters : `${ofClusters}; namespaces ${namespaces.join(', ')}`

@@ -2,8 +2,8 @@ import { findScreen } from '@/app/_screens/screenPaths'
 import { withBasePath } from '@/lib/core/basePath'
 
 /**
- * All screens are drawn in the browser, so going to another one asks the server for no page, and works while it is away.
- * Links are plain ones: a click on one of ours is taken on its way through the document.
+ * Navigates without requesting a page, because all screens are rendered in the browser. It therefore works while the
+ * server is down. Other URLs are loaded normally.
  */
 export function goTo(href: string, { replace = false } = {}): void {
   const url = new URL(href.startsWith('/') ? withBasePath(href) : href, window.location.href)
@@ -11,13 +11,16 @@ export function goTo(href: string, { replace = false } = {}): void {
     window.location.assign(url)
     return
   }
-  // Next follows native history calls: usePathname and useSearchParams re-render.
+  // Next.js observes the native history API, so usePathname and useSearchParams update.
   if (replace) window.history.replaceState(null, '', url)
   else window.history.pushState(null, '', url)
   if (url.hash === '') window.scrollTo(0, 0)
 }
 
-/** Takes clicks on links to screens until the returned function is called. What opens elsewhere is left to the browser. */
+/**
+ * Intercepts clicks on plain links to screens until the returned function is called. Other links are left to the
+ * browser.
+ */
 export function followLinks(): () => void {
   const follow = (event: MouseEvent) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null

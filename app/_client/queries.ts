@@ -7,24 +7,24 @@ import { keyParams } from '@/lib/contract/plain'
 import { ask, type Query, type RangeParams } from './api'
 import { keepAnswer } from './keepAnswer'
 
-/** The width of a bucket, in milliseconds as everywhere in the pages. */
+// The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`, so that stream frames can find their
+// queries (see live/refresh.ts). Relative ranges such as `-15m` stay relative in the key, so a live page reuses one
+// cache entry.
+
+/** Replaces the API's `step` with a bucket width in milliseconds, as used throughout the UI. */
 type WithStep<T> = Omit<T, 'step'> & RangeParams & { readonly stepMs?: number | undefined }
 export type SeriesParams = WithStep<Query<'series'>>
 export type ActivityParams = WithStep<Query<'activity'>>
 export type ActivityBy = NonNullable<ActivityParams['by']>
 const stepOf = (stepMs: number | undefined) => ({ step: stepMs === undefined ? undefined : `${stepMs}ms` })
 
-/**
- * Query hooks with stable keys: `[topic, cluster, what, params]`. The topic is the stream's, so a `changed` frame
- * finds its queries by the head of the key; relative ranges stay relative in the key (`-15m`), so a live page
- * refetches one entry instead of leaving a trail of them. `everyMs` bounds costly ones (see refresh.ts).
- */
+/** The minimum refetch interval of expensive queries. */
 const HEAVY_MS = 1000
 
-/** Members are measured each five seconds: nothing that is read from them has anything new sooner. */
+/** Metrics are scraped every five seconds, so refetching more often gives nothing new. */
 const MEASURED_MS = 5000
 
-/** A chart changes when a bucket of it is over: asking sooner would change nothing that can be seen. */
+/** A chart changes visibly only when a bucket is complete. */
 const everyStep = (stepMs = 0) => Math.max(MEASURED_MS, stepMs)
 
 type Off = { readonly enabled?: boolean | undefined }
@@ -36,7 +36,10 @@ const clustersQuery = queryOptions({
 })
 export const useClusters = () => useQuery(clustersQuery)
 
-/** What `pick` makes of the list: its figures move with each answer, and who shows none of them need not be drawn again. */
+/**
+ * Selects part of the cluster list. The list changes with every response, but the caller re-renders only if its
+ * selection does.
+ */
 export const useOfClusters = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
   useQuery({ ...clustersQuery, select: pick }).data
 
@@ -48,7 +51,7 @@ export function useOnlyCluster(): string | null | undefined {
   return isPending ? undefined : (data ?? null)
 }
 
-/** Without what moves at each look: who shows none of it is drawn again only when something has happened. */
+/** A cluster without the fields that change on every poll, for components that should not re-render that often. */
 export type SteadyCluster = Omit<
   Cluster,
   'revision' | 'storedRevision' | 'lagMs' | 'backfill' | 'coverage' | 'dbSizeBytes' | 'dbSizeInUseBytes' | 'quota'
@@ -63,8 +66,8 @@ export const useSteadyCluster = (name: string) =>
   useOfClusters((clusters) => clusters.filter((cluster) => cluster.name === name).map(steady))?.[0]
 
 /**
- * One cluster out of the shared list: no request of its own. Undefined while loading or when unknown. A component is
- * drawn again for each field that is read here: with the whole result that would be at every request.
+ * Returns one cluster from the shared list, without a separate request. `data` is undefined while loading or if the
+ * cluster is unknown. Only two fields of the query result are read, because each tracked field causes re-renders.
  */
 export const useCluster = (name: string) => {
   const list = useClusters()
@@ -75,7 +78,7 @@ export const useCluster = (name: string) => {
 export const useAbout = () =>
   useQuery({ queryKey: ['state', '*', 'about'], queryFn: ({ signal }) => ask('about', {}, signal) })
 
-/** Each answer counts the whole record, which the stream's topics would ask for far too often. */
+/** These queries scan the entire history, so they are polled instead of following the stream. */
 const COUNTING_MS = 20_000
 
 export const useRetention = (cluster: string) =>
@@ -87,7 +90,7 @@ export const useRetention = (cluster: string) =>
     }),
   )
 
-/** What the record of all clusters grows by a day. */
+/** The daily database growth of each cluster. */
 export const useRecordCosts = () =>
   useQuery({
     queryKey: ['retention', '*', 'costs'],
@@ -121,13 +124,13 @@ export const useThinned = (cluster: string) =>
     }),
   )
 
-/** Null: nothing to ask about. */
+/** Previews a retention policy. A null policy disables the query. */
 export const useRetentionPreview = (cluster: string, policy: RetentionPolicy | null) =>
   useQuery({
-    // Under no topic of the stream: the question is about a draft, and is asked again when the draft changes.
+    // `draft` is not a stream topic, so the preview is refetched only when the policy changes.
     queryKey: ['draft', cluster, 'retention', policy],
     queryFn: policy === null ? skipToken : ({ signal }) => ask('previewRetention', { cluster, body: policy }, signal),
-    // What is asked about is a draft: its last result stays while somebody types or drags.
+    // Keep the previous result on screen while the user edits the policy.
     placeholderData: keepPreviousData,
   })
 
@@ -135,17 +138,17 @@ export const useMembers = (cluster: string) =>
   useQuery({
     queryKey: ['members', cluster, 'members'],
     queryFn: async ({ signal }) => (await ask('members', { cluster }, signal)).items,
-    // Its own topic tells of changes only; latency, raft lag and sizes move with each look at the members.
+    // The `members` topic covers only state changes. Latency, raft lag and sizes change with every poll.
     meta: { topics: ['leader', 'state', 'metrics'], everyMs: MEASURED_MS },
   })
 
-/** `stepMs`: what a chart of this range can show. */
+/** `stepMs` is the resolution of the charts for this range. */
 export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: number) =>
   useQuery(
     keepAnswer({
       queryKey: ['members', cluster, 'states', range],
       queryFn: async ({ signal }) => (await ask('memberStates', { cluster, ...range }, signal)).items,
-      // A stretch that goes on changes nothing, but the lanes must grow with the charts beneath them.
+      // A continuing state sends no frame, but the lanes must grow together with the charts below them.
       meta: { topics: ['leader', 'metrics'], seldom: { metrics: everyStep(stepMs) } },
     }),
   )
@@ -187,7 +190,7 @@ export const useLedger = (cluster: string, params: Query<'ledger'>) =>
     }),
   )
 
-/** Looks at every key twice. */
+/** The growth query reads every key twice. */
 const GROWTH_MS = 30_000
 export const useGrowth = (cluster: string, params: Query<'growth'>) =>
   useQuery(
@@ -206,14 +209,14 @@ export const changesQuery = (cluster: string, params: Query<'changes'>) =>
 export const useChanges = (cluster: string, params: Query<'changes'>, { enabled = true }: Off = {}) =>
   useQuery({ ...changesQuery(cluster, params), enabled })
 
-/** Of all clusters, or some of them. */
+/** Lists changes across several clusters. */
 export const allChangesQuery = (params: Query<'allChanges'>) =>
   keepAnswer({
     queryKey: ['changes', '*', 'list', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => ask('allChanges', params, signal),
   })
 
-/** What was recorded at a revision never changes: no frame reads it again, however large it is. */
+/** Data at a fixed revision never changes. It uses the topic `recorded`, which no frame refetches. */
 const topicOf = (...moments: readonly (string | undefined)[]) =>
   moments.every((moment) => moment !== undefined && /^\d{1,19}$/.test(moment)) ? 'recorded' : 'changes'
 
@@ -239,7 +242,7 @@ export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = tr
     }),
   )
 
-/** Looks at every Pod of a namespace, and Pods change often. */
+/** This query is throttled because it reads every Pod of a namespace, and Pods change often. */
 export const usePodConfig = (cluster: string, params: Query<'podConfig'>) =>
   useQuery(
     keepAnswer({
@@ -284,7 +287,7 @@ export const useAlertEvents = (params: Query<'alertHistory'>) =>
     }),
   )
 
-/** What fires now, of one cluster or of all (null). One question for every place that shows it. */
+/** The firing alerts of one cluster, or of all if `cluster` is null. All callers share one query. */
 export const useFiringAlerts = (cluster: string | null) => {
   const select = useCallback(
     (answer: AnswerOf<'alerts'>) =>
@@ -294,7 +297,7 @@ export const useFiringAlerts = (cluster: string | null) => {
   return useQuery({ ...alertsQuery({ state: 'firing' }), select })
 }
 
-/** In one cluster, or in all (null). */
+/** Searches one cluster, or all if `cluster` is null. */
 export const useSearch = (cluster: string | null, q: string, { enabled = true }: Off = {}) =>
   useQuery({
     queryKey: ['search', cluster ?? '*', q],
@@ -330,16 +333,13 @@ export const useMetrics = (cluster: string) =>
     queryFn: async ({ signal }) => (await ask('metrics', { cluster }, signal)).items,
   })
 
-/**
- * What a rule would have done. Runs when asked with other input, not with each frame of the stream: a range of days
- * takes its time, and a threshold that is dragged asks often.
- */
+/** Backtests a rule. It runs when the input changes and ignores the stream, because a backtest over days is slow. */
 export const useBacktest = (input: BacktestInput | null) =>
   useQuery({
     queryKey: ['backtest', input?.cluster ?? '*', input],
     queryFn: input === null ? skipToken : ({ signal }) => ask('backtestAlertRule', { body: input }, signal),
     staleTime: 15_000,
     retry: false,
-    // What is asked about is a draft: its last result stays while somebody types or drags.
+    // Keep the previous result on screen while the user edits the rule.
     placeholderData: keepPreviousData,
   })

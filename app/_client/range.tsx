@@ -19,27 +19,27 @@ import {
 import { useUrlState } from './useUrlState'
 
 /**
- * The range of the page, resolved: one clock for all of a screen's charts, so that they move together. While the
- * page follows the clock, API parameters stay relative and its query keys stay the same.
+ * The resolved time range of the page. All charts use the same clock, so they move together. While the range is live,
+ * API parameters stay relative and query keys stay the same.
  */
 export interface PageRange {
-  /** What the page shows. */
+  /** The visible range, including the zoom. */
   readonly span: Span
   /** The range without its zoom. */
   readonly outer: Span
   readonly axis: Axis
-  /** The end moves with the clock. */
+  /** True if the end of the range follows the current time. */
   readonly following: boolean
   readonly nowMs: number
   readonly params: RangeParams
   readonly outerParams: RangeParams
-  /** For the controls: the address, with the range that stands for none in it. */
+  /** The URL state for the range controls, with the default range filled in. */
   readonly state: RangeState
-  /** False for a moment, until it is known how old the record is: nothing is asked for a range that changes at once. */
+  /** False until the age of history is known, because the default range depends on it. Queries should wait for it. */
   readonly isSettled: boolean
-  /** The reader has chosen; otherwise it is what the screen's question needs, and a list may go beyond. */
+  /** True if the user chose the range. Otherwise, it is the screen's default, and lists may extend beyond it. */
   readonly isChosen: boolean
-  /** Zooms into a part; the back button undoes. Null goes back to the whole outer range. */
+  /** Zooms in and adds a browser history entry. Null resets the zoom. */
   readonly zoomTo: (span: Span | null) => void
   readonly zoomOut: () => void
 }
@@ -58,7 +58,7 @@ function useProvided(): Provided {
 
 export const useRange = (): PageRange => useProvided()
 
-/** The range that this screen opens on; null leaves the cluster's usual one. A range in the address goes before it. */
+/** Sets this screen's default range. Null keeps the cluster's default. A range in the URL takes precedence. */
 export function useOwnRange(range: Range | null): void {
   const { setOwn } = useProvided()
   const key = JSON.stringify(range)
@@ -68,7 +68,7 @@ export function useOwnRange(range: Range | null): void {
   }, [key, setOwn])
 }
 
-/** A clock that ticks only as often as somebody would see. */
+/** Returns the current time, updated every `everyMs`. */
 export function useClock(everyMs: number, running = true): number {
   const [nowMs, setNowMs] = useState(() => Date.now())
   useEffect(() => {
@@ -88,7 +88,7 @@ const absolute = (span: Span): RangeParams => ({
 
 type Fits = Parameters<typeof usualRange>[2]
 
-/** The usual range of one cluster, or of all: that of the oldest record. */
+/** The default range of a cluster. For all clusters, it is that of the one with the oldest history. */
 function useUsualRange(cluster: string | null, fits: Fits): { readonly usual: Range; readonly isKnown: boolean } {
   const { data, isPending } = useClusters()
   const known = data?.filter(({ name, state }) => (cluster === null ? state !== 'archived' : name === cluster)) ?? []
@@ -103,7 +103,7 @@ function useUsualRange(cluster: string | null, fits: Fits): { readonly usual: Ra
 interface RangeProviderProps {
   readonly cluster: string | null
   readonly fits: Fits
-  /** Every tick of the clock draws all charts again. */
+  /** A lower bound for the clock interval, because every tick redraws all charts. */
   readonly minTickMs: number
   readonly children: ReactNode
 }
@@ -114,9 +114,9 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
   const [own, setOwn] = useState<Range | null>(null)
   const state = useMemo((): RangeState => ({ ...address, range: address.range ?? own ?? usual }), [address, own, usual])
   const lengthMs = state.range.kind === 'relative' ? (durationMs(state.range.duration) ?? 0) : 0
-  // While the server is away nothing is known of now: what is shown stands still with what is known.
+  // The clock stops while the server is unreachable, so that the charts stay with the last known data.
   const isCurrent = useContact().asOfMs === null && state.pausedAtMs === null
-  // Often enough that a moving chart moves by a pixel or two.
+  // Tick often enough that a live chart moves by only one or two pixels.
   const nowMs = useClock(Math.min(60_000, Math.max(minTickMs, lengthMs / 450)), isCurrent)
   const zoomTo = useCallback(
     (span: Span | null) => {

@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { type EndpointName, refusalOf, routes } from '@/lib/contract/plain'
 import { ask } from './api'
 
-/** Who looks at the pages. Asked once: whoever signs in or out gets a whole new page. */
+/** The current user's session. It is fetched once, because signing in or out reloads the page. */
 export const useSession = () =>
   useQuery({
     queryKey: ['session'],
@@ -12,7 +12,7 @@ export const useSession = () =>
     staleTime: Number.POSITIVE_INFINITY,
   })
 
-/** Why whoever looks may not do this, in one sentence; null: they may, as far as is known. */
+/** Returns why the current user may not call an endpoint. It is null if they may, or if the user is not known yet. */
 export function useRefusal(endpoint: EndpointName): string | null {
   const user = useSession().data?.user
   return user === undefined || user === null ? null : refusalOf(routes[endpoint], user)

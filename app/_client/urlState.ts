@@ -1,7 +1,7 @@
 /**
- * The part of a page's state that a copied link must carry: outer range, zoom within it, axis, and since when the
- * page stands still. Pure codec: every value that cannot be read falls back to its default, never to an error,
- * because people edit and truncate links. Screens keep their own filters beside it (see useUrlState).
+ * Encodes and decodes the page state that a copied link must carry: range, zoom, axis and pause time. An invalid value
+ * falls back to its default, because users edit and truncate links. Screens keep their filters in other parameters (see
+ * useUrlState).
  */
 
 import type { Cluster } from '@/lib/contract'
@@ -9,7 +9,7 @@ import { readDuration } from '@/lib/core/quantity'
 
 export type Axis = 'time' | 'revision'
 
-/** Relative ranges move with the clock; absolute ones stand. Times are epoch ms, `from` before `to`. */
+/** A relative range follows the clock. An absolute one is fixed, in epoch milliseconds. */
 export type Range =
   | { readonly kind: 'relative'; readonly duration: string }
   | { readonly kind: 'absolute'; readonly fromMs: number; readonly toMs: number }
@@ -20,26 +20,26 @@ export interface Span {
 }
 
 export interface UrlState {
-  /** The chosen range. Null: the screen chooses one. */
+  /** The range that the user chose. If it is null, the screen's default applies. */
   readonly range: Range | null
   /** Replaces the range until it is reset. */
   readonly zoom: Span | null
   readonly axis: Axis
-  /** Epoch ms at which a live page was paused; null while it lives. */
+  /** When a live page was paused, in epoch milliseconds. It is null while the page is live. */
   readonly pausedAtMs: number | null
 }
 
-/** Shortest span that can be zoomed to: below the collector's own resolution there is nothing to see. */
+/** The shortest zoom. The collector does not record at a finer resolution. */
 export const MIN_SPAN_MS = 1000
 const MAX_SPAN_MS = 5 * 366 * 24 * 3600 * 1000
 
-/** Milliseconds of `90s`, `15m`, `6h`, `2d`, `1w`; null when it is not a duration or out of bounds. */
+/** Parses `90s`, `15m`, `6h`, `2d` or `1w` to milliseconds. Returns null if it is invalid or out of bounds. */
 export function durationMs(text: string): number | null {
   const read = readDuration(text)
   return 'value' in read && read.value >= MIN_SPAN_MS && read.value <= MAX_SPAN_MS ? Math.round(read.value) : null
 }
 
-/** As links have it, one figure and a letter: `1h30m` is `90m`. Null when it is no duration. */
+/** Normalizes a duration to one number and one unit, so `1h30m` becomes `90m`. Returns null if it is invalid. */
 function shortDuration(text: string): string | null {
   const ms = durationMs(text)
   if (ms === null || /^\d{1,6}[smhdw]$/.test(text)) return ms === null ? null : text
@@ -53,7 +53,7 @@ const shortUnits = [
   ['m', 60_000],
 ] as const
 
-/** RFC 3339 in UTC; milliseconds only where there are any. */
+/** Formats RFC 3339 in UTC. Zero milliseconds are omitted. */
 function timeText(ms: number): string {
   return new Date(ms).toISOString().replace('.000Z', 'Z')
 }
@@ -94,7 +94,7 @@ export function parseUrlState(params: URLSearchParams): UrlState {
   }
 }
 
-/** The parameters of a state; null removes one. */
+/** Encodes a state as URL parameters. Null removes a parameter. */
 export function urlStateParams(state: UrlState): Record<'range' | 'zoom' | 'axis' | 'paused', string | null> {
   const { range } = state
   return {
@@ -105,7 +105,10 @@ export function urlStateParams(state: UrlState): Record<'range' | 'zoom' | 'axis
   }
 }
 
-/** Parameters with some replaced; null or empty removes. Order is kept, so that equal states have equal links. */
+/**
+ * Applies changes to URL parameters. Null or an empty string removes one. The order is kept, so that equal states have
+ * equal links.
+ */
 export function withParams(
   current: URLSearchParams,
   changes: Readonly<Record<string, string | null>>,
@@ -118,7 +121,7 @@ export function withParams(
   return next
 }
 
-/** A state whose range is settled. */
+/** A state with the default range filled in. */
 export type RangeState = UrlState & { readonly range: Range }
 
 /** The range without its zoom, and the range that the page shows. */
@@ -131,14 +134,14 @@ export function resolveSpans(state: RangeState, nowMs: number): { readonly outer
   return { outer, page: state.zoom ?? outer }
 }
 
-/** The page's end moves with the clock. */
+/** Whether the end of the visible range follows the current time. */
 export function isFollowing(state: RangeState): boolean {
   return state.range.kind === 'relative' && state.zoom === null && state.pausedAtMs === null
 }
 
 const names: Readonly<Record<string, string>> = { s: 'seconds', m: 'minutes', h: 'hours', d: 'days', w: 'weeks' }
 
-/** "Last 6 hours", "Last minute". */
+/** Returns a label such as "Last 6 hours" or "Last minute". */
 export function durationLabel(duration: string): string {
   const count = Number.parseInt(duration, 10)
   const unit = names[duration.slice(-1)] ?? ''
@@ -147,21 +150,21 @@ export function durationLabel(duration: string): string {
 
 export const offeredDurations = ['5m', '15m', '1h', '6h', '24h', '7d', '30d'] as const
 
-/** The shortest of the offered ones that reaches back so far; beyond them whole days. */
+/** Returns the shortest offered duration that covers `ms`, or else a number of days. */
 export function durationCovering(ms: number): string {
   return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / 86_400_000)}d`
 }
 
 const USUAL_MS = 6 * 3_600_000
 
-/** For a question that reaches back further than the usual range does; null where it does not. */
+/** Returns a range that covers `ms`, or null if the default range already does. */
 export const widerRange = (ms: number): Range | null =>
   ms <= USUAL_MS ? null : { kind: 'relative', duration: durationCovering(ms) }
 
-/** Each is at most half as long again as the one before, so that data fills at least two thirds of a chart. */
+/** Each is at most 1.5 times the previous one, so that data fills at least two thirds of a chart. */
 const fittedDurations = '1m 90s 2m 3m 4m 5m 7m 10m 15m 20m 30m 45m 1h 90m 2h 3h 4h 6h'.split(' ')
 
-/** The shortest round duration that reaches back this far. */
+/** Returns the shortest round duration that covers `ms`. */
 export const fittedDuration = (ms: number): string =>
   fittedDurations.find((one) => (durationMs(one) ?? 0) >= ms) ?? durationCovering(ms)
 
@@ -187,7 +190,7 @@ export function usualRange(
   return { kind: 'relative', duration: fittedDuration(Math.min(USUAL_MS, ageMs)) }
 }
 
-/** Twice as long around the same centre, but within `limit`. Null if that is all of `limit`. */
+/** Doubles a span around its centre, within `limit`. Returns null if the result would cover all of `limit`. */
 export function doubled({ fromMs, toMs }: Span, limit: Span): Span | null {
   const lengthMs = 2 * (toMs - fromMs)
   if (lengthMs >= limit.toMs - limit.fromMs) return null

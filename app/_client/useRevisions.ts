@@ -4,14 +4,14 @@ import { useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { ask } from './api'
 
-/** A moment younger than this may still gain revisions: the record trails etcd by a little. */
+/** History lags slightly behind etcd, so the revision at a more recent time may still change. */
 const SETTLED_MS = 5000
 
-/** The newest recorded revision at or before a moment; null when the record begins later. */
+/** Queries the latest recorded revision at or before a time. The result is null if history begins later. */
 function revisionQuery(cluster: string, ms: number) {
   const settled = Date.now() - ms > SETTLED_MS
   return {
-    // 'moment' is no stream topic: the past does not change.
+    // 'moment' is not a stream topic, so frames never refetch this query.
     queryKey: ['moment', cluster, 'revision', ms] as const,
     queryFn: async ({ signal }: { signal: AbortSignal }) => {
       const page = await ask('changes', { cluster, to: String(Math.round(ms)), order: 'desc', limit: 1 }, signal)
@@ -22,7 +22,7 @@ function revisionQuery(cluster: string, ms: number) {
   }
 }
 
-/** Revisions at round moments, as decimal strings; moments whose answer is not there yet are left out. */
+/** Returns the revisions at the given times as decimal strings. Times that are still loading are omitted. */
 export function useRevisionsAt(cluster: string | null, moments: readonly number[]): ReadonlyMap<number, string> {
   const answers = useQueries({
     queries: cluster === null ? [] : moments.map((ms) => revisionQuery(cluster, ms)),
@@ -35,7 +35,7 @@ export function useRevisionsAt(cluster: string | null, moments: readonly number[
   return found
 }
 
-/** The revision at the cursor: asked once the pointer rests, so that moving it does not flood the server. */
+/** Returns the revision at the cursor. The request is debounced, so that pointer movement does not flood the server. */
 export function useRestingRevision(cluster: string | null, ms: number | null, restMs = 120): string | null {
   const [resting, setResting] = useState<number | null>(null)
   useEffect(() => {

@@ -7,20 +7,20 @@ import { parseUrlState, type UrlState, urlStateParams, withParams } from './urlS
 type Entry = 'push' | 'replace'
 
 /**
- * Writes parameters into the address without a round trip to the server. `push` makes a step that the back button
- * undoes (zoom, range, opening something); `replace` is for what nobody wants to step back through (typing).
+ * Updates URL parameters without a server request. `push` adds a history entry, as for zooming or opening a panel.
+ * `replace` does not, as for typing.
  */
 export function writeParams(changes: Readonly<Record<string, string | null>>, entry: Entry): void {
   const current = new URLSearchParams(window.location.search)
   const next = withParams(current, changes).toString()
   if (next === current.toString()) return
   const url = `${window.location.pathname}${next === '' ? '' : `?${next}`}${window.location.hash}`
-  // Next follows native history calls: useSearchParams re-renders.
+  // Next.js observes the native history API, so useSearchParams updates.
   if (entry === 'push') window.history.pushState(null, '', url)
   else window.history.replaceState(null, '', url)
 }
 
-/** Range, zoom, axis and pause from the address, and the way to change them. */
+/** Returns the range, zoom, axis and pause time from the URL, and a function that updates them. */
 export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, entry?: Entry) => void] {
   const params = useSearchParams()
   const text = params.toString()
@@ -32,14 +32,14 @@ export function useUrlState(): readonly [UrlState, (change: Partial<UrlState>, e
   return [state, update]
 }
 
-/** One text parameter of a screen: a filter, a selection, an open panel. Null when absent. */
+/** One URL parameter of a screen, such as a filter or a selection. Its value is null if it is absent. */
 export function useUrlParam(name: string): readonly [string | null, (value: string | null, entry?: Entry) => void] {
   const value = useSearchParams().get(name)
   const set = useCallback((next: string | null, entry: Entry = 'push') => writeParams({ [name]: next }, entry), [name])
   return [value, set]
 }
 
-/** A list in one parameter, comma-separated; commas inside an item are escaped. */
+/** A comma-separated list in one URL parameter. Commas inside items are escaped. */
 export function useUrlList(
   name: string,
 ): readonly [readonly string[], (items: readonly string[], entry?: Entry) => void] {
@@ -59,7 +59,7 @@ export function useUrlList(
   return [items, set]
 }
 
-/** A hand-made link may hold a broken escape; then the text stands for itself. */
+/** An edited link may contain an invalid escape. Such text is used unchanged. */
 function decodeURIComponentSafely(text: string): string {
   try {
     return decodeURIComponent(text)
@@ -68,7 +68,7 @@ function decodeURIComponentSafely(text: string): string {
   }
 }
 
-/** The parameters that stay when one moves to another screen: what and when, not which filter. */
+/** The query string that is kept when navigating between screens. It has the time parameters, but no filters. */
 export function useSharedSearch(): string {
   const params = useSearchParams()
   return useMemo(() => {

@@ -8,18 +8,18 @@ import { keepAnswer } from './keepAnswer'
 import { useCluster } from './queries'
 
 /**
- * Workloads at a moment and over a range. They are worked out from many objects, so each is bounded in how often it
- * is asked for again; what is small and looked at closely, more often.
+ * Workload queries are computed from many objects, so their refetch rate is limited. Small, detailed views use the fast
+ * interval.
  */
 const CLOSE_MS = 1000
 const WIDE_MS = 10_000
-/** From so many on, reading all of them again each second would cost more than it tells. */
+/** A list with more workloads than this uses the slow interval. */
 const MANY = 1000
 const PAGE = 1000
 const MOST_PAGES = 10
 
 export interface WorkloadList extends Omit<WorkloadsAnswer, 'nextCursor'> {
-  /** More match than are read: the first ten thousand are here. */
+  /** True if more workloads match than the 10,000 that were read. */
   readonly more: boolean
 }
 
@@ -34,7 +34,7 @@ async function readAll(cluster: string, params: Query<'workloads'>, signal: Abor
   return { ...first, items: [...found.values()], more: nextCursor !== null }
 }
 
-/** All workloads under the filters: the list is sorted and grouped as a whole, so it is read as a whole. */
+/** Reads all workloads that match the filters, because the list is sorted and grouped in the browser. */
 export const useWorkloads = (cluster: string, params: Query<'workloads'>, enabled = true) => {
   const seen = useRef(0)
   const query = useQuery(
@@ -68,7 +68,7 @@ export const useWorkloadSummary = (cluster: string, params: Query<'workloadSumma
     }),
   )
 
-/** How many are in which state now, and the worst of them. Asked once the record of the cluster has begun. */
+/** The current number of workloads in each state, and the worst workload. */
 export const workloadCountsQuery = (cluster: string) => ({
   queryKey: ['workloads', cluster, 'workload-counts'],
   queryFn: ({ signal }: { signal: AbortSignal }) => ask('workloads', { cluster, limit: 1 }, signal),
@@ -80,7 +80,7 @@ export const useWorkloadCounts = (cluster: string) =>
     enabled: (useCluster(cluster).data?.coverage.length ?? 0) > 0,
   })
 
-/** Workloads with a text in their kind, namespace, name, reason or insights, as they are now. */
+/** Searches the current workloads by kind, namespace, name, reason and insights. */
 export const foundWorkloadsQuery = (cluster: string, params: Query<'workloads'>) => ({
   queryKey: ['workloads', cluster, 'workloads-found', params] as const,
   queryFn: ({ signal }: { signal: AbortSignal }) => ask('workloads', { cluster, ...params }, signal),

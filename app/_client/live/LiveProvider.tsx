@@ -11,21 +11,23 @@ import { type HeardFrame, mergeFrames, planRefresh, type WatchedQuery } from './
 import { type Channel, shareStream } from './sharedStream'
 
 /**
- * Keeps what is shown up to date. A frame in a quiet period refetches at once (that is what makes a put visible within
- * 150 ms); after that at most one round in COALESCE_MS. A page paused by its reader, and a tab that nobody sees, asks for
- * nothing, and afterwards for what has moved meanwhile.
+ * After a quiet period, a frame triggers a refetch immediately, so a write is visible within 150 ms. After that,
+ * refetches happen at most once per interval.
  */
 const COALESCE_MS = 180
-/** A collector that is gone sends no frame: whether clusters still report is asked this often. */
+/** A dead collector sends no frames, so cluster state is also polled at this interval. */
 const SILENCE_MS = 10_000
-/** Looking at another tab for a moment ends nothing. */
+/** The stream stays open this long after the tab is hidden. */
 const HIDDEN_MS = 15_000
 
 export type StreamState = 'connecting' | 'open' | 'polling' | 'lost' | 'paused'
 
 const StreamContext = createContext<Exclude<StreamState, 'lost' | 'paused'>>('connecting')
 
-/** What the live switch shows. `polling`: the server answers, but something between here and there breaks the stream. */
+/**
+ * The state of the live indicator. `polling` means that the server responds, but something such as a proxy breaks the
+ * stream.
+ */
 export function useStreamState(): StreamState {
   const stream = useContext(StreamContext)
   const { asOfMs } = useContact()
@@ -33,11 +35,11 @@ export function useStreamState(): StreamState {
   return pausedAtMs !== null ? 'paused' : asOfMs !== null ? 'lost' : stream
 }
 
-/** Counts frames heard and requests begun, to tell which came first: a clock is too coarse for it. */
+/** A counter that orders received frames and started requests. Timestamps are too coarse for this. */
 let order = 0
 const askedOrders = new WeakMap<Query, number>()
 
-/** Notes when each query is asked, by whomever; the returned function ends it. */
+/** Records the sequence number of every fetch. Returns a function that stops it. */
 const noteRequests = (client: QueryClient) =>
   client.getQueryCache().subscribe((event) => {
     if (event.type === 'updated' && event.action.type === 'fetch') askedOrders.set(event.query, ++order)
@@ -52,19 +54,21 @@ function activeQueries(client: QueryClient): ActiveQuery[] {
     .getQueryCache()
     .getAll()
     .filter((query) => query.isActive())
-    .map((query) => ({
-      query,
-      key: query.queryKey,
-      topics: query.meta?.topics ?? [],
-      everyMs: query.meta?.everyMs ?? 0,
-      seldom: query.meta?.seldom,
-      updatedAtMs: query.state.dataUpdatedAt,
-      askedOrder: askedOrders.get(query) ?? 0,
-      fetching: query.state.fetchStatus === 'fetching',
-    }))
+    .map(
+      (query): ActiveQuery => ({
+        query,
+        key: query.queryKey,
+        topics: query.meta?.topics ?? [],
+        everyMs: query.meta?.everyMs ?? 0,
+        seldom: query.meta?.seldom,
+        updatedAtMs: query.state.dataUpdatedAt,
+        askedOrder: askedOrders.get(query) ?? 0,
+        fetching: query.state.fetchStatus === 'fetching',
+      }),
+    )
 }
 
-/** Refetches what frames concern, in rounds. */
+/** Batches frames and refetches the queries that they affect. */
 function createRounds(client: QueryClient) {
   let frames: readonly HeardFrame[] = []
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -79,7 +83,7 @@ function createRounds(client: QueryClient) {
       void client.invalidateQueries({ queryKey: query.queryKey, exact: true }, { cancelRefetch: false })
     if (plan.laterMs !== null) runBy(lastRoundMs + plan.laterMs)
   }
-  /** The earliest wish counts: what may wait never delays what may not. */
+  /** Keeps the earliest due time, so that a throttled query never delays an urgent one. */
   const runBy = (wishedMs: number) => {
     if (wishedMs >= dueMs) return
     dueMs = wishedMs
@@ -98,10 +102,10 @@ function createRounds(client: QueryClient) {
   }
 }
 
-/** Where the stream stood when the server made this page: what was asked since is not asked again. */
+/** The stream position to resume from. It starts at the position when the server rendered the page. */
 let position = ''
 
-/** Follows the stream until stopped; the returned function ends it. */
+/** Subscribes to the stream. Returns a function that unsubscribes. */
 function follow(client: QueryClient, onState: (state: 'open' | 'polling') => void): () => void {
   const rounds = createRounds(client)
   const endNotes = noteRequests(client)
@@ -117,14 +121,14 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
       onOpen: () => {
         contact.heard()
         onState('open')
-        // Requests that failed meanwhile are not asked again by any frame.
+        // No frame would retry the requests that failed during the interruption.
         if (broken) refetch()
         broken = false
       },
       onFailed: (nextTryAtMs) => {
         broken = true
         onState('polling')
-        // Tells why: the server is away, the session has ended, or only the stream is broken.
+        // The refetch reveals whether the server is down, the session has expired or only the stream is broken.
         contact.trying(nextTryAtMs)
         refetch()
       },
@@ -146,9 +150,10 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
 }
 
 const retryEvent = 'etcdscope-retry'
-/** For the button beside "trying again". */
+/** Reconnects immediately. The retry button calls it. */
 export const retryNow = () => window.dispatchEvent(new Event(retryEvent))
 
+/** Keeps queries up to date. A paused page or a hidden tab makes no requests, and catches up when it resumes. */
 export function LiveProvider({ streamPosition, children }: { streamPosition: string; children: ReactNode }) {
   const client = useQueryClient()
   const [url] = useUrlState()
@@ -164,7 +169,7 @@ export function LiveProvider({ streamPosition, children }: { streamPosition: str
   return <StreamContext value={state}>{children}</StreamContext>
 }
 
-/** Whether somebody can see the page, or could a moment ago. */
+/** Whether the page is visible, or was within the last `HIDDEN_MS`. */
 function useSeen(): boolean {
   const [isSeen, setSeen] = useState(true)
   useEffect(() => {

@@ -3,11 +3,11 @@
 import { useSyncExternalStore } from 'react'
 
 /**
- * Whether the server answers, told by every request and by the stream. Once it does not, all that is on the screen is
- * as of the last answer, and says so.
+ * Whether the server is reachable, according to requests and the stream. While it is not, the UI marks its data as
+ * stale.
  */
 export interface Contact {
-  /** When the server last answered; null while it does. */
+  /** The time of the last response, or null while the server is reachable. */
   readonly asOfMs: number | null
   readonly nextTryAtMs: number | null
 }

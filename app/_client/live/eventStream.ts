@@ -2,27 +2,27 @@ import type { ChangedFrame } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
 
 /**
- * One connection to the stream of changes that comes back by itself: after an end, any status, silence, and a network
- * that was gone. It goes on behind the last frame it saw, so a short interruption reads nothing again.
+ * The callbacks of the change stream. The stream reconnects after it ends, fails or goes silent. It resumes after the
+ * last received frame, so a short interruption causes no refetch.
  */
 export interface StreamEvents {
   readonly onFrame: (frame: ChangedFrame) => void
-  /** Frames may have been missed: everything shown may be old. */
+  /** Frames may have been missed, so all data may be stale. */
   readonly onResync: () => void
   readonly onOpen: () => void
-  /** A try has failed. The next one comes at the moment given. */
+  /** A connection attempt failed. The argument is the time of the next one. */
   readonly onFailed: (nextTryAtMs: number) => void
 }
 
 export interface OpenStream {
-  /** The id of the newest frame: whoever knows a page made at it has missed nothing. */
+  /** The ID of the latest frame, from which a new stream can resume. */
   readonly position: () => string
-  /** Does not wait for the next try: the network is back, or somebody looks. */
+  /** Skips the backoff delay, for example when the network is back. */
   readonly retryNow: () => void
   readonly close: () => void
 }
 
-/** What of an EventSource is used. */
+/** The subset of EventSource that is used. */
 export interface Source {
   readonly addEventListener: (type: string, listener: (event: MessageEvent<string>) => void) => void
   readonly close: () => void
@@ -31,7 +31,7 @@ export interface Source {
 const STREAM_URL = withBasePath('/api/v1/stream')
 const FIRST_RETRY_MS = 500
 const LONGEST_RETRY_MS = 10_000
-/** The server says something every 15 s; a connection that is silent for this long is dead. */
+/** The server sends a heartbeat every 15 s. A connection that is silent for this long is dead. */
 const SILENCE_MS = 40_000
 
 export function openStream(
@@ -54,7 +54,7 @@ export function openStream(
   }
   const fail = () => {
     drop()
-    // The server ends each stream after some minutes: the first try after a good one comes at once, unseen.
+    // The server routinely ends streams after a few minutes, so the first reconnection is immediate and not reported.
     const delayMs = failures === 0 ? 0 : Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** (failures - 1))
     if (failures > 0) events.onFailed(Date.now() + delayMs)
     failures += 1

@@ -1,11 +1,10 @@
 import type { ChangedFrame, StreamTopic } from '@/lib/contract'
 
 /**
- * Decides which queries to refetch when `changed` frames come in. Pure: the stream hook feeds it and carries it out.
+ * Decides which queries to refetch when `changed` frames arrive. LiveProvider executes the plan.
  *
- * A query belongs to the topic and cluster at the head of its key, `[topic, cluster, …]`; cluster `*` means all. More
- * topics stand in `meta.topics`. `meta.everyMs` bounds how often a costly query may run, however busy etcd is; frames of
- * a topic in `meta.seldom` may have a longer bound of their own.
+ * A query key begins with `[topic, cluster]`, where the cluster `*` matches all. `meta.topics` lists additional topics.
+ * `meta.everyMs` is the minimum interval between refetches, and `meta.seldom` overrides it per topic.
  */
 
 declare module '@tanstack/react-query' {
@@ -14,10 +13,10 @@ declare module '@tanstack/react-query' {
   }
 }
 
-/** Cancelling a request for the next one would starve a slow answer under steady load, so it is looked at again. */
+/** A running request is checked again after this delay. Cancelling it would starve slow queries under steady load. */
 const RECHECK_MS = 30
 
-/** A frame at its place among all frames heard and requests begun. */
+/** A frame with its sequence number among received frames and started requests. */
 export interface HeardFrame extends ChangedFrame {
   readonly order: number
 }
@@ -28,21 +27,21 @@ export interface WatchedQuery {
   readonly everyMs: number
   readonly seldom?: Readonly<Partial<Record<StreamTopic, number>>> | undefined
   readonly updatedAtMs: number
-  /** The place of its last request in the same order: what was heard before is in the answer. 0: not known. */
+  /** The sequence number of its last request, whose response covers all earlier frames. Zero means unknown. */
   readonly askedOrder: number
-  /** A request is under way. It may have read before the change: the query waits for its end and asks again. */
+  /** A request is in progress. It may have read before the change, so the query is refetched after it ends. */
   readonly fetching: boolean
 }
 
 export interface RefreshPlan<Q> {
   readonly now: readonly Q[]
-  /** Milliseconds until the first of the postponed ones may run; null when nothing waits. */
+  /** The milliseconds until the first postponed query is due, or null if there is none. */
   readonly laterMs: number | null
   /** Frames that postponed queries still wait for. */
   readonly waiting: readonly HeardFrame[]
 }
 
-/** Frames of one topic and cluster say the same thing: the newest stands for all. */
+/** Keeps only the latest frame of each topic and cluster, which supersedes the others. */
 export function mergeFrames(frames: readonly HeardFrame[]): readonly HeardFrame[] {
   const newest = new Map<string, HeardFrame>()
   for (const frame of frames) newest.set(`${frame.topic}\n${frame.cluster}`, frame)

@@ -2,13 +2,13 @@ import type { ChangedFrame } from '@/lib/contract'
 import { type OpenStream, openStream, type StreamEvents } from './eventStream'
 
 /**
- * All tabs of a browser share one stream: a browser opens six connections to a server, and each tab's own would soon
- * leave none for requests. Of the tabs that somebody can see one holds the stream and passes on what it hears; a hidden
- * tab asks for nothing, and catches up when it is looked at.
+ * The messages between tabs. Browsers allow only six connections per server, so one stream per tab would leave none for
+ * requests. One visible tab owns the stream and forwards its frames. Hidden tabs do not take part, and catch up when
+ * they are shown.
  */
 type Message =
   | { readonly kind: 'who' }
-  /** Answers `who`, and is repeated while nothing happens. */
+  /** The owner's reply to `who`. It is also repeated as a heartbeat. */
   | { readonly kind: 'here'; readonly id: number; readonly position: string; readonly nextTryAtMs: number | null }
   | { readonly kind: 'gone' }
   | { readonly kind: 'frame'; readonly frame: ChangedFrame }
@@ -21,14 +21,16 @@ export interface Channel {
 }
 
 export interface SharedStreamOptions {
-  /** The id of the newest frame when the page was made. */
+  /** The ID of the latest frame when the page was rendered. */
   readonly position: string
-  /** Null where the browser has none: then each tab has a stream of its own. */
+  /** Null if the browser has no BroadcastChannel. Each tab then opens its own stream. */
   readonly channel: Channel | null
   readonly open?: (events: StreamEvents, position: string) => OpenStream
 }
 
-/** A tab that holds the stream answers at once; one that is busy is told apart by `here` afterwards. */
+/**
+ * How long to wait for an owner to reply. If a busy owner replies later, the two are resolved by their `here` messages.
+ */
 const ANSWER_MS = 120
 const REPEAT_MS = 5_000
 const SILENCE_MS = 12_000
@@ -39,7 +41,7 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
   let own: OpenStream | null = null
   let position = options.position
   let listening = false
-  /** Whoever listens has said something first. */
+  /** Frames are forwarded only after another tab has sent a message, which every listener does first. */
   let hasOthers = false
   let nextTryAtMs: number | null = null
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -82,7 +84,9 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
     wait(ANSWER_MS, hold)
     channel?.postMessage({ kind: 'who' })
   }
-  /** Another tab holds the stream. What it heard before this one listened was missed here. */
+  /**
+   * Handles another tab's `here`. Of two owners, the lower ID wins. A different position means that frames were missed.
+   */
   const listen = (other: Extract<Message, { kind: 'here' }>) => {
     if (own !== null) {
       if (other.id > id) return sayHere()
@@ -107,7 +111,7 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
       if (own !== null) return data.kind === 'who' ? sayHere() : undefined
       if (data.kind === 'frame') events.onFrame(data.frame)
       if (data.kind === 'resync') events.onResync()
-      // Not all at once: the first that seeks is the one that the others find.
+      // A random delay lets one tab become the owner before the others search.
       if (data.kind === 'gone') wait(Math.random() * ANSWER_MS, seek)
     }
     seek()
