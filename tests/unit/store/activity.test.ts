@@ -15,7 +15,7 @@ const dimensions = Object.keys(labelOf) as ActivityBy[]
 const sums = (points: [number, number][]) => points.reduce((sum, [, value]) => sum + value, 0)
 
 describe('activity', () => {
-  it.each(dimensions)('by %s equals counting the changes, from the roll-up and from the changes alike', async (by) => {
+  it.each(dimensions)('counts by %s correctly, both from the rollup and from the changes', async (by) => {
     const { append, reader, cluster } = await testRecord()
     const model = historyModel(5, 300)
     const half = model.changes.findIndex((one) => one.revision > model.last / 2n)
@@ -40,7 +40,7 @@ describe('activity', () => {
     }
   })
 
-  it('lists the busiest labels first and joins the rest under null', async () => {
+  it('lists the busiest labels first and sums the others under null', async () => {
     const { append, reader, cluster } = await testRecord()
     const model = historyModel(6, 200)
     await append(model.changes)
@@ -54,7 +54,7 @@ describe('activity', () => {
     expect(totals).toEqual([...totals].sort((a, b) => b - a))
   })
 
-  it('is told by the ledger with the share that changed nothing that matters', async () => {
+  it('reports the top writers with their number of insignificant changes', async () => {
     const { append, reader, cluster } = await testRecord()
     const model = historyModel(8, 300)
     await append(model.changes)
@@ -71,7 +71,7 @@ describe('activity', () => {
     }
   })
 
-  it('names a key that is not UTF-8 by its base64', async () => {
+  it('labels a key that is not UTF-8 with its base64 encoding', async () => {
     const { append, reader, cluster } = await testRecord()
     const model = historyModel(9, 1)
     const key = Uint8Array.of(0xff, 0xfe)

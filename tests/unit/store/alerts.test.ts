@@ -66,8 +66,8 @@ const outcome = (alerts: AlertInput[], steps: ReturnType<typeof step>[] = []) =>
   faults: null,
 })
 
-describe('alerts in the store', () => {
-  it('come back as they were written, int64 and state included, and announce themselves', async () => {
+describe('stored alerts', () => {
+  it('round-trips an alert with its int64 fields and state, and notifies readers', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('firing', startMs + 60_000)]))
@@ -81,7 +81,7 @@ describe('alerts in the store', () => {
     expect(await record.reader.alertEngine()).toMatchObject({ owner: 'one', evaluatedMs: startMs + 60_000 })
   })
 
-  it('written twice with the same outcome are one alert', async () => {
+  it('updates an alert that is written twice instead of duplicating it', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     await store.writeEvaluation(ownership, outcome([alertOf(record)]))
@@ -90,7 +90,7 @@ describe('alerts in the store', () => {
     expect(await store.openAlerts()).toEqual([])
   })
 
-  it('page newest first without losing those of one moment', async () => {
+  it('pages newest first without skipping alerts that have the same start time', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     const all = ['a', 'b', 'c', 'd'].map((id) => alertOf(record, { id, fingerprint: id }))
@@ -108,7 +108,7 @@ describe('alerts in the store', () => {
     [{ rule: 'etcdNoLeader' }, ['f2-1', 'f1-1']],
     [{ rule: 'other' }, []],
     [{ clusterId: 999 }, []],
-  ])('are found by %j', async (filter, ids) => {
+  ])('filters by %j', async (filter, ids) => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     const second = alertOf(record, { id: 'f2-1', phase: 'pending', severity: 'warning', startsMs: null })
@@ -118,8 +118,8 @@ describe('alerts in the store', () => {
   })
 })
 
-describe('the steps of alerts', () => {
-  it('are numbered in order; a reader goes on from the last number that it took', async () => {
+describe('alert transitions', () => {
+  it('numbers transitions in order, so that a reader can resume from its last one', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     await store.writeEvaluation(ownership, outcome([alertOf(record)], [step('pending', 1), step('firing', 2)]))
@@ -133,7 +133,7 @@ describe('the steps of alerts', () => {
     expect((await record.reader.alertStepsAfter(taken, 10)).map(({ kind }) => kind)).toEqual(['resolved'])
   })
 
-  it('keep growing when old alerts are dropped, so that no number is used twice', async () => {
+  it('never reuses a sequence number after old alerts are deleted', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     const over = alertOf(record, { phase: 'resolved', endsMs: 5 })
@@ -146,7 +146,7 @@ describe('the steps of alerts', () => {
     expect((await record.reader.alertStepsAfter(0, 10))[0]?.seq).toBeGreaterThan(last?.seq ?? 0)
   })
 
-  it('hold the acknowledgement with its author and note, and the alert carries the last one', async () => {
+  it('records each acknowledgement with its author and note, and shows the last one on the alert', async () => {
     const { record, store, operator, advance } = await fixture()
     await store.writeEvaluation(await owned(store), outcome([alertOf(record)], [step('firing', startMs)]))
     advance(1_000)
@@ -164,13 +164,13 @@ describe('the steps of alerts', () => {
   })
 })
 
-describe('the lease of evaluation', () => {
-  it('is held by one, goes to the next when it ran out or its holder is gone, and then refuses the old one', async () => {
+describe('the evaluation lease', () => {
+  it('passes to another process when it expires or its owner is gone, and then rejects the old owner', async () => {
     const { record, store, advance } = await fixture()
     const old = await owned(store)
     expect(await store.acquireAlerts('two', 10_000)).toBeNull()
     expect((await store.acquireAlerts('one', 10_000))?.token).toBe(old.token)
-    // A server goes by its own clock.
+    // PostgreSQL uses its own clock, so the lease is expired with a negative TTL.
     await store.acquireAlerts('one', -1)
     advance(10_001)
     const next = await store.acquireAlerts('two', 10_000)
@@ -184,10 +184,10 @@ describe('the lease of evaluation', () => {
   })
 })
 
-describe('rules in the store', () => {
+describe('stored rules', () => {
   const rule = { id: 'r1', name: 'Mine', source: 'database' as const, document: { name: 'Mine', thresholds: [1] } }
 
-  it('are saved, replaced and deleted; each change moves the revision and announces itself', async () => {
+  it('increments the rules revision and notifies readers when a rule is saved or deleted', async () => {
     const { record, operator } = await fixture()
     const revision = async () => (await record.reader.alertEngine()).rulesRevision
     await operator.saveAlertRule(rule)
@@ -202,7 +202,7 @@ describe('rules in the store', () => {
     expect((await record.reader.pulses()).map((pulse) => pulse.topic)).toContain('alerts')
   })
 
-  it('have one name each: a second one is refused and names the field', async () => {
+  it('rejects a duplicate name and reports the field', async () => {
     const { operator } = await fixture()
     await operator.saveAlertRule(rule)
     await expect(operator.saveAlertRule({ ...rule, id: 'r2' })).rejects.toMatchObject({
@@ -211,7 +211,7 @@ describe('rules in the store', () => {
     })
   })
 
-  it('of the settings file follow the file, cannot be deleted here, and stay untouched when nothing changed', async () => {
+  it('syncs the rules of the configuration file only when they change, and does not let users delete them', async () => {
     const { record, store, operator } = await fixture()
     const ownership = await owned(store)
     const names = async () => (await record.reader.alertRules()).map(({ name }) => name)
@@ -232,7 +232,7 @@ describe('rules in the store', () => {
     expect(await names()).toEqual(['A', 'Mine'])
   })
 
-  it('that cannot be evaluated keep their reason until the list is written anew', async () => {
+  it('keeps the error of a rule until the list of errors is replaced', async () => {
     const { record, store } = await fixture()
     const ownership = await owned(store)
     const fault = { ruleId: 'r1', clusterId: record.cluster.id, error: 'No such metric.', sinceMs: 5 }
@@ -245,7 +245,7 @@ describe('rules in the store', () => {
 })
 
 describe('the outbox', () => {
-  it('gives the oldest of each group and the least tried; what is older than one that went out has failed', async () => {
+  it('returns the oldest and least attempted of each group, and fails those older than a sent one', async () => {
     const { clock, record, store } = await fixture()
     const outbox = await openNotifyStore({ databaseUrl: record.databaseUrl, clock })
     onTestFinished(() => outbox.close())

@@ -8,7 +8,7 @@ import { bytes, change, testRecord, text } from './recordFixture'
 const everything = { order: 'asc', limit: 1000, after: null } as const
 
 describe('append', () => {
-  it('stores each change once: a revision that is stored already is refused and nothing moves', async () => {
+  it('rejects a revision that is already stored, and changes nothing', async () => {
     const { append, reader, cluster, writer } = await testRecord()
     await append([change({ revision: 2n }), change({ revision: 3n })])
     await expect(append([change({ revision: 3n })])).rejects.toMatchObject({ code: 'INTERNAL' })
@@ -20,20 +20,20 @@ describe('append', () => {
   it.each([
     ['ordinals that do not count up', [change({ revision: 2n, ordinal: 1 })], 2n, /ordinal 1, expected 0/],
     ['revisions out of order', [change({ revision: 3n }), change({ revision: 2n })], 3n, /out of order/],
-    ['an end below its last change', [change({ revision: 3n })], 2n, /is after its last revision/],
+    ['a cursor below the last change', [change({ revision: 3n })], 2n, /is after its last revision/],
     [
       'a key that changes twice in one revision',
       [change({ revision: 2n, key: bytes('k') }), change({ revision: 2n, ordinal: 1, key: bytes('k') })],
       2n,
       /changes twice in revision 2/,
     ],
-  ])('refuses %s', async (_, changes, through, message) => {
+  ])('rejects %s', async (_, changes, through, message) => {
     const { append, reader, cluster } = await testRecord()
     await expect(append(changes, through)).rejects.toThrow(message)
     expect(await reader.changes(cluster, {}, everything)).toEqual([])
   })
 
-  it('moves changes, counts, values and cursor together or not at all when a write fails half-way', async () => {
+  it('rolls back changes, counts, values and the cursor together when a write fails halfway', async () => {
     const { path, cluster, ownership, reader } = await testRecord()
     const db = openForWriting(path)
     const writer = createWriter(db, path, systemClock)
@@ -67,14 +67,14 @@ describe('append', () => {
     expect(series).toEqual([{ label: 'create', points: [[1_700_000_000_000, 4]] }])
   })
 
-  it('lets a progress move the cursor without changes, never back', async () => {
+  it('advances the cursor without changes, but never moves it backwards', async () => {
     const { append, writer, cluster } = await testRecord()
     await append([], 40n)
     expect((await writer.cursor(cluster)).revision).toBe(40n)
     await expect(append([], 39n)).rejects.toThrow(/before the cursor/)
   })
 
-  it('never lets time run backwards within an epoch', async () => {
+  it('never lets times decrease within an epoch', async () => {
     const { append, reader, writer, cluster } = await testRecord()
     await append([change({ revision: 2n, atMs: 5000 }), change({ revision: 3n, atMs: 4000 })])
     await append([change({ revision: 4n, atMs: 4500 }), change({ revision: 5n, atMs: 6000 })])
@@ -82,7 +82,7 @@ describe('append', () => {
     expect((await writer.cursor(cluster)).lastAtMs).toBe(6000)
   })
 
-  it('keeps int64 exactly: revisions, versions and leases beyond 2^53', async () => {
+  it('stores revisions, versions and lease IDs beyond 2^53 exactly', async () => {
     const { append, reader, cluster } = await testRecord()
     const huge = 9_223_372_036_854_775_800n
     await append([
@@ -99,7 +99,7 @@ describe('append', () => {
   })
 })
 
-it('what follows more than the database holds is refused, so that nothing between is lost', async () => {
+it('rejects a batch that expects a higher cursor than the database has, so that no revision is skipped', async () => {
   const { writer, cluster, ownership, append } = await testRecord()
   await append([change({ revision: 2n })], 5n)
   const next = { cluster, epoch: 1, ownership, changes: [change({ revision: 9n })], through: 9n }
@@ -110,7 +110,7 @@ it('what follows more than the database holds is refused, so that nothing betwee
 })
 
 describe('ownership', () => {
-  it('refuses every write of a collector whose lease another one took over', async () => {
+  it('rejects every write of a collector whose lease was taken over', async () => {
     const { writer, cluster, ownership, append } = await testRecord()
     const nowMs = Date.now()
     expect(await writer.acquire(cluster, 'other', 1000, nowMs)).toBeNull()
@@ -126,7 +126,7 @@ describe('ownership', () => {
     for (const write of refused) await expect(write).rejects.toMatchObject({ code: 'NOT_OWNER' })
   })
 
-  it('keeps its token when renewed, and gives a greater one after a release', async () => {
+  it('keeps the token on renewal, and increments it after a release', async () => {
     const { writer, cluster, ownership, append } = await testRecord()
     expect(await writer.acquire(cluster, 'test', 1000, Date.now())).toEqual(ownership)
     await writer.release(cluster, ownership)
@@ -139,7 +139,7 @@ describe('ownership', () => {
 })
 
 describe('epochs', () => {
-  it('are never mixed: the same key and revision live once in each', async () => {
+  it('stores the same key and revision separately in each epoch', async () => {
     const { writer, reader, cluster, ownership, append } = await testRecord()
     await writer.nameEpoch(cluster, ownership, 'aaaa')
     await writer.nameEpoch(cluster, ownership, 'bbbb')
@@ -167,7 +167,7 @@ describe('epochs', () => {
 })
 
 describe('values', () => {
-  it('are stored once per content, however many keys hold it', async () => {
+  it('stores equal values of different keys only once', async () => {
     const { append, path } = await testRecord()
     const value = bytes(JSON.stringify({ config: 'the same for all '.repeat(20) }))
     const others = (n: bigint) => bytes(`${'something else entirely '.repeat(8)}${n}`)

@@ -21,8 +21,8 @@ async function world() {
 
 const all = { fromMs: 0, toMs: 4e12, limit: 1_000, before: null }
 
-describe('requests of an audit log', () => {
-  it('come back as they were, and take less than the gzipped log', async () => {
+describe('stored audit requests', () => {
+  it('round-trips requests in less space than the gzipped log', async () => {
     const { store, cluster, path } = await world()
     expect(await store.append(cluster, requests)).toEqual({ stored: requests.length, doubles: 0 })
     const db = openTables(path)
@@ -33,19 +33,19 @@ describe('requests of an audit log', () => {
     const sorted = (list: readonly AuditRequest[]) =>
       [...list].sort((a, b) => (a.id + a.stage < b.id + b.stage ? -1 : 1))
     expect(sorted(pages)).toEqual(sorted(requests))
-    // Sizes are promised of the file alone.
+    // The size guarantee applies only to SQLite.
     if (process.env.ETCDSCOPE_TEST_POSTGRESQL !== undefined) return
     const sizeOf = `SELECT sum(pgsize) AS bytes FROM dbstat WHERE name LIKE 'audit%'`
     const [size] = db.rows(sizeOf)
     expect(Number(size?.bytes)).toBeLessThan(gzipSync(readAuditText('audit.log.gz')).byteLength)
   })
 
-  it('keep their clients when a transaction failed before', async () => {
+  it('attributes requests to the right clients after a failed transaction', async () => {
     const [failed, usual] = [await world(), await world()]
     const some = requests.slice(0, 200)
     const db = openTables(failed.path)
     onTestFinished(db.close)
-    // The second client is refused.
+    // Makes the insert of the second client fail.
     db.exec(`CREATE UNIQUE INDEX one_word ON audit_word ((crc * 0))`)
     await expect(failed.store.append(failed.cluster, some)).rejects.toThrow()
     db.exec('DROP INDEX one_word')
@@ -55,7 +55,7 @@ describe('requests of an audit log', () => {
     )
   })
 
-  it('are stored once, whatever comes twice, in whichever order and size', async () => {
+  it('deduplicates requests regardless of batch order and size', async () => {
     const { store, cluster, reader } = await world()
     let stored = 0
     for (let from = requests.length - 300; from > -300; from -= 200) {
@@ -66,7 +66,7 @@ describe('requests of an audit log', () => {
     expect((await reader.auditSpan(cluster))?.requests).toBe(requests.length)
   })
 
-  it('are all stored when a client reuses an audit ID', async () => {
+  it('stores every request when a client reuses an audit ID', async () => {
     const { store, cluster } = await world()
     const [first] = requests
     const reused = [first, { ...first, verb: 'delete' }, { ...first, name: 'other' }, { ...first, user: 'other' }]
@@ -74,7 +74,7 @@ describe('requests of an audit log', () => {
     expect(await store.append(cluster, reused)).toEqual({ stored: 0, doubles: 4 })
   })
 
-  it('tell who asks most, who was refused and who read Secrets', async () => {
+  it('reports the busiest clients, denied requests, sessions and Secret reads', async () => {
     const { store, cluster, reader } = await world()
     await store.append(cluster, requests)
     const [most] = (await reader.clientLoads(cluster, 0, 4e12)).filter(({ everywhere }) => everywhere)
@@ -99,7 +99,7 @@ describe('requests of an audit log', () => {
     expect(secrets.every(({ request }) => request.resource === 'secrets')).toBe(true)
   })
 
-  it('are proven, also those that retention has removed, and found out when they were altered', async () => {
+  it('verifies pages after retention, and detects altered or deleted pages', async () => {
     const { store, cluster, reader, path } = await world()
     for (let from = 0; from < requests.length; from += 500)
       await store.append(cluster, requests.slice(from, from + 500))

@@ -8,8 +8,8 @@ import { bytes, change, type TestRecord, testRecord } from './recordFixture'
 const clock = { ...(await import('@/lib/core/clock')).systemClock, nowMs: () => 1_700_000_000_000 }
 
 /**
- * A seeded record with everything that a chain tells of: batches of whole revisions, progress, a named epoch, a
- * re-sync with its gap and a row below the cursor, a key described anew, a restarted writer, a second epoch.
+ * A seeded history that exercises the chain. It has appends, a progress-only batch, a named epoch, a resync with a gap
+ * and a late change, a changed key description, a restarted writer and a second epoch.
  */
 export async function chainedRecord(seed: number): Promise<TestRecord> {
   const record = await testRecord(clock)

@@ -17,7 +17,7 @@ function record(databaseUrl: string, name: string, seed: number): ChildProcess {
   return child
 }
 
-/** Those that moved under a number that a reader has gone past already. */
+/** Returns the counter updates that committed with a sequence number that the reader had already passed. */
 async function missedPulses(reader: RecordReader, isOver: () => boolean): Promise<string[]> {
   const missed: string[] = []
   const cursors = new Map<string, string>()
@@ -34,7 +34,7 @@ async function missedPulses(reader: RecordReader, isOver: () => boolean): Promis
   return missed
 }
 
-it('clusters that several processes write at once keep every value, and words and numbers are given once', async () => {
+it('keeps values, labels and IDs consistent when several processes write different clusters at once', async () => {
   const { databaseUrl, reader } = await testRecord()
   const names = ['one', 'two', 'three']
   const processes = names.map((name, at) => record(databaseUrl, name, at + 1))
@@ -56,7 +56,7 @@ it('clusters that several processes write at once keep every value, and words an
   }
 })
 
-it('goes on at the second try where an earlier version has taken the next numbers meanwhile', async () => {
+it('succeeds on retry after an older version has taken the next IDs', async () => {
   const { databaseUrl, reader, cluster, append } = await testRecord()
   await append([sharedChange(1, 1n)])
   const other = openForWriting(databasePath(databaseUrl))
@@ -71,7 +71,7 @@ it('goes on at the second try where an earlier version has taken the next number
   expect(text(found?.value ?? noEnd)).toBe(text(sharedChange(1, 2n).value ?? noEnd))
 })
 
-it('a transaction of one cluster holds up its own alone, and one of the whole record all', async () => {
+it('blocks only its own cluster in a scoped transaction, and all clusters in an unscoped one', async () => {
   const databaseUrl = await freshDatabase()
   const isServer = !databaseUrl.startsWith('file:')
   const [one, other] = [openForWriting(databasePath(databaseUrl)), openForWriting(databasePath(databaseUrl))]
@@ -89,7 +89,7 @@ it('a transaction of one cluster holds up its own alone, and one of the whole re
     }
   }
   const seen = one.immediately(() => {
-    // Whatever was sent is done once an answer is there.
+    // A query waits for the pipelined statements, so the locks are taken after it.
     one.prepare('SELECT 1').get()
     return [isFree(1), isFree(2), isFree()]
   }, 1)

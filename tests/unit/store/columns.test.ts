@@ -14,14 +14,14 @@ function leases() {
   return statements
 }
 
-it('rows have the declared names and types', () => {
+it('returns rows with the declared names and types', () => {
   const columns = { ...ofTable('l', { expiresMs: int.orNull, token: int64 }), nested: { isA: flag("owner = 'a'") } }
   const rows = leases().select(columns).from('lease AS l').all()
   expect(rows).toEqual([{ expiresMs: null, token: 2n ** 62n + 1n, nested: { isA: true } }])
   expectTypeOf(rows).toEqualTypeOf<{ expiresMs: number | null; token: bigint; nested: { isA: boolean } }[]>()
 })
 
-it('queries that run together keep their own types', () => {
+it('keeps the row type of each batched query', () => {
   const statements = leases()
   const results = statements.together([
     [statements.select(optional({ expiresMs: int, owner: text })).from('lease')],
@@ -31,7 +31,7 @@ it('queries that run together keep their own types', () => {
   expectTypeOf(results[1]).toEqualTypeOf<string[]>()
 })
 
-it('a cell of the wrong type throws when it is decoded', () => {
+it('throws when it decodes a cell of the wrong type', () => {
   const statements = leases()
   expect(() => statements.select({ owner: int }).from('lease').get()).toThrow(TypeError)
   expect(

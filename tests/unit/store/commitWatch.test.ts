@@ -8,7 +8,7 @@ import { temporaryFolder } from './recordFixture'
 
 const never = new AbortController().signal
 
-/** A log that grows and a version that moves a moment later, as with a commit. */
+/** Simulates a commit: the log file grows, and the version changes shortly afterwards. */
 function world(file = 'log') {
   const log = join(temporaryFolder(), 'log')
   writeFileSync(log, 'a')
@@ -31,7 +31,7 @@ function world(file = 'log') {
 }
 
 describe('waiting for a commit', () => {
-  it('looks hardly ever while nothing happens, and ends soon after each of many commits', async () => {
+  it('rarely polls while idle, and resolves soon after each of many commits', async () => {
     const { seen, watch, commit } = world()
     const waiters = [1, 2].map(async () => {
       for (let version = 1; version <= 20; version++) await watch(version, 60_000, never)
@@ -51,7 +51,7 @@ describe('waiting for a commit', () => {
     expect(seen.looks - before).toBeLessThanOrEqual(15)
   })
 
-  it('polls where the file system tells nothing', async () => {
+  it('polls if the file system sends no events', async () => {
     const { seen, watch, commit } = world('missing')
     const over = { value: false }
     void watch(1, 60_000, never).then(() => {
@@ -62,7 +62,7 @@ describe('waiting for a commit', () => {
     expect(seen.version).toBe(2)
   })
 
-  it('ends with its time, and at once when it is aborted', async () => {
+  it('resolves at its timeout, and immediately on abort', async () => {
     const { watch } = world()
     await watch(1, 10, never)
     const abort = new AbortController()

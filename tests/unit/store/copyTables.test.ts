@@ -8,7 +8,7 @@ import { change, freshDatabase, type TestRecord, testRecord } from './recordFixt
 
 const many = 1_800
 
-/** Writes revisions of the second cluster, too. */
+/** Appends the same revisions to the test cluster and to a second cluster. */
 async function goOn(record: TestRecord, from: number, to: number): Promise<void> {
   const changes = Array.from({ length: to - from }, (_, at) => change({ revision: BigInt(from + at) }))
   await record.append(changes)
@@ -18,7 +18,7 @@ async function goOn(record: TestRecord, from: number, to: number): Promise<void>
   await record.writer.append({ cluster: other, epoch: 1, ownership, changes, through: BigInt(to - 1) })
 }
 
-/** Counts the rows that go into a table, and ends with an error after so many changes. */
+/** Counts the rows inserted into each table, and throws after `maxChanges` changes. */
 function watched(db: Database, mostChanges: number) {
   const inserted = new Map<string, number>()
   const to: Database = {
@@ -71,20 +71,20 @@ async function headsOf(databaseUrl: string) {
   return found
 }
 
-it('a copy that broke off goes on where it ended, though the record has gone on meanwhile', async () => {
+it('resumes an interrupted copy, even if the source has grown since', async () => {
   const record = await testRecord()
   await goOn(record, 1, many)
   const target = await emptyRecord()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
   await goOn(record, many, many + 300)
   const inserted = await copied(record.databaseUrl, target)
-  // All of the first cluster's were there, and a page of the other's.
+  // The first copy had stored all changes of the first cluster and one page of the second.
   expect(inserted.get('change')).toBeLessThan(many + 700)
   expect(await headsOf(target)).toEqual(await headsOf(record.databaseUrl))
   expect((await headsOf(target)).map(({ checkedChanges }) => checkedChanges)).toEqual([many + 299, many + 299])
 })
 
-it('it brings what was stored meanwhile under a number that was given out before', async () => {
+it('copies rows that were stored later under a previously reserved ID', async () => {
   const record = await testRecord()
   await goOn(record, 1, many)
   const target = await emptyRecord()
@@ -97,7 +97,7 @@ it('it brings what was stored meanwhile under a number that was given out before
   expect(await headsOf(target)).toEqual(await headsOf(record.databaseUrl))
 })
 
-it('it begins anew where the record was changed behind its end', async () => {
+it('starts over if the source changed in any way other than by appends', async () => {
   const record = await testRecord()
   await goOn(record, 1, many)
   const target = await emptyRecord()

@@ -1,7 +1,7 @@
 import type { ChangeInput } from '@/lib/store'
 import { bytes, change } from './recordFixture'
 
-/** One to five changes, the same for a revision in every process; each key is written once. */
+/** One to five changes, which are deterministic for a revision. Each key is written once. */
 export function changesOfRevision(revision: bigint): ChangeInput[] {
   return Array.from({ length: Number(revision % 5n) + 1 }, (_, ordinal) =>
     change({

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { monitorDatabase } from '@/lib/store/threads/databaseMonitor'
 
-it('gives a thread a minute to start before it calls the database hung', async () => {
+it('gives a thread a minute to start before it reports the database as hung', async () => {
   vi.useFakeTimers()
   onTestFinished(() => vi.useRealTimers())
   const onHung = vi.fn()

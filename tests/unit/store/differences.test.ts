@@ -26,7 +26,7 @@ async function allOf({ reader, cluster }: TestRecord, { from, to, prefix, limit,
   }
 }
 
-/** Both keyspaces whole, key by key: what the store must never do. */
+/** The reference implementation, which compares both complete keyspaces key by key. */
 function differencesOf(model: HistoryModel, { from, to, prefix }: Probe): string[] {
   const at = (revision: bigint) => new Map(model.liveAt(revision).map((one) => [text(one.key), one]))
   const [before, after] = [at(from), at(to)]
@@ -48,8 +48,8 @@ function facts({ before, after, single }: DifferenceRow): string {
   return `${text((after ?? before)?.key ?? noEnd)} ${alive(before)} ${alive(after)} ${single}`
 }
 
-describe.each(seeds)('differences are those of a plain model of the same history (seed %i)', (seed) => {
-  it('between any two revisions, in both directions, under any prefix, in pages of any size', async () => {
+describe.each(seeds)('differences compared with an in-memory model (seed %i)', (seed) => {
+  it('matches for any two revisions, direction, prefix and page size', async () => {
     const record = await testRecord()
     const model = historyModel(seed, 400)
     await record.append(model.changes)
@@ -58,7 +58,7 @@ describe.each(seeds)('differences are those of a plain model of the same history
     let found = 0
     for (let probe = 0; probe < 120; probe++) {
       const from = some()
-      // Near revisions are led by their changes, far ones by the keys.
+      // Close revisions take their candidates from the changes, and distant ones from the keys.
       const to = random() < 0.5 ? some() : from + BigInt(Math.floor(random() * 12))
       const prefix = prefixes[Math.floor(random() * prefixes.length)] ?? ''
       const ask = { from, to, prefix, limit: 1 + Math.floor(random() * 40) }
@@ -77,7 +77,7 @@ describe('differences', () => {
     change({ revision, key: bytes(key), value: bytes(value), op: 'update', ...more })
   const gone = (revision: bigint, key: string) => put(revision, key, '', { op: 'delete', value: null, version: 0n })
 
-  it('leave out what changed and changed back, was rewritten, or came and went', async () => {
+  it('omits keys that were reverted, rewritten with the same value, or created and deleted in between', async () => {
     const record = await testRecord()
     await record.append([
       put(1n, 'back', 'a'),
@@ -101,7 +101,7 @@ describe('differences', () => {
     ])
   })
 
-  it('tell redacted values apart by their fingerprints', async () => {
+  it('compares redacted values by their fingerprints', async () => {
     const record = await testRecord()
     const secret = (revision: bigint, key: string, fingerprint: string) =>
       put(revision, key, '', { value: null, valueBytes: 9, fingerprint: bytes(fingerprint.padEnd(16)) })
@@ -114,7 +114,7 @@ describe('differences', () => {
     expect((await allOf(record, { from: 2n, to: 4n, prefix: '', limit: 10 })).map(facts)).toEqual(['b 2 4 true'])
   })
 
-  it('between two epochs compare by content, whatever the revisions', async () => {
+  it('compares two epochs by content, regardless of revisions', async () => {
     const record = await testRecord()
     const { writer, cluster, ownership } = record
     await record.append([put(1n, 'kept', 'k'), put(2n, 'lost', 'l'), put(3n, 'moved', 'm')])

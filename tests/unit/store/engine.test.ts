@@ -21,8 +21,8 @@ function codeOf(work: () => unknown): string | null {
   throw new Error('nothing was thrown')
 }
 
-describe('SQLite below the store', () => {
-  it('gives back every kind of cell as it was written', () => {
+describe('the SQLite engine', () => {
+  it('round-trips every type of cell', () => {
     const db = opened()
     db.exec('CREATE TABLE cell (value ANY) STRICT')
     const cells = [null, 0.5, 2n ** 63n - 1n, -(2n ** 63n), 'é', '', '\0', 'a\0b', Uint8Array.of(), Uint8Array.of(0, 1)]
@@ -36,7 +36,7 @@ describe('SQLite below the store', () => {
     ['one too few', ['a']],
     ['one too many', ['a', 'b', 'c']],
     ['one undefined', ['a', undefined]],
-  ])('refuses values of which there is %s', (_, values) => {
+  ])('rejects parameters with %s', (_, values) => {
     expect(() =>
       opened()
         .prepare('SELECT ?, ?')
@@ -44,7 +44,7 @@ describe('SQLite below the store', () => {
     ).toThrow(/SQL parameters, expected 2/)
   })
 
-  it('undoes a transaction that throws, and keeps other writers out of one that runs', () => {
+  it('rolls back a transaction that throws, and locks out other writers while one runs', () => {
     const path = join(temporaryFolder(), 'engine.db')
     const [one, other] = [opened(path), opened(path)]
     one.exec('CREATE TABLE row (id INTEGER PRIMARY KEY)')
@@ -63,7 +63,7 @@ describe('SQLite below the store', () => {
     expect(one.prepare('SELECT count(*) FROM row').get()).toEqual([0])
   })
 
-  it('creates no file for a reader', () => {
+  it('does not create a file in read-only mode', () => {
     const path = join(temporaryFolder(), 'none.db')
     expect(codeOf(() => openSqlite(path, { readOnly: true, busyTimeoutMs: 0 }))).toBe('SQLITE_CANTOPEN')
   })

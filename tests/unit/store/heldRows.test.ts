@@ -10,8 +10,8 @@ async function opened() {
   return { db, insert, add, ids: () => db.prepare('SELECT id FROM key ORDER BY id').all().flat() }
 }
 
-describe('rows that go together', () => {
-  it('are all there for the next question of their transaction, and after it', async () => {
+describe('buffered inserts', () => {
+  it('makes all rows visible to the next query of the transaction, and after the commit', async () => {
     const { db, add, ids } = await opened()
     const many = Array.from({ length: 6_131 }, (_, at) => at + 1)
     db.immediately(() => {
@@ -22,7 +22,7 @@ describe('rows that go together', () => {
     expect(ids()).toEqual([...many, 9_999])
   })
 
-  it('keep any text, any bytes and the largest numbers', async () => {
+  it('preserves any text, any bytes and the largest integers', async () => {
     const { db, insert } = await opened()
     const names = [null, 'NULL', '', ' a,b ', '"}', '\\', '\\"', "'); --", 'a\0b', 'ü\n😀', '$&']
     const rows = names.map((name, at) => [BigInt(at), 1n, Uint8Array.of(0, 0x5c, 0x22, 0xff, at), name])
@@ -32,7 +32,7 @@ describe('rows that go together', () => {
     expect(read.map(([id, cluster, key, name]) => [id, cluster, new Uint8Array(key as Uint8Array), name])).toEqual(rows)
   })
 
-  it('go with a transaction that fails, be it for one of them', async () => {
+  it('discards the rows when the transaction fails, including when one of them causes the failure', async () => {
     const { db, add, ids } = await opened()
     expect(() => db.immediately(() => [1, 2, 3, 2].forEach(add))).toThrow(/unique/i)
     expect(() =>
@@ -45,7 +45,7 @@ describe('rows that go together', () => {
     expect(ids()).toEqual([5])
   })
 
-  it('keep what a statement says of rows that are there already', async () => {
+  it('applies the update clause to existing rows', async () => {
     const { db } = await opened()
     const count = db.inserter({
       table: 'upkeep',

@@ -2,7 +2,7 @@ import type { ChangeInput } from '@/lib/store'
 import { seededRandom } from '../../support/seededRandom'
 import { bytes, change, text } from './recordFixture'
 
-/** A seeded history of puts, deletes and re-creations, and the plain model that says what every read must answer. */
+/** A seeded history of puts, deletes and re-creations, with an in-memory model of the expected read results. */
 export interface HistoryModel {
   readonly changes: readonly ChangeInput[]
   readonly last: bigint
@@ -31,7 +31,7 @@ export function historyModel(seed: number, revisions: number): HistoryModel {
   let revision = 1n
   let atMs = 1_700_000_000_000
   for (let step = 0; step < revisions; step++) {
-    // Revisions of other prefixes leave holes; several revisions share a millisecond.
+    // Skipped revisions simulate writes to other prefixes. Several revisions can share a millisecond.
     revision += random() < 0.1 ? BigInt(Math.floor(random() * 50)) + 1n : 1n
     if (random() < 0.7) atMs += Math.floor(random() * 4_000)
     const touched = new Set<string>()

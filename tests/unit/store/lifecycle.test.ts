@@ -29,7 +29,7 @@ async function operatorOf({ databaseUrl }: { databaseUrl: string }) {
   return { operator, tables, grant }
 }
 
-it('a rename keeps the hash chain valid, and stops the collector that uses the old name', async () => {
+it('keeps the hash chain valid after a rename, and stops the collector that uses the old name', async () => {
   const record = await testRecord()
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
@@ -56,7 +56,7 @@ it('a rename keeps the hash chain valid, and stops the collector that uses the o
   expect((await reader.verify({ id: cluster.id, name: 'forged' })).firstBad?.reason).toMatch(/altered/)
 })
 
-it('grants, rules, silences and channels follow a rename', async () => {
+it('updates grants, rules, silences and channels on a rename', async () => {
   const record = await testRecord()
   const { operator, tables, grant } = await operatorOf(record)
   await grant('ci', ['prod', 'dev'])
@@ -88,7 +88,7 @@ it('grants, rules, silences and channels follow a rename', async () => {
   expect(await record.reader.channels()).toMatchObject([{ document: { matchers: [{ op: '!=', value: 'eu' }] } }])
 })
 
-it('a rename is refused if the name is taken, or would give someone access', async () => {
+it('rejects a rename if the name is taken or would give someone access', async () => {
   const record = await testRecord()
   const { operator, grant } = await operatorOf(record)
   await record.writer.ensureCluster('dev', 'etcd', false)
@@ -101,7 +101,7 @@ it('a rename is refused if the name is taken, or would give someone access', asy
   expect((await record.reader.clusters()).map(({ name }) => name)).toEqual(['dev', 'prod'])
 })
 
-it('a cluster that leaves a configuration is archived, but not the cluster of another PostgreSQL instance', async () => {
+it('archives a cluster that leaves the configuration, but not a cluster of another PostgreSQL instance', async () => {
   const { writer, reader } = await testRecord()
   for (const name of ['a', 'b', 'c']) await writer.ensureCluster(name, 'etcd', false)
   const archived = async () => (await reader.clusters()).flatMap((row) => (row.archivedMs === null ? [] : row.name))
@@ -116,7 +116,7 @@ it('a cluster that leaves a configuration is archived, but not the cluster of an
   expect(await archived()).toEqual(['a', 'b', ...foreign])
 })
 
-it('a removed cluster counts as archived only if no other instance keeps recording it', () => {
+it('reports a removed cluster as archived only if no other instance keeps recording it', () => {
   const nowMs = 10_000_000
   const document = {
     ...{ state: 'live', since: new Date(0).toISOString(), error: null, version: '3.5.0', clusterId: 'cafe' },
@@ -132,7 +132,7 @@ it('a removed cluster counts as archived only if no other instance keeps recordi
   expect(stateOf(nowMs - 3_600_000, nowMs - 60_000)).toEqual(['live', false])
 })
 
-it('collectors with different clusters do not divide them among each other', async () => {
+it('counts only the collectors that have the same list of clusters', async () => {
   const { writer } = await testRecord()
   const count = (owner: string, listId: string) => writer.presentCollectors(owner, 60_000, Date.now(), listId)
   expect([await count('a', 'one'), await count('b', 'two'), await count('c', 'one')]).toEqual([
@@ -145,7 +145,7 @@ it('collectors with different clusters do not divide them among each other', asy
 const namesIn = (tables: readonly OwnedTable[]): string[] =>
   tables.flatMap(({ table, owns = [] }) => [table, ...namesIn(owns)])
 
-it('deleting covers every table that refers to a cluster', async () => {
+it('erases every table that refers to a cluster', async () => {
   const db = openForWriting(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
   const owned = db
@@ -154,12 +154,12 @@ it('deleting covers every table that refers to a cluster', async () => {
   expect([...namesIn(clusterTables), 'pulse'].sort()).toEqual(owned.map(({ table }) => table).sort())
 })
 
-it('deleting erases the history in steps, survives an interruption, and leaves other clusters intact', async () => {
+it('erases a deleted cluster in batches, survives an interruption, and leaves other clusters intact', async () => {
   const record = await openWorkloadRecord()
   onTestFinished(record.close)
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
-  // More changes than one step erases.
+  // There are more changes than one batch erases.
   const changes = recordedChanges(readRecordedHistory().filter(({ modRevision }) => modRevision < 2_300n))
   expect(changes.length).toBeGreaterThan(2_000)
   const other = await writer.ensureCluster('other', 'etcd', false)
@@ -192,14 +192,14 @@ it('deleting erases the history in steps, survives an interruption, and leaves o
   let steps = 0
   expect(await writer.eraseDeletedClusters(async () => void (++steps === 6 && stop.abort()), stop.signal)).toBe(0)
   expect(await writer.eraseDeletedClusters(async () => {}, new AbortController().signal)).toBe(1)
-  // The emptied row that reserves the highest key ID.
+  // An emptied row reserves the highest key ID.
   if (!isPostgres()) expect(tables.rows('SELECT id FROM key WHERE length(key) = 0')).toEqual([{ id: highestKeyId }])
   tables.run('DELETE FROM key WHERE length(key) = 0')
   const others = ([table]: unknown[]) => table !== 'epoch' && table !== 'chain_link' && table !== 'lease'
   expect(counts().filter(others)).toEqual(before.filter(others))
   expect(tables.column('SELECT DISTINCT cluster_id FROM chain_link')).toEqual([other.id])
   expect(tables.column('SELECT name FROM cluster')).toEqual(['other'])
-  // The newest value always stays, for the same reason.
+  // The newest value is also kept, to reserve its ID.
   expect(valueCount()).toBe(valuesBefore + 1)
   expect(await reader.verify(other)).toMatchObject({ checkedChanges: shared.length, firstBad: null })
   expect(await reader.operatorLog({ limit: 1, beforeSeq: null })).toMatchObject([{ name: 'prod', after: null }])

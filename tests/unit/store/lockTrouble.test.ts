@@ -4,7 +4,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { lockTroubleAt, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 
-it('reports a write lock that another connection keeps', { timeout: 30_000 }, () => {
+it('reports a write lock that another connection holds', { timeout: 30_000 }, () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-lock-'))
   const file = path.join(folder, 'locked.db')
   const db = openForWriting(file)

@@ -40,7 +40,7 @@ async function expectComplete(reader: RecordReader, cluster: Parameters<RecordRe
 }
 
 describe('keys that exceed the size of an index entry', () => {
-  it('are read, verified, and listed in order across pages', async () => {
+  it('reads, verifies and lists them in order across pages', async () => {
     const { reader, writer, cluster } = await recorded()
     await expectComplete(reader, cluster)
     for (const [at, key] of keys.entries()) {
@@ -54,7 +54,7 @@ describe('keys that exceed the size of an index entry', () => {
     expect(names(await writer.liveKeys(cluster, 1, noEnd, noEnd))).toEqual(sorted.map(nameOf))
   })
 
-  it('are bounds of ranges, and are searched and compared', async () => {
+  it('uses them as range bounds, in filters and in comparisons', async () => {
     const { reader, cluster } = await recorded()
     const found = async (filter: ChangeFilter) => names(await reader.changes(cluster, filter, oldestFirst)).sort()
     const revisions = { from: { epoch: 1, revision: 0n }, to: { epoch: 1, revision: last } }
@@ -70,7 +70,7 @@ describe('keys that exceed the size of an index entry', () => {
     expect(await reader.treeAt(cluster, 1, last, shared, 0x2f, firstPage)).toHaveLength(10)
   })
 
-  it('are listed in order if more of them start alike than one step reads', async () => {
+  it('lists them in order if more than one batch of them share a prefix', async () => {
     const { reader, writer, cluster, append } = await testRecord()
     const many = Array.from({ length: 4_500 }, (_, at) => join(shared, String(at).padStart(4, '0')))
     await append(many.map((key, at) => change({ revision: BigInt(at + 1), key })))
@@ -79,7 +79,7 @@ describe('keys that exceed the size of an index entry', () => {
     expect(names(await writer.liveKeys(cluster, 1, noEnd, noEnd))).toEqual(expected)
   })
 
-  it('are found by a text near their end', async () => {
+  it('finds them by a text near their end', async () => {
     const { reader, cluster, append } = await testRecord()
     const [plain, wanted] = ['', 'Needle'].map((end) => join('/', noise('text', 4_000).toString('hex'), end))
     await append([change({ revision: 1n, key: plain }), change({ revision: 2n, key: wanted })])
@@ -87,7 +87,7 @@ describe('keys that exceed the size of an index entry', () => {
     expect(await reader.findKeys(cluster, [{ text: 'needle', resources: [] }], {})).toHaveLength(1)
   })
 
-  it('keep their identity and their long labels after a restart', async () => {
+  it('keeps their identity and their long labels after a restart', async () => {
     const { reader, cluster, ownership, databaseUrl, append } = await testRecord()
     const [resource = '', namespace = '', name = '', manager = ''] = [...'rnam'].map((seed) =>
       noise(seed, 4_000).toString('hex'),
@@ -117,7 +117,7 @@ describe('keys that exceed the size of an index entry', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('are copied to a file and back', async () => {
+  it('copies them to a SQLite file and back', async () => {
     const { cluster, databaseUrl } = await recorded()
     const [file, copy] = [`file:${temporaryFolder()}/copy.db`, await freshDatabase()]
     await copyRecord({ databaseUrl, to: file })

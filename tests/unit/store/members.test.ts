@@ -22,8 +22,8 @@ const leaderChange = (term: bigint, toMemberId: string, atMs: number): LeaderCha
   revision: 9_007_199_254_740_993n,
 })
 
-describe('member lanes', () => {
-  it('extend while nothing moves; a new stretch begins with a state, a term, or after a pause', async () => {
+describe('member state intervals', () => {
+  it('extends an interval until the state or term changes, or polling pauses', async () => {
     const { writer, reader, cluster } = await testRecord()
     const observe = (atMs: number, ...members: MemberStateInput[]) =>
       writer.observeMembers(cluster, members, atMs, 5000)
@@ -47,7 +47,7 @@ describe('member lanes', () => {
 })
 
 describe('leader changes', () => {
-  it('are recorded once per term and member, with every field', async () => {
+  it('records each change once per term and member, with every field', async () => {
     const { writer, reader, cluster } = await testRecord()
     const first = leaderChange(4n, 'a', 5000)
     await writer.recordLeaderChange(cluster, first)
@@ -58,7 +58,7 @@ describe('leader changes', () => {
     expect(await reader.leaderChanges(cluster, 5001, 7000)).toEqual([moved])
   })
 
-  it('are gone on from by a restarted collector: the newest leader by term, and when it was last seen', async () => {
+  it('returns the leader with the highest term and when it was last seen', async () => {
     const { writer, cluster } = await testRecord()
     expect(await writer.newestLeader(cluster)).toBeNull()
     await writer.observeMembers(cluster, [member('1', 'leader', 3n)], 1000, 5000)
@@ -71,8 +71,8 @@ describe('leader changes', () => {
   })
 })
 
-describe('pulses', () => {
-  it('tell each topic that moved, with one sequence over all, in the transaction of the write', async () => {
+describe('change counters', () => {
+  it('advances the counter of each written topic, using one sequence for all topics', async () => {
     const { writer, reader, cluster, append } = await testRecord()
     const seqs = async () => Object.fromEntries((await reader.pulses()).map((one) => [one.topic, one]))
     const writes: [string, () => Promise<unknown>][] = [
@@ -89,7 +89,7 @@ describe('pulses', () => {
     for (const [topic, write] of writes) {
       const version = reader.version()
       await write()
-      await until('the commit to be told', () => reader.version() !== version)
+      await until('the commit to be seen', () => reader.version() !== version)
       expect((await seqs())[topic]?.seq).toBe(greatest + 1)
       greatest++
     }
@@ -97,7 +97,7 @@ describe('pulses', () => {
     expect((await reader.cluster('prod'))?.snapshot).toEqual({ document: { a: 1 }, atMs: 5 })
   })
 
-  it('stay silent when nothing is new: a repeated leader change, a lane that only grows, a progress', async () => {
+  it('does not advance for a duplicate leader change, an extended interval or a batch without changes', async () => {
     const { writer, reader, cluster, append } = await testRecord()
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 1))
     await writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)

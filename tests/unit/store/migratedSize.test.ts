@@ -10,12 +10,12 @@ import { readRecordedHistory } from '../../support/recordedHistory'
 import { openTables, type RecordTables } from '../../support/recordTables'
 import { temporaryFolder } from './recordFixture'
 
-/** The first 600 changes of the recorded history, as the version before the migration "size" stored them. */
+/** The fixture has the first 600 changes of the recorded history, as stored before the "size" migration. */
 const stored = 600
 const all = 1_500
 
-describe('a record of the version before values were spliced and summaries paged', () => {
-  it('reads the same after the migration, goes on, and proves', async () => {
+describe('a database from before spliced values and summary pages', () => {
+  it('returns the same data after the migration, accepts new changes and verifies', async () => {
     const path = join(temporaryFolder(), 'record.db')
     const file = new URL('../../fixtures/store/record-before-size.db.gz', import.meta.url)
     writeFileSync(path, gunzipSync(readFileSync(file)))
@@ -71,7 +71,7 @@ describe('a record of the version before values were spliced and summaries paged
   })
 })
 
-/** Summaries as a describer that sees the whole history makes them. */
+/** The summaries that a describer produces from the complete history. */
 async function describedAnew(events: ReturnType<typeof readRecordedHistory>): Promise<(string | null)[]> {
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 7) })
   const previous = new Map<string, ReturnType<typeof describer.describe>>()

@@ -18,7 +18,7 @@ function applied(path: string): Record<string, unknown>[] {
 }
 
 describe('migrations', () => {
-  it('are applied to a fresh database and recorded as prisma migrate deploy records them', async () => {
+  it('applies migrations to a new database, and records them as prisma migrate deploy does', async () => {
     const path = join(temporaryFolder(), 'deep', 'er', 'record.db')
     const before = Date.now()
     await (await openWriter({ databaseUrl: `file:${path}`, clock })).close()
@@ -37,7 +37,7 @@ describe('migrations', () => {
     expect(rows[0]?.id).toMatch(/^[0-9a-f-]{36}$/)
   })
 
-  it('are not applied again at a second start, and what is recorded stays', async () => {
+  it('applies nothing at a second start, and keeps the stored data', async () => {
     const path = join(temporaryFolder(), 'record.db')
     const one = await openWriter({ databaseUrl: `file:${path}`, clock })
     const cluster = await one.ensureCluster('prod', 'etcd', false)
@@ -49,7 +49,7 @@ describe('migrations', () => {
     expect(applied(path)).toEqual(rows)
   })
 
-  it('that a later build adds are applied to an existing database', async () => {
+  it('applies a later migration to an existing database', async () => {
     const folder = temporaryFolder()
     const migrationsDir = join(folder, 'migrations')
     cpSync(findMigrations('sqlite'), migrationsDir, { recursive: true })
@@ -59,12 +59,12 @@ describe('migrations', () => {
     writeFileSync(join(migrationsDir, '99990101000000_later', 'migration.sql'), 'CREATE TABLE later (id INTEGER);\n')
     await (await openWriter({ databaseUrl, clock, migrationsDir })).close()
     expect(applied(join(folder, 'record.db'))).toHaveLength(readMigrations(findMigrations('sqlite')).length + 1)
-    // This build does not know that one: it must not write, nor read.
+    // This build does not know the later migration, so it must neither write nor read.
     await expect(openWriter({ databaseUrl, clock })).rejects.toMatchObject({ code: 'STORE_NEWER' })
     await expect(openReader({ databaseUrl })).rejects.toThrow(/newer version .*99990101000000_later/)
   })
 
-  it('that fail leave nothing behind', async () => {
+  it('rolls back a migration that fails', async () => {
     const folder = temporaryFolder()
     const migrationsDir = join(folder, 'migrations')
     cpSync(findMigrations('sqlite'), migrationsDir, { recursive: true })
@@ -77,8 +77,8 @@ describe('migrations', () => {
   })
 })
 
-describe('a database that cannot be used is named in one sentence', () => {
-  it('when the file is not a database', async () => {
+describe('errors for an unusable database', () => {
+  it('reports a file that is not a database', async () => {
     const path = join(temporaryFolder(), 'record.db')
     writeFileSync(path, 'this is no database, but it is long enough to be looked at '.repeat(40))
     await expect(openWriter({ databaseUrl: path, clock })).rejects.toMatchObject({
@@ -88,7 +88,7 @@ describe('a database that cannot be used is named in one sentence', () => {
     await expect(openReader({ databaseUrl: path })).rejects.toThrow(/corrupt/)
   })
 
-  it('when its folder is a file', async () => {
+  it('reports a folder that is a file', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'data'), '')
     const path = join(folder, 'data', 'record.db')
@@ -98,7 +98,7 @@ describe('a database that cannot be used is named in one sentence', () => {
     })
   })
 
-  it('when its folder is read-only', async () => {
+  it('reports a read-only folder', async () => {
     const folder = temporaryFolder()
     chmodSync(folder, 0o500)
     onTestFinished(() => chmodSync(folder, 0o700))
@@ -115,14 +115,14 @@ describe('a database that cannot be used is named in one sentence', () => {
     })
   })
 
-  it('when it belongs to another engine', async () => {
+  it('rejects an unsupported engine without showing the password', async () => {
     await expect(openWriter({ databaseUrl: 'mysql://u:secret@h/db', clock })).rejects.toMatchObject({
       code: 'BAD_SETTING',
       message: expect.not.stringContaining('secret'),
     })
   })
 
-  it('when a reader finds none in time, and is opened as soon as there is one', async () => {
+  it('times out a reader if no database exists, and opens it as soon as one does', async () => {
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
     await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toMatchObject({ code: 'UNREACHABLE' })
     const opening = openReader({ databaseUrl })

@@ -7,18 +7,18 @@ import { temporaryFolder } from './recordFixture'
 
 const cifs = 0xff534d42n
 
-describe('a database on a network file system', () => {
+describe('the network file system check', () => {
   it.each([
     ['NFS', 0x6969n, /\(NFS\).*Set DATABASE_URL to a file on a local disk, or to a PostgreSQL server \(postgresql:/],
     ['CephFS', 0x00c36400n, /\(CephFS\)/],
     ['CIFS', cifs, /\(CIFS\)/],
     ['CIFS as a signed number', BigInt.asIntN(32, cifs), /\(CIFS\)/],
     ['9p', 0x01021997n, /\(9p\)/],
-  ])('is refused: %s', (_, type, sentence) => {
+  ])('rejects %s', (_, type, sentence) => {
     expect(() => refuseNetworkFileSystem('/data/record.db', () => type, 'linux')).toThrow(sentence)
   })
 
-  it('opens a record that lies on CephFS already, as one host may', () => {
+  it('rejects a new database on CephFS, but opens an existing one', () => {
     const path = join(temporaryFolder(), 'record.db')
     expect(() => refuseNetworkFileSystem(path, () => 0x00c36400n, 'linux')).toThrow(/CephFS/)
     writeFileSync(path, '')
@@ -30,7 +30,7 @@ describe('a database on a network file system', () => {
     ['overlay', 0x794c7630n],
     ['tmpfs', 0x01021994n],
     ['FUSE, which may be local', 0x65735546n],
-  ])('is not seen in %s', (_, type) => {
+  ])('allows %s', (_, type) => {
     expect(() => refuseNetworkFileSystem('/data/record.db', () => type, 'linux')).not.toThrow()
   })
 
@@ -38,13 +38,13 @@ describe('a database on a network file system', () => {
     ['\\\\server\\share\\record.db', /Windows share/],
     ['C:\\data\\record.db', null],
     ['\\\\?\\C:\\data\\record.db', null],
-  ])('on Windows is one with a server in its path: %s', (path, sentence) => {
+  ])('rejects only UNC paths on Windows: %s', (path, sentence) => {
     const open = () => refuseNetworkFileSystem(path, () => 0n, 'win32')
     if (sentence === null) expect(open).not.toThrow()
     else expect(open).toThrow(sentence)
   })
 
-  it('is looked for where the file is, before anything is written there', () => {
+  it('checks the folder or the existing file before anything is written', () => {
     const folder = temporaryFolder()
     const [target, link] = [join(folder, 'on-the-share.db'), join(folder, 'record.db')]
     const asked: string[] = []
@@ -60,7 +60,7 @@ describe('a database on a network file system', () => {
     expect(existsSync(`${link}-wal`)).toBe(false)
   })
 
-  it('is not what an unknown answer means: where the system does not tell, the database opens', () => {
+  it('opens the database if the file system type cannot be determined', () => {
     const db = openForWriting(join(temporaryFolder(), 'record.db'), () => {
       throw new Error('ENOSYS')
     })

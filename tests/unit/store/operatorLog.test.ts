@@ -7,7 +7,7 @@ import { testRecord } from './recordFixture'
 
 const all = { role: 'viewer', clusters: null, namespaces: null } as const
 
-/** Every verb that changes something, once, on things that are there. */
+/** Performs each kind of operator change on existing objects. */
 async function changeAll() {
   const record = await testRecord()
   const writer = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
@@ -36,12 +36,12 @@ async function changeAll() {
   await operator.deleteUser(user.id)
   await operator.createToken({ ...token, usedMs: null, ...all })
   await operator.deleteToken(token.id)
-  // What was not there leaves no entry.
+  // Deleting a missing object adds no entry.
   await operator.deleteToken(token.id)
   return record
 }
 
-it('every change by people is an entry with who, from what and to what, and no secret', async () => {
+it('logs every change with its user, old state and new state, but no secrets', async () => {
   const { reader } = await changeAll()
   const rows = (await reader.operatorLog({ limit: 100, beforeSeq: null })).reverse()
   const did = rows.map(({ kind, name, note, before, after }) => {
@@ -71,7 +71,7 @@ it('every change by people is an entry with who, from what and to what, and no s
   expect(JSON.stringify(rows)).not.toContain('canary')
 })
 
-it('an entry that is altered or taken away by hand is named', async () => {
+it('detects an entry that was altered or deleted by hand', async () => {
   const { reader, path } = await changeAll()
   const sound = await reader.verifyOperatorLog()
   expect(sound).toMatchObject({ entries: 17, firstBad: null, holdsKnownHead: null })

@@ -3,23 +3,23 @@ import { readText, storedText } from '@/lib/store/sql/engine/postgresql/messages
 import { translate } from '@/lib/store/sql/engine/postgresql/placeholders'
 import { seededRandom } from '../../support/seededRandom'
 
-/** What becomes of the store's SQL and values on their way to PostgreSQL; no server is needed for it. */
+/** Tests the conversion of SQL and values for PostgreSQL. They need no server. */
 
-describe('the SQL of the store in PostgreSQL', () => {
+describe('placeholder translation', () => {
   it.each([
     ['SELECT 1 FROM t WHERE a = ? AND b = ?', 'SELECT 1 FROM t WHERE a = $1 AND b = $2'],
     ['SELECT \'?\', "a?" FROM t WHERE a = ?', 'SELECT \'?\', "a?" FROM t WHERE a = $1'],
-  ])('%s', (written, expected) => {
+  ])('translates %s', (written, expected) => {
     expect(translate(written).sql).toBe(expected)
   })
 
-  it('gives one place to a name that stands twice', () => {
+  it('uses one placeholder for a name that appears twice', () => {
     expect(translate('SELECT @a, @b, @a')).toEqual({ sql: 'SELECT $1, $2, $1', names: ['a', 'b'], places: 2 })
   })
 })
 
-describe('texts in PostgreSQL', () => {
-  it('come back as they were, zero bytes and their stand-in included', () => {
+describe('text escaping', () => {
+  it('round-trips text that contains NUL and the escape character', () => {
     const random = seededRandom(7)
     const parts = ['\0', '\u{10ffff}', '0', 'a', 'ü', '\u{10ffff}0', '\0\0']
     for (let run = 0; run < 500; run++) {

@@ -17,7 +17,7 @@ const kills = byRun(3, 6)
 
 interface Child {
   readonly process: ChildProcessByStdio<null, Readable, null>
-  /** The newest cursor that it acknowledged; 0n before the first. */
+  /** The last cursor that the child reported as committed, or 0n before the first. */
   acknowledged(): bigint
 }
 
@@ -33,8 +33,8 @@ function startWriter(databaseUrl: string, seed: number): Child {
   return { process: child, acknowledged: () => acknowledged }
 }
 
-describe('a writer in a process of its own', () => {
-  it(`loses nothing that it acknowledged and leaves no part of a revision, killed ${kills} times at random`, async () => {
+describe('a writer in a separate process', () => {
+  it(`loses no committed change and leaves no partial revision when killed ${kills} times at random`, async () => {
     const seed = 41
     const random = seededRandom(seed)
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
@@ -44,7 +44,7 @@ describe('a writer in a process of its own', () => {
       const child = startWriter(databaseUrl, seed + kill)
       await until('the first acknowledged batch', () => child.acknowledged() > 0n, 60_000)
       const killAtMs = Date.now() + random() * 120
-      await until('the moment to kill', () => Date.now() >= killAtMs)
+      await until('the time to kill', () => Date.now() >= killAtMs)
       child.process.kill('SIGKILL')
       await once(child.process, 'close')
       reader ??= await openReader({ databaseUrl })
@@ -52,13 +52,13 @@ describe('a writer in a process of its own', () => {
     }
   })
 
-  it('is seen by a reader in another process: versions move, pulses tell where to', async () => {
+  it('notifies a reader in another process through the version and the change counters', async () => {
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
     const opening = openReader({ databaseUrl, waitMs: 60_000 })
     const child = startWriter(databaseUrl, 99)
     const reader = await opening
     onTestFinished(() => reader.close())
-    await until('a pulse', async () => (await reader.pulses()).some((one) => one.topic === 'changes'), 60_000)
+    await until('a change counter', async () => (await reader.pulses()).some((one) => one.topic === 'changes'), 60_000)
     for (let look = 0; look < 5; look++) {
       const version = reader.version()
       const seen = async () => (await reader.pulses()).find((one) => one.topic === 'changes')

@@ -73,7 +73,7 @@ function withDatabase<T>({ databaseUrl }: Recorded, work: (statements: ReturnTyp
   }
 }
 
-/** Also what no change refers to any more. */
+/** All stored values and summaries, including those that no change refers to. */
 const everythingStored = (record: Recorded) =>
   withDatabase(record, (statements) => {
     const column = (sql: string) =>

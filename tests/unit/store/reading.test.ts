@@ -26,8 +26,8 @@ async function recorded(seed: number, revisions = 300): Promise<TestRecord & { m
 
 const place = (one: ChangeInput | ChangeRow) => `${one.revision}.${one.ordinal}`
 
-describe.each(seeds)('reads answer as a plain model of the same history does (seed %i)', (seed) => {
-  it('values, keys and trees at any revision', async () => {
+describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) => {
+  it('returns values, keys and trees at any revision', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const random = seededRandom(seed + 1)
     for (let probe = 0; probe < 25; probe++) {
@@ -48,7 +48,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     }
   })
 
-  it('keys by words, or by the resource that a word means', async () => {
+  it('finds keys by search terms or by the resource that a term stands for', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const live = new Set(model.liveAt(model.last).map(({ key }) => text(key)))
     const all = new Map(model.changes.map((one) => [text(one.key), one]))
@@ -62,7 +62,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
       const expected = [...all.values()].filter(({ key, resource }) =>
         words.every((word) => text(key).toLowerCase().includes(word) || resources.some((one) => one === resource)),
       )
-      // A word that many keys have brings the best fifty of each few thousand.
+      // A common term returns only the best 50 matches of each batch of keys.
       expect(found).toHaveLength(Math.min(50, expected.length))
       const names = new Set(expected.map(({ key }) => text(key)))
       expect(found.filter(({ key }) => !names.has(text(key)))).toEqual([])
@@ -78,7 +78,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     }
   })
 
-  it('the size of each label at two revisions', async () => {
+  it('returns the size of each label at two revisions', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const sizeOf = (rows: readonly ChangeInput[]) => rows.reduce((sum, { valueBytes }) => sum + valueBytes, 0)
     for (const by of ['resource', 'namespace'] as const) {
@@ -99,7 +99,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     }
   })
 
-  it('what a change of each resource takes, from a sample', async () => {
+  it('estimates the stored size of a change of each resource', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const sizes = await reader.storedSizes(cluster, { fromMs: 0, toMs: Number.MAX_SAFE_INTEGER })
     const resources = new Set(model.changes.map(({ resource }) => resource ?? ''))
@@ -107,7 +107,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     for (const { bytesEach } of sizes) expect(bytesEach).toBeGreaterThan(70)
   })
 
-  it('pages of keys and trees join to the whole', async () => {
+  it('pages through keys and trees completely', async () => {
     const { reader, cluster, model } = await recorded(seed, 200)
     const keys: string[] = []
     for (let afterKey: Uint8Array | null = null; ; ) {
@@ -128,7 +128,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     expect(items).toEqual(treeModel(model.liveAt(model.last), '/'))
   })
 
-  it('the history of a key, newest first, in pages', async () => {
+  it('pages through the history of a key, newest first', async () => {
     const { reader, cluster, model } = await recorded(seed)
     for (const key of new Set(model.changes.slice(0, 40).map((one) => text(one.key)))) {
       const found: ChangeRow[] = []
@@ -154,7 +154,11 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     ['a name that is not ASCII', { name: 'k3-ü' }, (c) => c.name === 'k3-ü'],
     ['a manager', { managers: ['kubectl'] }, (c) => c.manager === 'kubectl'],
     ['operations', { ops: ['create', 'delete'] }, (c) => c.op !== 'update'],
-    ['what was meant', { significances: ['spec', 'metadata'] }, (c) => ['spec', 'metadata'].includes(c.significance)],
+    [
+      'spec and metadata changes',
+      { significances: ['spec', 'metadata'] },
+      (c) => ['spec', 'metadata'].includes(c.significance),
+    ],
     ['one significance', { significances: ['spec'] }, (c) => c.significance === 'spec'],
     ['noise', { significances: ['heartbeat', 'none'] }, (c) => ['heartbeat', 'none'].includes(c.significance)],
     ['a text in the key', { text: 'NODE-Lease/K1' }, (c) => text(c.key).includes('node-lease/k1')],
@@ -175,7 +179,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     ],
     ['revisions', { fromRevision: 100n, toRevision: 140n }, (c) => c.revision >= 100n && c.revision <= 140n],
   ]
-  it('the change log under every filter, both ways, in pages', async () => {
+  it('pages through the changes with every filter and in both orders', async () => {
     const { reader, cluster, model } = await recorded(seed)
     for (const [name, filter, matches] of filters) {
       for (const order of ['asc', 'desc'] as const) {
@@ -193,7 +197,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     }
   })
 
-  it('a time is found by bisection exactly where a walk over the history finds it', async () => {
+  it('finds the same revision for a time by binary search as by a linear scan', async () => {
     const { reader, cluster, model } = await recorded(seed)
     const random = seededRandom(seed + 2)
     const [first, last] = [model.changes[0]?.atMs ?? 0, model.changes.at(-1)?.atMs ?? 0]
@@ -211,7 +215,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     }
   })
 
-  it('every field of a change comes back as it was written', async () => {
+  it('round-trips every field of a change', async () => {
     const { reader, cluster, model } = await recorded(seed, 100)
     const found = await reader.changes(cluster, {}, { order: 'asc', limit: 1000, after: null })
     const fields = ({ value: _, key, ...rest }: ChangeInput & { epoch?: number }) => ({ ...rest, key: text(key) })
@@ -220,7 +224,7 @@ describe.each(seeds)('reads answer as a plain model of the same history does (se
     )
   })
 
-  it('the record verifies', async () => {
+  it('passes verification', async () => {
     const { reader, cluster, model } = await recorded(seed)
     expect(await reader.verify(cluster)).toMatchObject({
       checkedChanges: model.changes.length,
@@ -267,7 +271,7 @@ function treeModel(live: readonly ChangeInput[], prefix: string) {
   return [...items].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item)
 }
 
-it('a search for a user finds nothing without an audit log', async () => {
+it('finds no changes by user without an audit log', async () => {
   const { reader, cluster, append } = await testRecord()
   await append([change({ revision: 1n })])
   expect(await reader.changes(cluster, { user: 'alice' }, { order: 'asc', limit: 1, after: null })).toEqual([])

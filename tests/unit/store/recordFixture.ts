@@ -7,7 +7,7 @@ import type { ChangeInput, ClusterRef, Ownership, RecordReader, RecordWriter } f
 import { openReader, openWriter } from '@/lib/store'
 import { createDatabase } from '../../support/postgresServer'
 
-/** A record of its own in a temporary folder, gone when the test ends. */
+/** A temporary database with one leased cluster. It is deleted when the test ends. */
 export interface TestRecord {
   readonly writer: RecordWriter
   readonly reader: RecordReader
@@ -15,7 +15,7 @@ export interface TestRecord {
   readonly ownership: Ownership
   readonly path: string
   readonly databaseUrl: string
-  /** Appends at the cursor's epoch through the last change's revision. */
+  /** Appends to the current epoch. `through` defaults to the last change's revision. */
   append(changes: readonly ChangeInput[], through?: bigint): Promise<void>
 }
 
@@ -25,7 +25,7 @@ export function temporaryFolder(): string {
   return folder
 }
 
-/** On the engine that this run is for: a file, or a database of the server that the tests have started. */
+/** An empty database for this run's engine: a SQLite file, or a database on the tests' PostgreSQL server. */
 export async function freshDatabase(): Promise<string> {
   const server = process.env.ETCDSCOPE_TEST_POSTGRESQL
   return server === undefined
@@ -53,7 +53,7 @@ export async function testRecord(clock: Clock = systemClock): Promise<TestRecord
   return { writer, reader, cluster, ownership, path, databaseUrl, append }
 }
 
-/** A put of a plain key; the fields that matter are given. */
+/** A put of a plain key, with defaults for the fields that are not given. */
 export function change(given: Partial<ChangeInput> & { revision: bigint }): ChangeInput {
   const value = given.value === undefined ? Buffer.from(`value ${given.revision}`) : given.value
   return {

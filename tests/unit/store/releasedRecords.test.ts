@@ -37,7 +37,7 @@ const sixth = {
   samples: 1_440,
 }
 
-/** What each format version's record is known to hold; its head was written down when it was made. */
+/** The expected content of each format version's database. Each head was saved when the database was created. */
 const known = {
   1: {
     changes: 13_149,
@@ -72,13 +72,13 @@ const known = {
   7: sixth,
 }
 
-describe('a record that a released version wrote', () => {
-  it('is kept here for each format version', () => {
+describe('databases written by released versions', () => {
+  it('has a fixture for each format version', () => {
     expect(readdirSync(releasedRecords).filter((name) => name !== 'README.md')).toEqual(Object.keys(known))
   })
 
   it.each(Object.entries(known))(
-    'of format %s opens whole at the first command, and goes on',
+    'upgrades format %s without losing data, and accepts new changes',
     async (version, expected) => {
       const { folder, databaseUrl } = unpackRecord(version, temporaryFolder())
       await upgradeRecord({ databaseUrl, clock: systemClock })
@@ -146,7 +146,7 @@ describe('a record that a released version wrote', () => {
     },
   )
 
-  it("of format 6 keeps a Secret's type, every candidate for an author, and a purge", async () => {
+  it('keeps the Secret type, the author candidates and the purge of format 6', async () => {
     const { databaseUrl } = unpackRecord('6', temporaryFolder())
     await upgradeRecord({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
@@ -160,7 +160,7 @@ describe('a record that a released version wrote', () => {
     expect((await reader.verify(cluster)).purged?.changes).toBeGreaterThan(0)
   })
 
-  it('of format 7 keeps the scopes, the former name and the archiving of a cluster', async () => {
+  it('keeps the scopes, the former name and the archived state of format 7', async () => {
     const { databaseUrl } = unpackRecord('7', temporaryFolder())
     await upgradeRecord({ databaseUrl, clock: systemClock })
     const reader = await openReader({ databaseUrl, waitMs: 0 })
@@ -178,7 +178,7 @@ describe('a record that a released version wrote', () => {
     expect(leader.summary).toBe('leader birch → alder')
   })
 
-  it('of format 5 can be purged', async () => {
+  it('purges a database of format 5', async () => {
     const { folder, databaseUrl } = unpackRecord('5', temporaryFolder())
     const redact = redactOf({ redact: { resources: ['configmaps'] } }, String)
     const settings = { databaseUrl, clusters: [{ name: 'other', kubernetesPrefixes: [], redact }] }
@@ -194,7 +194,7 @@ describe('a record that a released version wrote', () => {
     })
   })
 
-  it('between releases, with tables of another meaning under the same names, is refused with a sentence', async () => {
+  it('rejects a database whose migration has a known name but a different checksum', async () => {
     const { databaseUrl } = unpackRecord('1', temporaryFolder())
     const db = openTables(databaseUrl)
     db.run("UPDATE _prisma_migrations SET checksum = 'of another text' WHERE migration_name LIKE '%_record'")

@@ -5,7 +5,7 @@ import { bytes, change, noEnd, type TestRecord, testRecord, text } from './recor
 const everything = { order: 'asc', limit: 1000, after: null } as const
 const gap = { fromRevision: 11n, toRevision: 30n, reason: 'compacted', atMs: 9000 }
 
-/** a and b live, c deleted, cursor 10. */
+/** A history in which a and b exist, c is deleted, and the cursor is at 10. */
 async function beforeTheGap(): Promise<TestRecord> {
   const record = await testRecord()
   await record.append(
@@ -36,8 +36,8 @@ async function rows(record: TestRecord): Promise<string[]> {
 
 const recordedBefore = ['2.0 create a watch', '3.0 create b watch', '4.0 create c watch', '5.0 delete c watch']
 
-describe('re-sync', () => {
-  it('becomes part of the record only when it is finished, with its gap', async () => {
+describe('resync', () => {
+  it('becomes visible only when it finishes, together with its gap', async () => {
     const record = await beforeTheGap()
     expect(
       await resync(record, [draft(20n, 'a', { atMs: 5 }), removed(30n, 'b'), draft(18n, 'd', { atMs: 8000 })]),
@@ -59,7 +59,7 @@ describe('re-sync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('says of which keys changes are missing, and of all where two gaps of others begin together', async () => {
+  it('records the key prefixes of a gap, and widens it to all keys if a repeat has other prefixes', async () => {
     const record = await beforeTheGap()
     const declare = (toRevision: bigint, keyPrefixes: readonly string[]) =>
       record.writer.finishResync(record.cluster, 1, record.ownership, {
@@ -77,11 +77,11 @@ describe('re-sync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('may be cut off and run again any number of times, at a later revision and with other ordinals', async () => {
+  it('can be interrupted and repeated, at a later revision and with different ordinals', async () => {
     const record = await beforeTheGap()
     await resync(record, [draft(20n, 'a'), draft(20n, 'x', { ordinal: 1 })])
     expect(await resync(record, [draft(20n, 'a'), draft(20n, 'x', { ordinal: 1 })])).toBe(0)
-    // On the second run `a` has moved on, so `x` and `y` get other ordinals; `b` vanished twice.
+    // In the second run, `a` has a newer revision, so `x` and `y` get other ordinals. `b` is reported deleted twice.
     expect(await resync(record, [draft(20n, 'x'), draft(20n, 'y', { ordinal: 1 }), draft(25n, 'a')])).toBe(2)
     expect(await resync(record, [removed(26n, 'b')])).toBe(1)
     expect(await resync(record, [removed(30n, 'b')])).toBe(0)
@@ -97,7 +97,7 @@ describe('re-sync', () => {
     expect((await record.reader.cluster('prod'))?.gaps).toHaveLength(1)
   })
 
-  it('is replaced by the watch when the watch covers those revisions after all', async () => {
+  it('discards staged rows when the watch covers their revisions after all', async () => {
     const record = await beforeTheGap()
     await resync(record, [draft(20n, 'a'), removed(30n, 'b')])
     await record.append([
@@ -108,7 +108,7 @@ describe('re-sync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('sees its own drafts as the live keys, so that a second run removes what vanished in between', async () => {
+  it('includes staged rows in the live keys, so that a second run deletes keys that vanished in between', async () => {
     const record = await beforeTheGap()
     const { writer, cluster } = record
     const live = async (from: Uint8Array, to: Uint8Array) =>
@@ -120,7 +120,7 @@ describe('re-sync', () => {
     expect(await live(noEnd, bytes('b'))).toEqual(['a@20'])
   })
 
-  it('finds times that fit together, whatever single objects tell', async () => {
+  it('assigns non-decreasing times, even if the objects have inconsistent timestamps', async () => {
     const record = await beforeTheGap()
     const told: [bigint, number][] = [
       [12n, 4000],
@@ -131,7 +131,7 @@ describe('re-sync', () => {
       [17n, 6000],
       [18n, 7000],
     ]
-    // Pages come in the order of keys.
+    // Pages arrive in key order, not in revision order.
     await resync(record, told.map(([revision, atMs]) => draft(revision, `k${revision}`, { atMs })).reverse())
     await resync(record, [draft(3n, 'older than the cursor', { atMs: 0 })])
     await record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap })
@@ -150,7 +150,7 @@ describe('re-sync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('lets others write while it ends, also a link of the same chain', async () => {
+  it('allows other writes while it finishes, including links of the same chain', async () => {
     const record = await beforeTheGap()
     const large = (seed: number) => Buffer.alloc(400_000, `${seed} of a value that takes long to prove `)
     const drafts = Array.from({ length: 200 }, (_, i) =>
@@ -170,7 +170,7 @@ describe('re-sync', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('does not count as activity: it reconstructs, nobody wrote then', async () => {
+  it('does not count as write activity', async () => {
     const record = await beforeTheGap()
     await resync(record, [draft(20n, 'a', { atMs: 8000 })])
     await record.writer.finishResync(record.cluster, 1, record.ownership, { through: 30n, gap })

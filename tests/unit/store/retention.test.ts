@@ -52,14 +52,14 @@ const classOf = ({ significance }: ChangeInput) =>
 
 describe('retention', () => {
   it.each(byRun([11, 12], [11, 12, 13, 14, 15, 16]))(
-    'keeps exactly what the rule keeps, and every state behind the horizon (seed %i)',
+    'prunes only what the policy allows, and keeps every state from the horizon on (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 400)
       const record = await recordOf(model, seededRandom(seed))
       const random = seededRandom(seed + 100)
       const timeAt = (share: number) => model.changes[Math.floor(share * (model.changes.length - 1))]?.atMs ?? 0
       let last: Partial<Cutoffs> = {}
-      // Three runs, as days pass: what was in force at an earlier horizon goes with a later one.
+      // Three successive runs. A change that was current at one horizon is pruned at a later one.
       for (const share of [0.3, 0.45, 0.6]) {
         last = { heartbeats: timeAt(share + 0.2), status: timeAt(share), configuration: timeAt(share - random() * 0.3) }
         const result = await retain(record, last)
@@ -74,7 +74,7 @@ describe('retention', () => {
       for (const one of gone) {
         const horizon = horizons.get(classOf(one)) ?? -1n
         const next = model.changes.find((later) => later.revision > one.revision && text(later.key) === text(one.key))
-        // In force at the horizon of its class, or newest of a live key: never removed.
+        // A change that is current at its class's horizon, or is the newest of a live key, is never removed.
         expect(one.revision <= horizon && (next === undefined ? one.op === 'delete' : next.revision <= horizon)).toBe(
           true,
         )
@@ -100,7 +100,7 @@ describe('retention', () => {
     },
   )
 
-  it('leaves no word of what was said of removed changes, and every word of what is left', async () => {
+  it('removes the summaries of pruned changes and keeps all others', async () => {
     const record = await testRecord()
     const said = (at: number) => `${at % 3 === 0 ? 'kept' : 'removed'} step ${at}`
     const put = (at: number) =>
@@ -132,7 +132,7 @@ describe('retention', () => {
   })
 
   it.each(byRun([21], [21, 22, 23]))(
-    'never answers with a state that was not: it is right, or says that it does not know (seed %i)',
+    'returns either the correct state or NOT_COVERED, never a wrong state (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 300)
       const record = await recordOf(model, seededRandom(seed))
@@ -160,7 +160,7 @@ describe('retention', () => {
     },
   )
 
-  it('leaves a whole record with re-syncs, gaps and epochs provable, however often it runs', async () => {
+  it('keeps a history with resyncs, gaps and epochs verifiable across repeated runs', async () => {
     const record = await chainedRecord(4_711)
     const before = await verified(record)
     for (const atMs of [1_700_000_050_000, 1_700_000_100_000, 1_700_000_100_000, 1_800_000_000_000]) {
@@ -169,11 +169,11 @@ describe('retention', () => {
     }
     const after = await verified(record)
     expect(after.checkedChanges).toBeLessThan(before.checkedChanges)
-    // What was written down before is still in the chain, or is covered by what speaks for it.
+    // A head that is saved after retention is found in the chain.
     expect((await record.reader.verify(record.cluster, undefined, after.chain.head)).chain.holdsKnownHead).toBe(true)
   })
 
-  it('removes a deleted key with all its changes once they are all behind the horizon', async () => {
+  it('removes a deleted key entirely once all its changes are below the horizon', async () => {
     const record = await testRecord()
     const event = bytes('/registry/events/shop/web.1')
     const life = { key: event, resource: 'events', significance: 'heartbeat' as const, createRevision: 2n }
@@ -192,14 +192,14 @@ describe('retention', () => {
     expect(db.cell('SELECT count(*) FROM key')).toBe(1)
     expect(db.cell('SELECT count(*) FROM removed')).toBe(0)
     expect((await verified(record)).firstBad).toBeNull()
-    // The same key again is a new one.
+    // A key that is created again gets a new row.
     await record.append([change({ revision: 7n, ...life, createRevision: 7n })])
     expect((await verified(record)).firstBad).toBeNull()
     const [row] = await record.reader.history(record.cluster, event, { limit: 5, after: null })
     expect(row?.revision).toBe(7n)
   })
 
-  it('removes nothing of what somebody has altered', async () => {
+  it('prunes nothing if the changes were tampered with', async () => {
     const model = historyModel(31, 200)
     const record = await recordOf(model)
     const db = opened(record)
@@ -221,7 +221,7 @@ describe('retention', () => {
   })
 })
 
-describe('a record that retention has been over', () => {
+describe('verification of pruned history', () => {
   async function thinned(): Promise<{ record: TestRecord; db: RecordTables }> {
     const model = historyModel(41, 400)
     const record = await recordOf(model)
@@ -236,51 +236,51 @@ describe('a record that retention has been over', () => {
 
   it.each([
     [
-      'a kept change altered',
+      'an altered retained change',
       `UPDATE change SET version = version + 1 WHERE (revision, ordinal) = (${inThinned})`,
       /altered/,
     ],
-    ['a kept change deleted', `DELETE FROM change WHERE (revision, ordinal) = (${inThinned})`, /missing/],
+    ['a deleted retained change', `DELETE FROM change WHERE (revision, ordinal) = (${inThinned})`, /missing/],
     [
-      'a change of another key copied in',
+      'an inserted copy of a change',
       `INSERT INTO change SELECT epoch_id, revision, 900, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint
        FROM change WHERE (revision, ordinal) = (${inThinned})`,
       /not written by etcdscope/,
     ],
     [
-      'what is said of removed changes moved',
+      'an altered pruned range',
       'UPDATE removed SET first_revision = first_revision + 1 WHERE last_revision > first_revision',
       /removed/,
     ],
     [
-      'what is said of removed changes deleted',
+      'a deleted pruned range',
       'DELETE FROM removed WHERE key_id = (SELECT min(key_id) FROM removed)',
       /removed|follows version/,
     ],
-    ['the horizon moved', 'UPDATE horizon SET revision = revision - 1', /stored retention progress/],
+    ['a moved horizon', 'UPDATE horizon SET revision = revision - 1', /stored retention progress/],
     [
-      'the link that speaks for what is left deleted',
+      'a deleted retention link',
       'DELETE FROM chain_link WHERE kind = 8 AND seq = (SELECT max(seq) FROM chain_link WHERE kind = 8)',
       /accounts for|missing/,
     ],
     [
-      'a thinned link pointed at another',
+      'a pruned link that points to the wrong link',
       `UPDATE chain_link SET body = json_set(body, '$.by', 1) WHERE kind = 9`,
       /accounts for/,
     ],
     [
-      'a later statement hidden',
+      'a pruned link that points to an older retention link',
       `UPDATE chain_link SET body = json_set(body, '$.by', (SELECT min(seq) FROM chain_link WHERE kind = 8)) WHERE kind = 9 AND seq = (SELECT max(seq) FROM chain_link WHERE kind = 9)`,
       /accounts for|before retention/,
     ],
-  ])('tells of %s', async (_, sql, reason) => {
+  ])('detects %s', async (_, sql, reason) => {
     const { record, db } = await thinned()
     expect(db.run(sql)).toBeGreaterThan(0)
     const { firstBad } = await verified(record)
     expect(firstBad?.reason).toMatch(reason)
   })
 
-  it('names the very change that was altered in a thinned stretch', async () => {
+  it('identifies the exact change that was altered in a pruned range', async () => {
     const { record, db } = await thinned()
     const [victim] = db.rows<{ revision: number }>(inThinned)
     db.exec(`UPDATE change SET kind = kind + 64 - (kind & 64) * 2 WHERE (revision, ordinal) = (${inThinned})`)

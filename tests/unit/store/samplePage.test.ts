@@ -3,7 +3,7 @@ import { encodeHistogram } from '@/lib/store/histogram'
 import { packSamples, type SamplePage, unpackSamples } from '@/lib/store/samplePage'
 import { seededRandom } from '../../support/seededRandom'
 
-/** Every kind of number that a metric may have, in columns of one kind and of several. */
+/** A page with every kind of number that a metric can have, in both uniform and mixed columns. */
 function randomPage(seed: number): SamplePage {
   const random = seededRandom(seed)
   const kinds = [
@@ -26,11 +26,11 @@ function randomPage(seed: number): SamplePage {
   return { columns, histograms }
 }
 
-it('samples come out of their page as they went in, to the last bit', () => {
+it('round-trips samples bit for bit', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const page = randomPage(seed)
     const { columns, histograms } = unpackSamples(packSamples(page))
-    // toEqual tells 0 from -0.
+    // toEqual distinguishes 0 from -0.
     expect(columns).toEqual(page.columns)
     expect(histograms.map((one) => one && Buffer.from(one))).toEqual(
       page.histograms.map((one) => one && Buffer.from(one)),
@@ -38,12 +38,12 @@ it('samples come out of their page as they went in, to the last bit', () => {
   }
 })
 
-it('a damaged page is refused, and never taken for samples that nobody measured', () => {
+it('rejects a truncated page', () => {
   const packed = packSamples(randomPage(7))
   for (let cut = 0; cut < packed.byteLength; cut++) expect(() => unpackSamples(packed.subarray(0, cut))).toThrow()
 })
 
-it('a regular gauge takes two bytes a sample', () => {
+it('stores a regular gauge in less than two bytes per sample', () => {
   const random = seededRandom(3)
   const times = Array.from({ length: 1_440 }, (_, at) => at * 5_000 + Math.floor(random() * 4))
   const values = times.map((_, at) => 4_000_000 + 4_096 * Math.floor(at / 50))

@@ -9,7 +9,7 @@ type Agg = Parameters<TestRecord['reader']['series']>[1]['agg']
 const minute = 60_000
 const hour = 60 * minute
 const day = 24 * hour
-/** A whole day, so that every bucket width starts here. */
+/** Midnight UTC, which is a boundary of every bucket width. */
 const start = 1_700_006_400_000
 const labels = { member: 'm1', member_id: '1' }
 const bounds = [0.001, 0.01, 0.1, Number.POSITIVE_INFINITY]
@@ -43,7 +43,7 @@ describe('series', () => {
     ['max', [5, 7]],
     ['last', [5, 7]],
     ['sum', [9, 7]],
-  ])('of a gauge: %s', async (agg, expected) => {
+  ])('aggregates a gauge with %s', async (agg, expected) => {
     const record = await testRecord()
     for (const [at, value] of [
       [0, 1],
@@ -60,7 +60,7 @@ describe('series', () => {
     ])
   })
 
-  it('of a counter: increase over the time that it covers, nothing where nothing was measured', async () => {
+  it('computes the rate of a counter over its span, and omits buckets without one', async () => {
     const record = await testRecord()
     await record.writer.writeSamples(record.cluster, start, [counter(0, 0)])
     await record.writer.writeSamples(record.cluster, start + 10_000, [counter(50, 5000)])
@@ -72,7 +72,7 @@ describe('series', () => {
     ])
   })
 
-  it('of a histogram: quantiles, rate and mean from the increases within each bucket of time', async () => {
+  it('computes the quantiles, rate and mean of a histogram from the increases in each time bucket', async () => {
     const record = await testRecord()
     await record.writer.writeSamples(record.cluster, start, [histogram([90, 10, 0, 0], 0.12)])
     await record.writer.writeSamples(record.cluster, start + 5000, [histogram([0, 90, 10, 0], 0.5)])
@@ -86,7 +86,7 @@ describe('series', () => {
     expect(await read(record, 'fsync', 'avg', 10_000)).toEqual([[start, 0.62 / 200]])
   })
 
-  it('keeps members apart, joins a member whose buckets changed, and refuses what does not fit', async () => {
+  it('separates members, joins a histogram whose bounds changed, and rejects an unsuitable aggregation', async () => {
     const record = await testRecord()
     const other = { member: 'm2', member_id: '2' }
     await record.writer.writeSamples(record.cluster, start, [gauge(1), { ...gauge(2), labels: other }])
@@ -116,7 +116,7 @@ describe('series', () => {
   })
 })
 
-describe('roll-ups', () => {
+describe('rollups', () => {
   const questions: [string, Agg[]][] = [
     ['db', ['min', 'max', 'avg', 'sum', 'last']],
     ['ops', ['rate', 'sum']],
@@ -138,7 +138,7 @@ describe('roll-ups', () => {
     const record = await testRecord()
     const random = seededRandom(11)
     for (let at = 0; at < durationMs; at += 20_000) {
-      // A pause of several minutes: missing is missing.
+      // A pause of several minutes must remain a gap.
       if (at > 17 * minute && at < 25 * minute) continue
       const counts = bounds.map(() => Math.floor(random() * 50))
       await record.writer.writeSamples(record.cluster, start + at, [
@@ -150,7 +150,7 @@ describe('roll-ups', () => {
     return record
   }
 
-  it('give the answers that the raw samples gave, at every step, while they grow', async () => {
+  it('returns the same results as the raw samples for every step, as rollups progress', async () => {
     const record = await scrapedFor(hour)
     const end = start + hour
     const steps = [30_000, minute, 5 * minute, 10 * minute, 20 * minute]
@@ -165,7 +165,7 @@ describe('roll-ups', () => {
     expect((await record.writer.maintainSamples(end + minute)).rolledUp).toBe(0)
   })
 
-  it('stand in for raw samples that were dropped after a day, and are themselves dropped in their time', async () => {
+  it('replaces raw samples that expire after a day, until the rollups expire too', async () => {
     const record = await scrapedFor(hour)
     const end = start + hour
     const before = await answers(record, 10 * minute, start, end)
@@ -182,7 +182,7 @@ describe('roll-ups', () => {
   })
 })
 
-describe('pages of samples', () => {
+describe('sample pages', () => {
   const metrics = ['db', 'ops', 'fsync']
   const everything = async (record: TestRecord) =>
     (await record.reader.samples(record.cluster, { metrics, afterMs: start - 1, toMs: start + day })).map(
@@ -200,19 +200,19 @@ describe('pages of samples', () => {
     return record
   }
 
-  it('answer as the rows did that they stand for', async () => {
+  it('returns the same samples as the rows that were packed', async () => {
     const record = await scraped()
     const before = await everything(record)
     await record.writer.maintainSamples(start + 5 * hour)
     expect(await everything(record)).toEqual(before)
     const tables = openTables(record.path)
-    // Four hours of three series in pages of two; of the fifth hour each sample has its row.
+    // Four hours of three series make six two-hour pages. The samples of the fifth hour are still rows.
     expect(tables.rows('SELECT count(*) AS pages FROM sample_page WHERE level = 0')).toEqual([{ pages: 6 }])
     expect(tables.rows('SELECT count(*) AS samples FROM sample')).toEqual([{ samples: 360 }])
     tables.close()
   })
 
-  it('take in what comes late, of which the newer counts', async () => {
+  it('merges late samples, which replace packed ones with the same time', async () => {
     const record = await scraped()
     await record.writer.maintainSamples(start + 5 * hour)
     await record.writer.writeSamples(record.cluster, start + 30_000, [gauge(7)])
@@ -223,13 +223,13 @@ describe('pages of samples', () => {
   })
 })
 
-describe('samples as they are stored', () => {
+describe('reading exact samples', () => {
   const given = async (record: TestRecord, afterMs: number, toMs: number) =>
     (await record.reader.samples(record.cluster, { metrics: ['db', 'ops', 'fsync'], afterMs, toMs })).map(
       ({ metric, samples }) => [metric, samples],
     )
 
-  it('are each one after the first moment up to the last, of the metrics asked for', async () => {
+  it('returns the samples of the requested metrics in (afterMs, toMs]', async () => {
     const record = await testRecord()
     for (const at of [0, 5_000, 10_000]) {
       const other: SampleInput = { ...gauge(1), metric: 'other' }
@@ -242,7 +242,7 @@ describe('samples as they are stored', () => {
     expect(await given(record, start + 10_000, start + hour)).toEqual([])
   })
 
-  it('are roll-ups at the end of their bucket where raw ones were dropped, none twice at the border', async () => {
+  it('replaces expired raw samples with rollups at their bucket end, without duplicates at the boundary', async () => {
     const record = await testRecord()
     for (let at = 0; at < 4 * minute; at += 20_000) {
       await record.writer.writeSamples(record.cluster, start + at, [gauge(at / 1000), histogram([1, 0, 0, 1], 0.5)])

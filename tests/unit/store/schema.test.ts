@@ -24,7 +24,7 @@ const columnsSql = {
                WHERE table_schema = current_schema() AND is_generated = 'NEVER'`,
 }
 
-it('the migrations create exactly the columns of the Prisma schema', async () => {
+it('creates exactly the columns of the Prisma schema with the migrations', async () => {
   const db = openForReading(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
   const columns = db

@@ -5,7 +5,7 @@ import { createSharedCommits } from '@/lib/store/sql/sharedCommits'
 const one = { id: 1, name: 'one' }
 const two = { id: 2, name: 'two' }
 
-/** Notes what each transaction did, and rolls back what failed. */
+/** Records the writes of each committed transaction. A failed transaction records nothing. */
 function committing(engine: Database['engine']) {
   const commits: { done: string[]; cluster: number | undefined }[] = []
   let doing: string[] = []
@@ -24,8 +24,8 @@ function committing(engine: Database['engine']) {
   return { commits, write }
 }
 
-describe('small writes that begin together', () => {
-  it('share a commit, and each has its own answer', async () => {
+describe('shared commits', () => {
+  it('commits concurrent writes together, and returns each its own result', async () => {
     const { commits, write } = committing('sqlite')
     expect(await Promise.all([write('lanes'), write('samples', two)])).toEqual(['lanes is stored', 'samples is stored'])
     await write('later')
@@ -35,14 +35,14 @@ describe('small writes that begin together', () => {
     ])
   })
 
-  it('are all stored but for the one that fails', async () => {
+  it('stores the other writes when one fails', async () => {
     const { commits, write } = committing('sqlite')
     const ends = await Promise.allSettled([write('lanes'), write('refused'), write('samples')])
     expect(ends.map((end) => end.status)).toEqual(['fulfilled', 'rejected', 'fulfilled'])
     expect(commits.flatMap((commit) => commit.done)).toEqual(['lanes', 'samples'])
   })
 
-  it('keep clusters apart on a server, which writes several at once', async () => {
+  it('uses a separate transaction for each cluster on PostgreSQL', async () => {
     const { commits, write } = committing('postgresql')
     await Promise.all([write('lanes'), write('lanes', two), write('samples')])
     expect(commits).toEqual([

@@ -4,8 +4,8 @@ import { seededRandom } from '../../support/seededRandom'
 import { sharedChange } from './sharingModel'
 
 /**
- * Started by a test in a process of its own: records one cluster of a database that others write, too, removes its early
- * changes now and then, and deletes values that nobody uses. Arguments: database URL, cluster, seed, newest revision.
+ * A child process that records one cluster of a shared database, and occasionally runs retention and a value sweep.
+ * Arguments: database URL, cluster, seed, last revision.
  */
 const [databaseUrl = '', name = '', seedText = '1', end = '0'] = process.argv.slice(2)
 const seed = Number(seedText)

@@ -7,25 +7,25 @@ const uid = '22cd3bb6-9ae6-4897-a1e2-0da57de791aa'
 const digest = '6e15d75d4adb8450aa32c40502d8af32fff845286ae80a8b55c7196bd4cff6fa'
 const prose = 'a stretch that both of them have, '
 
-describe('a splice', () => {
+describe('splice encoding', () => {
   it.each([
-    ['nothing', '', '', null, 0],
-    ['what equals its base', prose, prose, null, 2],
-    ['one replaced stretch', `${prose}new ${prose}`, `${prose}old ${prose}`, null, 9],
-    ['an inserted stretch', `${prose}12${prose}`, `${prose}${prose}`, null, 8],
+    ['an empty value', '', '', null, 0],
+    ['a value equal to its base', prose, prose, null, 2],
+    ['a replacement', `${prose}new ${prose}`, `${prose}old ${prose}`, null, 9],
+    ['an insertion', `${prose}12${prose}`, `${prose}${prose}`, null, 8],
     [
-      'a stretch of the aid between two of the base',
+      'a copy from the aid between two from the base',
       `${prose}the aid has this${prose}`,
       prose + prose,
       'the aid has this',
       7,
     ],
-    ['a uid that none has', `uid: ${uid}!`, 'uid: ', null, 21],
-    ['a digest that none has', digest, '', null, 34],
-    ['odd digits', 'abcdef0123456', '', null, 9],
-    ['what repeats itself', 'abcdefgh'.repeat(20), '', null, 15],
-    ['what no source has', 'zyxw', 'abc', 'def', 5],
-  ])('of %s takes few bytes', (_, value, base, aid, atMost) => {
+    ['a new UID', `uid: ${uid}!`, 'uid: ', null, 21],
+    ['a new digest', digest, '', null, 34],
+    ['an odd number of hex digits', 'abcdef0123456', '', null, 9],
+    ['a repeating value', 'abcdefgh'.repeat(20), '', null, 15],
+    ['bytes that no source contains', 'zyxw', 'abc', 'def', 5],
+  ])('encodes %s compactly', (_, value, base, aid, atMost) => {
     const help = aid === null ? null : bytes(aid)
     const splice = spliceOf(bytes(value), bytes(base), help, 1_000)
     expect(splice?.bytes.byteLength).toBeLessThanOrEqual(atMost)
@@ -33,11 +33,11 @@ describe('a splice', () => {
     expect(Buffer.from(back).toString()).toBe(value)
   })
 
-  it('that would be longer than allowed is none', () => {
+  it('returns null if the result exceeds the limit', () => {
     expect(spliceOf(bytes('entirely other bytes than those of the base'), bytes('base'), null, 20)).toBeNull()
   })
 
-  it('gives back any value from any two sources (seed 11)', () => {
+  it('round-trips any value with any two sources (seed 11)', () => {
     const random = seededRandom(11)
     const below = (end: number) => Math.floor(random() * end)
     const alphabets = ['0123456789abcdef', 'ab', 'the quick brown fox', '\0\u00ff-0f']
@@ -65,7 +65,7 @@ describe('a splice', () => {
     }
   })
 
-  it('that is damaged is refused or makes other bytes of the same length, and never more (seed 12)', () => {
+  it('either rejects a corrupt splice or returns exactly the expected length (seed 12)', () => {
     const random = seededRandom(12)
     const base = bytes(`${prose}${digest} ${uid} ${prose}`)
     const splice = spliceOf(bytes(`${prose}${uid} ${digest}${prose}`), base, bytes(prose), 1_000)?.bytes ?? bytes('')

@@ -8,7 +8,7 @@ import { bytes, change, noEnd, type TestRecord, testRecord } from './recordFixtu
 
 const seed = 20
 
-describe('a page of summaries', () => {
+describe('summary pages', () => {
   const texts: [number, string][] = [
     [1, 'replicas 3 → 5'],
     [2, ''],
@@ -18,7 +18,7 @@ describe('a page of summaries', () => {
   ]
   const page = unpackSummaries(packSummaries(texts))
 
-  it.each([...texts, [3, null] as const, [302, null] as const])('gives back id %i', (id, text) => {
+  it.each([...texts, [3, null] as const, [302, null] as const])('returns the text of ID %i', (id, text) => {
     expect(page.textOf(id)).toBe(text)
   })
 
@@ -29,30 +29,30 @@ describe('a page of summaries', () => {
     ['xxx', [301]],
     ['o', [7, 300]],
     ['absent', []],
-  ])('finds "%s", each text once', (text, ids) => {
+  ])('finds each text that contains "%s" once', (text, ids) => {
     expect(page.find(needleOf(text))).toEqual(ids)
   })
 
   it.each([
-    ['no deflate', bytes('nonsense')],
-    ['cut', packSummaries(texts).subarray(0, 40)],
-  ])('is refused when it is %s', (_, damaged) => {
+    ['not deflated', bytes('nonsense')],
+    ['truncated', packSummaries(texts).subarray(0, 40)],
+  ])('rejects a page that is %s', (_, damaged) => {
     expect(() => unpackSummaries(damaged)).toThrow()
   })
 
-  it('of none has none', () => {
+  it('supports an empty page', () => {
     expect(unpackSummaries(packSummaries([])).textOf(1)).toBeNull()
   })
 })
 
-describe('a filter of a page', () => {
+describe('page filters', () => {
   const name = (at: number) => `web-${(at * 7_919).toString(36)}-${(at * 104_729).toString(36)}`
   const texts = Array.from({ length: 800 }, (_, at) => `Created pod ${name(at)} ÄÖ → ${at}`)
   const mayHold = (bits: Uint8Array, needle: string) =>
     filterBits(needle).every(({ byte, among }) => among.includes(bits[byte % bits.length] ?? 0))
   const filter = packFilter(texts.map(bytes))
 
-  it('lets every part of every text through, in any case', () => {
+  it('passes every substring of every text, ignoring case', () => {
     const random = seededRandom(seed)
     for (const text of texts) {
       const from = Math.floor(random() * text.length)
@@ -62,13 +62,13 @@ describe('a filter of a page', () => {
     }
   })
 
-  it('keeps out nearly all that is not there, in a quarter of the texts', () => {
+  it('rules out nearly all absent texts, at less than a quarter of the size of the texts', () => {
     const absent = Array.from({ length: 1_000 }, (_, at) => name(at + 5_000).slice(4))
     expect(absent.filter((text) => mayHold(filter, needleOf(text))).length).toBeLessThan(50)
     expect(filter.byteLength).toBeLessThan(texts.join('').length / 4)
   })
 
-  it('of no text lets through only what is too short to tell', () => {
+  it('passes only single characters if the page is empty', () => {
     expect(['a', 'ab', 'abc'].map((text) => mayHold(packFilter([]), text))).toEqual([true, false, false])
   })
 })
@@ -76,7 +76,7 @@ describe('a filter of a page', () => {
 const words = ['Pulled', 'web', 'API', 'moved', 'ready', 'Ünder', '→', 'quota', 'replicas']
 const significances = ['spec', 'status', 'metadata', 'heartbeat'] as const
 
-/** Revisions of one to many changes; keys and texts that come back, and such that come once. */
+/** Revisions with one or many changes. Some keys and summaries recur, and others are unique. */
 function randomChanges(random: () => number, count: number): ChangeInput[] {
   const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T
   const changes: ChangeInput[] = []
@@ -129,8 +129,8 @@ async function found({ reader, cluster }: TestRecord, filter: ChangeFilter, orde
   }
 }
 
-describe(`summaries of a record (seed ${seed})`, () => {
-  it('come back with each change, from pages and fresh ones, and searches find what a walk finds', async () => {
+describe(`stored summaries (seed ${seed})`, () => {
+  it('returns the summary of each change from pages and fresh rows, and searches like a linear scan', async () => {
     const random = seededRandom(seed)
     const record = await testRecord()
     const changes = randomChanges(random, 4_000)
@@ -169,7 +169,7 @@ describe(`summaries of a record (seed ${seed})`, () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('of transactions that fill pages by themselves are all in pages, and found', async () => {
+  it('writes the summaries of large transactions directly to searchable pages', async () => {
     const record = await testRecord()
     const changes = randomChanges(seededRandom(seed + 1), 8_000)
     const cut = changes.findIndex(({ ordinal }, at) => at >= 800 && ordinal === 0)
@@ -184,7 +184,7 @@ describe(`summaries of a record (seed ${seed})`, () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('of a change that a re-sync stored below pages is found, and takes no other one over', async () => {
+  it('finds the summary of a late change within a sealed page, without affecting the others', async () => {
     const record = await testRecord()
     const { writer, cluster, ownership, reader } = record
     const put = (revision: bigint) => change({ revision: revision * 2n, summary: `step ${revision}` })
@@ -204,7 +204,7 @@ describe(`summaries of a record (seed ${seed})`, () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('of a long re-sync get their pages with the appends that follow', async () => {
+  it('seals the summaries of a long resync during the following appends', async () => {
     const record = await testRecord()
     const { writer, cluster, ownership } = record
     const drafts = Array.from({ length: 5_000 }, (_, at) =>

@@ -8,64 +8,67 @@ import { bytes, change, noEnd, testRecord, text } from './recordFixture'
 const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 const noPause = async () => {}
 
-describe('values that another process deletes', () => {
-  /** Alike in part, so that one is made from another, and few, so that they come back. */
+describe('value sweeps', () => {
+  /** The contents are similar, so that they are encoded against each other, and few, so that they recur. */
   const contents = Array.from({ length: 12 }, (_, at) => {
     const random = seededRandom(at)
     const part = () => Array.from({ length: 60 }, () => random().toString(36)).join('')
     return `${'the same beginning '.repeat(20)}${part()}`
   })
 
-  it.each([1, 2, 3, 4])('leave what is stored meanwhile and afterwards whole (seed %i)', async (seed) => {
-    const random = seededRandom(seed)
-    const record = await testRecord()
-    const sweeper = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
-    onTestFinished(() => sweeper.close())
-    const expected = new Map<bigint, string>()
-    const versions = new Map<string, { created: bigint; version: bigint }>()
-    let revision = 1n
-    let freed = 0
-    const put = async () => {
-      revision++
-      const key = `/app/${'abcd'[Math.floor(random() * 4)]}`
-      const content = contents[Math.floor(random() * contents.length)] ?? ''
-      const { created, version } = versions.get(key) ?? { created: revision, version: 0n }
-      versions.set(key, { created, version: version + 1n })
-      expected.set(revision, content)
-      const op = version === 0n ? 'create' : 'update'
-      const at = { revision, op, createRevision: created, version: version + 1n } as const
-      await record.append([change({ ...at, key: bytes(key), value: bytes(content) })])
-    }
-    const thin = () =>
-      record.writer.retain(record.cluster, {
-        ownership: () => record.ownership,
-        cutoffs: { ...keepAll, configuration: change({ revision }).atMs },
-        nowMs: () => 1_900_000_000_000,
-        pause: noPause,
-        signal: new AbortController().signal,
-      })
-    for (let round = 0; round < 8; round++) {
-      for (let i = 0; i < 10; i++) await put()
-      await thin()
-      // What came between two of its steps counts as well as what comes behind the last.
-      const pause = async () => {
-        if (random() < 0.3) await thin()
-        for (let i = 0; i < 2; i++) await put()
+  it.each([1, 2, 3, 4])(
+    'keeps the values that another process stores during and after a sweep (seed %i)',
+    async (seed) => {
+      const random = seededRandom(seed)
+      const record = await testRecord()
+      const sweeper = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
+      onTestFinished(() => sweeper.close())
+      const expected = new Map<bigint, string>()
+      const versions = new Map<string, { created: bigint; version: bigint }>()
+      let revision = 1n
+      let freed = 0
+      const put = async () => {
+        revision++
+        const key = `/app/${'abcd'[Math.floor(random() * 4)]}`
+        const content = contents[Math.floor(random() * contents.length)] ?? ''
+        const { created, version } = versions.get(key) ?? { created: revision, version: 0n }
+        versions.set(key, { created, version: version + 1n })
+        expected.set(revision, content)
+        const op = version === 0n ? 'create' : 'update'
+        const at = { revision, op, createRevision: created, version: version + 1n } as const
+        await record.append([change({ ...at, key: bytes(key), value: bytes(content) })])
       }
-      freed += (await sweeper.sweepValues({ pause, signal: new AbortController().signal })).bytes
-    }
-    for (let i = 0; i < 10; i++) await put()
-    const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 1_000, after: null })
-    expect(rows.length).toBeGreaterThan(10)
-    expect(freed).toBeGreaterThan(0)
-    for (const row of rows) {
-      const found = await record.reader.valueAt(record.cluster, 1, row.key, row.revision)
-      expect(text(found?.value ?? noEnd)).toBe(expected.get(row.revision))
-    }
-    expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
-  })
+      const thin = () =>
+        record.writer.retain(record.cluster, {
+          ownership: () => record.ownership,
+          cutoffs: { ...keepAll, configuration: change({ revision }).atMs },
+          nowMs: () => 1_900_000_000_000,
+          pause: noPause,
+          signal: new AbortController().signal,
+        })
+      for (let round = 0; round < 8; round++) {
+        for (let i = 0; i < 10; i++) await put()
+        await thin()
+        // Writes happen between the sweep's batches as well as after the last one.
+        const pause = async () => {
+          if (random() < 0.3) await thin()
+          for (let i = 0; i < 2; i++) await put()
+        }
+        freed += (await sweeper.sweepValues({ pause, signal: new AbortController().signal })).bytes
+      }
+      for (let i = 0; i < 10; i++) await put()
+      const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 1_000, after: null })
+      expect(rows.length).toBeGreaterThan(10)
+      expect(freed).toBeGreaterThan(0)
+      for (const row of rows) {
+        const found = await record.reader.valueAt(record.cluster, 1, row.key, row.revision)
+        expect(text(found?.value ?? noEnd)).toBe(expected.get(row.revision))
+      }
+      expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
+    },
+  )
 
-  it('make room, and as much of it as the database then says', async () => {
+  it('reports about as much freed space as the deleted values took', async () => {
     const record = await testRecord()
     const random = seededRandom(3)
     const size = 8_000
@@ -81,7 +84,7 @@ describe('values that another process deletes', () => {
     }
     const before = await record.writer.usage()
     expect(before.tellsFreed).not.toBe(false)
-    // All of it is in use, but for what the database keeps ready.
+    // Nearly all of the database is in use, except for its preallocated space.
     expect(before.usedBytes).toBeGreaterThan(0.9 * before.databaseBytes)
     const options = { pause: noPause, signal: new AbortController().signal }
     const cutoffs = { ...keepAll, configuration: change({ revision: BigInt(versions / 2) }).atMs }
@@ -94,7 +97,7 @@ describe('values that another process deletes', () => {
     expect(freed / (removedChanges * size)).toBeLessThan(1.3)
   })
 
-  it('are deleted by one process at a time', async () => {
+  it('runs in one process at a time', async () => {
     const record = await testRecord()
     const other = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
     onTestFinished(() => other.close())
@@ -130,8 +133,8 @@ describe('values that another process deletes', () => {
   })
 })
 
-describe('a key that another process removed', () => {
-  it('is there again when its cluster comes back and writes it', async () => {
+describe('a key that another process pruned', () => {
+  it('is stored again when the first writer takes the cluster back and writes it', async () => {
     const { writer, reader, cluster, ownership, databaseUrl, append } = await testRecord()
     const other = await openWriter({ databaseUrl, clock: systemClock })
     onTestFinished(() => other.close())
@@ -163,7 +166,7 @@ describe('a key that another process removed', () => {
   })
 })
 
-it('values in use are told from others at numbers of more than 32 bits', () => {
+it('marks IDs of more than 32 bits without collisions', () => {
   const marks = createMarks(2 ** 40)
   const used = [7, 2 ** 31 + 1, 2 ** 32 + 900_000, 2 ** 40]
   for (const id of used) marks.set(id)

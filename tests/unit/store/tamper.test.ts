@@ -24,7 +24,7 @@ interface Row {
   value_id: number
 }
 
-/** A change in the middle of the first epoch that has a value of its own. */
+/** A change in the middle of the first epoch whose value is not shared or used as a source. */
 function victim(db: RecordTables): Row {
   const [row] = db.rows<Row>(
     `SELECT c.revision, c.ordinal, cast(k.key AS TEXT) AS key, c.value_id FROM change AS c JOIN key AS k ON k.id = c.key_id
@@ -38,8 +38,8 @@ function victim(db: RecordTables): Row {
   return row
 }
 
-describe(`the chain of a record (seed ${seed})`, () => {
-  it('fits, and the same inputs in the same batches give the same head', async () => {
+describe(`the hash chain (seed ${seed})`, () => {
+  it('verifies, and has the same head for the same inputs in the same batches', async () => {
     const [one, two, other] = [await chainedRecord(seed), await chainedRecord(seed), await chainedRecord(seed + 5)]
     const first = await verified(one)
     expect(first.firstBad).toBeNull()
@@ -51,11 +51,11 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect(first.checkedChanges).toBe(rows)
   })
 
-  it.each([1, 2, 3, 4, 5])('fits whatever the history was (seed %i)', async (other) => {
+  it.each([1, 2, 3, 4, 5])('verifies for a random history (seed %i)', async (other) => {
     expect((await verified(await chainedRecord(other))).firstBad).toBeNull()
   })
 
-  it('fits with values of which parts were redacted, whose lengths are not those in etcd', async () => {
+  it('verifies partly redacted values, whose length differs from that in etcd', async () => {
     const record = await testRecord()
     const redacted = { value: bytes('{"login":"redacted"}'), valueBytes: 400, fingerprint: new Uint8Array(16) }
     await record.append([change({ revision: 2n, ...redacted }), change({ revision: 3n })])
@@ -64,7 +64,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect((await verified(record)).firstBad?.revision).toBe(2n)
   })
 
-  it('holds a head of earlier for as long as nothing up to it is taken away', async () => {
+  it('contains a saved head until the history up to it is truncated', async () => {
     const record = await testRecord()
     await record.append([change({ revision: 2n }), change({ revision: 3n })])
     const { head } = (await verified(record)).chain
@@ -72,14 +72,14 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect((await verified(record, head)).chain.holdsKnownHead).toBe(true)
     const later = (await verified(record)).chain.head
     expect((await verified(record, 'ab'.repeat(32))).chain.holdsKnownHead).toBe(false)
-    // Cut so carefully that the rest fits: only the head that was written down tells.
+    // This truncation leaves a consistent chain, so only the saved head reveals it.
     opened(record).exec(`DELETE FROM change WHERE revision = 4;
       DELETE FROM chain_link WHERE seq = (SELECT max(seq) FROM chain_link);
       UPDATE epoch SET cursor_revision = 3, last_ms = (SELECT max(at_ms) FROM change)`)
     expect(await verified(record, later)).toMatchObject({ firstBad: null, chain: { head, holdsKnownHead: false } })
   })
 
-  it('covers a record from before there was a chain as soon as a writer opens it, and what follows', async () => {
+  it('adopts history from before the chain existed when a writer opens it, and then detects edits', async () => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     db.exec('DELETE FROM chain_link; DELETE FROM late_change; DELETE FROM key_before')
@@ -93,7 +93,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect((await verified(record)).firstBad).toMatchObject({ epoch: 1, revision: BigInt(revision) })
   })
 
-  it('leaves no link behind when a write is rolled back', async () => {
+  it('leaves no link when a write is rolled back', async () => {
     const record = await testRecord()
     await record.append([change({ revision: 2n })])
     const before = (await verified(record)).chain
@@ -103,7 +103,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect((await verified(record)).firstBad).toBeNull()
   })
 
-  it('is cut into links of some 2,000 changes at whole revisions', async () => {
+  it('splits a batch into links of about 2,000 changes at revision boundaries', async () => {
     const record = await testRecord()
     const many = Array.from({ length: 5_001 }, (_, n) =>
       change({ revision: BigInt(n >> 1) + 2n, ordinal: n & 1, key: bytes(`k${n}`), value: bytes('v') }),
@@ -114,7 +114,7 @@ describe(`the chain of a record (seed ${seed})`, () => {
     expect((await verified(record)).firstBad).toBeNull()
   })
 
-  it('makes no false finding while a writer appends, re-syncs and opens epochs', async () => {
+  it('reports no false finding while a writer appends, resyncs and opens epochs', async () => {
     const record = await chainedRecord(seed)
     const { writer, cluster, ownership } = record
     let done = false
@@ -158,8 +158,8 @@ const columns: [string, string][] = [
   ['key_id', '(SELECT id FROM key WHERE id <> key_id ORDER BY id DESC LIMIT 1)'],
 ]
 
-describe('a change altered by hand is named by revision', () => {
-  it.each(columns)('%s to %s', async (column, to) => {
+describe('verification of an edited change', () => {
+  it.each(columns)('reports the revision after %s is set to %s', async (column, to) => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     const { revision, key } = victim(db)
@@ -175,7 +175,7 @@ describe('a change altered by hand is named by revision', () => {
     ['epoch_id', '99'],
     ['revision', "'no number'"],
     ['at_ms', "'no number'"],
-  ])('%s moved to %s', async (column, to) => {
+  ])('reports a range around the revision after %s is set to %s', async (column, to) => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     const { revision } = victim(db)
@@ -189,12 +189,12 @@ describe('a change altered by hand is named by revision', () => {
 
 const deeds: [string, (at: Row) => string, RegExp][] = [
   [
-    'a row deleted',
+    'a deleted row',
     (at) => `DELETE FROM change WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
     /missing/,
   ],
   [
-    'a row inserted',
+    'an inserted row',
     (
       at,
     ) => `INSERT INTO change SELECT epoch_id, revision, ordinal + 50, key_id, kind, at_ms, age, version, value_bytes, value_id, manager_id, summary_id, lease_id, fingerprint
@@ -202,16 +202,16 @@ const deeds: [string, (at: Row) => string, RegExp][] = [
     /not written by etcdscope/,
   ],
   [
-    'the values of two rows swapped',
+    'a row that points to another value',
     (at) => `UPDATE change SET value_id = (SELECT value_id FROM change WHERE epoch_id = 1 AND revision > ${at.revision}
       AND value_id IS NOT NULL LIMIT 1) WHERE epoch_id = 1 AND revision = ${at.revision} AND ordinal = 0`,
     /altered|bytes instead/,
   ],
-  ['the bytes of a value', (at) => `UPDATE value SET bytes = zeroblob(9) WHERE id = ${at.value_id}`, /corrupt/],
+  ['overwritten value bytes', (at) => `UPDATE value SET bytes = zeroblob(9) WHERE id = ${at.value_id}`, /corrupt/],
 ]
 
-describe('the record tampered with is found and located', () => {
-  it('a value replaced so well that it fits its own hash', async () => {
+describe('verification of tampered history', () => {
+  it('detects a forged value that matches its own stored hash', async () => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     const { revision, key, value_id } = victim(db)
@@ -224,14 +224,14 @@ describe('the record tampered with is found and located', () => {
     expect(text(firstBad?.key ?? bytes(''))).toBe(key)
   })
 
-  it('a page of summaries emptied, at the first change that it says nothing of any more', async () => {
+  it('detects an emptied summary page', async () => {
     const record = await chainedRecord(seed)
     opened(record).exec("UPDATE summary_page SET texts = x'630000' WHERE epoch_id = 1")
     const { firstBad } = await verified(record)
     expect(firstBad).toMatchObject({ epoch: 1, reason: expect.stringMatching(/altered/) })
   })
 
-  it.each(deeds)('%s', async (_, sql, reason) => {
+  it.each(deeds)('detects and locates %s', async (_, sql, reason) => {
     const record = await chainedRecord(seed)
     const db = opened(record)
     const at = victim(db)
@@ -252,11 +252,11 @@ describe('the record tampered with is found and located', () => {
     ["a key's resource", `UPDATE key SET resource_id = (SELECT max(id) FROM label) WHERE name_tail IS NULL`, /altered/],
     ["a key's earlier description", 'DELETE FROM key_before', /altered/],
     ['a late row', 'DELETE FROM change WHERE epoch_id = 1 AND revision = 1', /missing/],
-    ['the mark of a late row', 'DELETE FROM late_change', /not written|missing/],
+    ['the marker of a late row', 'DELETE FROM late_change', /not written|missing/],
     ['a deleted gap', 'DELETE FROM gap', /recorded gap is missing/],
     ['a widened gap', 'UPDATE gap SET to_revision = to_revision + 1', /gap was altered/],
     [
-      'a made-up gap',
+      'a forged gap',
       `INSERT INTO gap (id, epoch_id, from_revision, to_revision, reason, at_ms) VALUES (9, 1, 3, 9, 'made up', 0)`,
       /not recorded by etcdscope/,
     ],
@@ -264,7 +264,7 @@ describe('the record tampered with is found and located', () => {
     ['the reason of an epoch', `UPDATE epoch SET reason = 'none' WHERE epoch = 2`, /altered after it began/],
     ['a deleted epoch', 'DELETE FROM epoch WHERE epoch = 2', /epoch that does not exist/],
     [
-      'a cursor moved on',
+      'a cursor moved forward',
       'UPDATE epoch SET cursor_revision = cursor_revision + 10 WHERE epoch = 2',
       /links or changes/,
     ],
@@ -281,7 +281,7 @@ describe('the record tampered with is found and located', () => {
     ["a link's body", `UPDATE chain_link SET body = body || ' ' WHERE kind = 2`, /altered/],
     ["a link's kind", 'UPDATE chain_link SET kind = 4 WHERE seq = 5', /link 5 was altered/],
     ["the cluster's name", `UPDATE cluster SET name = 'other'`, /altered after it began/],
-  ])('%s', async (_, sql, reason) => {
+  ])('detects tampering: %s', async (_, sql, reason) => {
     const record = await chainedRecord(seed)
     opened(record).exec(sql)
     const [cluster] = await record.reader.clusters()

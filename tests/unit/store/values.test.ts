@@ -23,7 +23,7 @@ const shapes: [string, Uint8Array][] = [
 ]
 
 describe('encoding', () => {
-  it.each(shapes)('gives back exactly what went in: %s', (_, value) => {
+  it.each(shapes)('round-trips a value with any sources: %s', (_, value) => {
     const sources = [null, bytes(''), prose(500), value, noise(2000), prose(70_000)]
     for (const base of sources) {
       for (const aid of base === null ? [null] : sources) {
@@ -37,7 +37,7 @@ describe('encoding', () => {
 })
 
 describe('stored values', () => {
-  it('come back when they are made from thousands of others, as in a long record', async () => {
+  it('decodes a value with a chain of thousands of sources', async () => {
     const { append, reader, cluster, path } = await testRecord()
     const version = (id: number) => Buffer.concat([prose(300), bytes(String(id))])
     const last = 3_000
@@ -57,7 +57,7 @@ describe('stored values', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('of every shape come back, as first, later and alternating versions', async () => {
+  it('round-trips every shape as a first, later and recurring version', async () => {
     const { append, reader, cluster } = await testRecord()
     const order = [...shapes, ...shapes.toReversed(), ...shapes]
     for (const [index, [, value]] of order.entries()) {
@@ -71,7 +71,7 @@ describe('stored values', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('are read from at most 97 rows, also when one key changes hundreds of times', async () => {
+  it('needs at most 97 rows to decode a value, even if its key changes hundreds of times', async () => {
     const { append, path } = await testRecord()
     const versions = Array.from({ length: 300 }, (_, n) =>
       change({
@@ -104,7 +104,7 @@ describe('stored values', () => {
     expect(stored).toBeLessThan(40)
   })
 
-  it('that are damaged are reported with their revision, by reading and by verify', async () => {
+  it('reports a corrupt value with its revision, both on read and in verification', async () => {
     const { append, reader, cluster, path } = await testRecord()
     await append([change({ revision: 2n, key: bytes('k'), value: prose(400) })])
     const db = openTables(path)
@@ -114,7 +114,7 @@ describe('stored values', () => {
     expect((await reader.verify(cluster)).firstBad).toMatchObject({ epoch: 1, revision: 2n })
   })
 
-  it('that are redacted have a fingerprint and a length and no value', async () => {
+  it('stores only the fingerprint and length of a redacted value', async () => {
     const { append, reader, writer, cluster } = await testRecord()
     const fingerprint = Buffer.from('0123456789abcdef')
     await append([change({ revision: 2n, key: bytes('s'), value: null, fingerprint, valueBytes: 77 })])
@@ -122,7 +122,7 @@ describe('stored values', () => {
     expect(await writer.newest(cluster, 1, [bytes('s')])).toMatchObject([{ value: null, fingerprint, modRevision: 2n }])
   })
 
-  it('of a recorded Kubernetes history take less than a tenth of their bytes and all reconstruct', async () => {
+  it('stores a recorded Kubernetes history in less than a tenth of its size, and decodes all of it', async () => {
     const { append, reader, cluster, path } = await testRecord()
     const events = readRecordedHistory().slice(0, 4000)
     let ordinal = 0
