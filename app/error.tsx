@@ -2,7 +2,7 @@
 
 import { Button } from './_ui/Button'
 
-/** The last resort: a screen threw while drawing. The record and the collector are not touched by it. */
+/** The error boundary for a screen that throws while rendering. Recording is not affected. */
 export default function ScreenError({ error, reset }: { error: Error & { digest?: string }; reset: () => void }) {
   return (
     <main className="lonely" role="alert">

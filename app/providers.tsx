@@ -10,13 +10,13 @@ import { LiveProvider } from './_client/live/LiveProvider'
 import { pageNonce } from './_client/pageNonce'
 import { signInHref } from './sign-in/signInAddress'
 
-// What Radix's menus add to the page while they are open asks for it there.
+// Radix menus read the CSP nonce from here for the style elements that they add.
 setNonce(pageNonce() ?? '')
 
 const MAX_RETRIES = 3
 const TOOLTIP_DELAY_MS = 200
 
-/** Queries stay fresh until the stream says otherwise; the slow poll is for a browser whose stream is blocked. */
+/** The stream invalidates queries when their data changes, so they rarely need to refetch by themselves. */
 function makeClient(): QueryClient {
   return new QueryClient({
     queryCache: new QueryCache({ onError: signInAgain }),
@@ -24,9 +24,9 @@ function makeClient(): QueryClient {
     defaultOptions: {
       queries: {
         staleTime: 30_000,
-        // The stream tells what moved while nobody looked.
+        // The stream reports what changed while the tab was hidden.
         refetchOnWindowFocus: false,
-        // The server may be on this very machine: what a browser thinks of the network says nothing about it.
+        // The server may be on this machine, so the browser's offline state is irrelevant.
         networkMode: 'always',
         retry: (failures, error) => failures < MAX_RETRIES && isWorthRetrying(error),
         retryDelay: (attempt) => Math.min(8000, 500 * 2 ** attempt),
@@ -36,7 +36,7 @@ function makeClient(): QueryClient {
   })
 }
 
-/** The session has ended, or there was none yet. */
+/** Redirects to the sign-in page if there is no valid session. */
 function signInAgain(error: unknown): void {
   const pathname = withoutBasePath(window.location.pathname)
   if (!(error instanceof ApiProblem) || error.status !== 401 || pathname === '/sign-in') return

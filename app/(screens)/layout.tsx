@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import { Frame } from '../_ui/frame/Frame'
 
-/** The frame draws the screens; a page of the server only says whether there is one (see [[...path]]). */
+/** `Frame` renders the screens. The page in [[...path]] only checks that the screen exists. */
 export default function ScreensLayout({ children }: { children: ReactNode }) {
   return (
     <>

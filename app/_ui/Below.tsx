@@ -2,7 +2,9 @@
 
 import { type ReactNode, useDeferredValue } from 'react'
 
-/** What stands below the first screenful, or beside its answer: drawn right after it, so that nobody waits for it. */
+/**
+ * Renders secondary content, such as what is below the fold, after the first paint, so that it does not delay the rest.
+ */
 export function Below({ children }: { children: ReactNode }) {
   return useDeferredValue(true, false) ? children : null
 }

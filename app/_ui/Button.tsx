@@ -5,7 +5,7 @@ type Native = ButtonHTMLAttributes<HTMLButtonElement> & { readonly ref?: Ref<HTM
 
 export interface ButtonProps extends Native {
   readonly icon?: IconName | undefined
-  /** Ink is for the one primary action of a view. */
+  /** Use `ink` only for the primary action of a view. */
   readonly tone?: 'plain' | 'ink' | 'danger' | undefined
 }
 
@@ -20,7 +20,7 @@ export function Button({ icon, tone = 'plain', className = '', children, ...rest
 
 export interface IconButtonProps extends Native {
   readonly icon: IconName
-  /** The accessible name, also on hover. */
+  /** The accessible name, which is also the hover text. */
   readonly label: string
 }
 

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import { Icon } from './Icon'
 
-/** Chips stand in a row that wraps: filters that can be taken away, switches, and the one that adds. */
+/** A wrapping row of filter chips, toggles and the button that adds a filter. */
 export function Chips({ children, label = 'Filters' }: { children: ReactNode; label?: string }) {
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
@@ -11,7 +11,7 @@ export function Chips({ children, label = 'Filters' }: { children: ReactNode; la
   )
 }
 
-/** "namespace shop ×" */
+/** A removable filter, such as "namespace shop ×". */
 export function FilterChip({ name, value, onRemove }: { name: string; value: string; onRemove: () => void }) {
   return (
     <span className="chip">

@@ -5,7 +5,7 @@ import { Button } from './Button'
 
 const SAID_MS = 1500
 
-/** Says for a moment that it copied, or that the browser did not let it. */
+/** Copies text to the clipboard, and briefly shows whether that succeeded. */
 export function CopyButton({ label, text }: { label: string; text: () => string }) {
   const [said, setSaid] = useState<string | null>(null)
   useEffect(() => {

@@ -1,7 +1,7 @@
 import type { ChartGap } from '../_charts/prepareSeries'
 import type { Span } from '../_client/urlState'
 
-/** What of a span the record holds: solid where it does, hatched where it does not. */
+/** Shows how much of a span is recorded. Gaps are hatched. */
 export function CoverageBar({ span, gaps, label }: { span: Span; gaps: readonly ChartGap[]; label: string }) {
   const length = Math.max(1, span.toMs - span.fromMs)
   return (

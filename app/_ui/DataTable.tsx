@@ -12,22 +12,25 @@ import { useHeld, usePlaces } from './useHeld'
 export type { Column } from './table'
 
 export interface DataTableProps<T> extends ListProps<T> {
-  /** Stable name: keeps column choice, and the sort in the URL under `sort-<id>`. */
+  /** A stable name. It is the storage key of the column selection, and the sort is in the URL parameter `sort-<id>`. */
   readonly id: string
   readonly defaultSort?: Sort
   /** More rows match than were loaded. */
   readonly hasMore?: boolean
-  /** Live tables: new rows on top wait while the pointer or the focus is in the table. */
+  /** For live tables: new rows at the top are not shown while the pointer or the focus is in the table. */
   readonly holdNew?: boolean
-  /** Live tables whose rows move: they keep their places meanwhile. Names the list; another name is another list. */
+  /**
+   * For live tables that reorder: rows keep their positions while the pointer or the focus is in the table. The value
+   * identifies the list, and changing it resets the order.
+   */
   readonly holdPlaces?: string
-  /** Rows of a lower rank stand above those of a higher one, however the table is sorted. */
+  /** Rows with a lower rank come first, regardless of the sort. */
   readonly rank?: (row: T) => number
 }
 
 /**
- * Virtualised, sortable, column choice, copy as CSV and JSON; a row becomes a block of labels and values under 640 px.
- * For the keyboard it is one stop: arrows go from row to row and, sideways, to what a row offers; Enter opens.
+ * A virtualized, sortable table with column selection and export. Below 640 px, each row becomes a block of labels and
+ * values. The table is one tab stop: Up and Down select a row, Left and Right select its controls, and Enter opens it.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
   const { id, rows, columns, rowKey, holdNew = false } = props

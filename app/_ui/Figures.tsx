@@ -16,7 +16,10 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/** Figures in running text and cells: people's units, the exact value on hover; unknown stays unknown. */
+/**
+ * The components in this file show a number in readable units, with the exact value on hover. Null is shown as
+ * "unknown".
+ */
 
 const Unknown = () => <span className="dim">unknown</span>
 
@@ -35,7 +38,7 @@ export function Duration({ ms }: { ms: number | null }) {
   return <span title={`${exactNumber(ms)} ms`}>{formatDuration(ms)}</span>
 }
 
-/** All digits, grouped by margin: copying gives plain digits. */
+/** Digits are grouped with CSS margins, so that copied text has no separators. */
 export function Revision({ value }: { value: string | null }) {
   if (value === null) return <Unknown />
   return (
@@ -50,13 +53,16 @@ export function Revision({ value }: { value: string | null }) {
 export interface TimeProps {
   /** RFC 3339. */
   readonly value: string | null
-  /** clock: 14:02:11. moment, second: with the day when it is not today's, to the minute or second. ago: 41 min. */
+  /**
+   * `clock` shows 14:02:11, and `ago` shows 41 min. `moment` and `second` show the time to the minute or second, with
+   * the date unless it is today.
+   */
   readonly as?: 'clock' | 'moment' | 'second' | 'ago'
-  /** The page's clock, for `ago`: from useRange(). */
+  /** The current time for `ago`, from useRange(). */
   readonly nowMs?: number
 }
 
-/** Local time, UTC and milliseconds on hover. */
+/** Shows a time in the selected zone, with the exact UTC time on hover. */
 export function Time({ value, as = 'moment', nowMs }: TimeProps) {
   const inBrowser = useTimeZone() !== null
   if (value === null) return <Unknown />

@@ -8,11 +8,11 @@ import { Icon } from './Icon'
 export interface FilterDimension {
   readonly id: string
   readonly words: string
-  /** What is chosen from once the dimension is; `done` closes the menu. */
+  /** Renders the value selector of this dimension. `done` closes the menu. */
   readonly body: (done: () => void) => ReactNode
 }
 
-/** "+ Filter": first what to narrow by, then to which value. Made of {@link FilterValues} or fields of its own. */
+/** The "+ Filter" menu. The user picks a dimension and then a value, usually with {@link FilterValues}. */
 export function FilterMenu({ dimensions }: { dimensions: readonly FilterDimension[] }) {
   const [open, setOpen] = useState(false)
   const [chosen, setChosen] = useState<string | null>(null)
@@ -59,7 +59,7 @@ export function FilterMenu({ dimensions }: { dimensions: readonly FilterDimensio
 }
 
 export interface FilterValuesProps {
-  /** Of what: "namespace". */
+  /** The name of the dimension, such as "namespace". */
   readonly words: string
   readonly chosen: readonly string[]
   readonly onChange: (chosen: readonly string[]) => void
@@ -72,9 +72,9 @@ interface OfferedValue {
   readonly note?: string
 }
 
-/** Stays open, so that several can be chosen. */
+/** A list of values that stays open, so that several can be selected. */
 export function FilterValues({ words, chosen, onChange, values, loading = false }: FilterValuesProps) {
-  // What is chosen can be taken away, also when the range no longer holds it.
+  // Selected values stay listed even if they no longer occur in the range, so that they can be deselected.
   const rows: readonly OfferedValue[] = [
     ...chosen.filter((one) => !values.some(({ value }) => value === one)).map((value) => ({ value })),
     ...values,

@@ -1,16 +1,14 @@
 import type { ReactNode } from 'react'
 
-/** The parts that forms are made of. */
-
 export interface FormFieldProps {
   readonly label: string
   readonly hint?: string | undefined
-  /** What is wrong with it, in one sentence; null: nothing. */
+  /** The validation error, or null. */
   readonly wrong?: string | null | undefined
   readonly children: ReactNode
 }
 
-/** A label over its control, under it what it is for, or what is wrong with it. */
+/** A control with its label above, and its hint or error below. */
 export function FormField({ label, hint, wrong = null, children }: FormFieldProps) {
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child
@@ -22,7 +20,7 @@ export function FormField({ label, hint, wrong = null, children }: FormFieldProp
   )
 }
 
-/** Several controls under one name. */
+/** Several controls with one label. */
 export function FormGroup({ label, hint, wrong = null, children }: FormFieldProps) {
   return (
     <fieldset className="form-group">
@@ -41,11 +39,11 @@ export function Wrong({ children }: { children: ReactNode }) {
   )
 }
 
-/** The refusal, where it is of this field or of a part of it. */
+/** Returns the server's error message if it concerns this field or one of its subfields. */
 export function wrongAt(problem: { parameter: string | null; detail: string } | null, field: string): string | null {
   const at = problem?.parameter
   if (problem === null || (at !== field && at?.startsWith(`${field}.`) !== true)) return null
-  // Beside the field its name in the interface says nothing.
+  // Remove the API name of the field, which is redundant next to the field.
   const said = [`${at}: `, `${at} `].find((name) => problem.detail.startsWith(name)) ?? ''
   if (said === '') return problem.detail
   const words = problem.detail.slice(said.length)

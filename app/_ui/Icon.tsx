@@ -1,6 +1,9 @@
 import type { ReactNode } from 'react'
 
-/** The icon set: 16 px, 1.5 px strokes, in the colour of the text around. Decoration: the control names itself. */
+/**
+ * Icons are 16 px with 1.5 px strokes, in the current text colour. They are decorative, so their control needs its own
+ * accessible name.
+ */
 const shapes = {
   overview: <path d="M2.5 3.5h11M2.5 8h11M2.5 12.5h7" />,
   members: (

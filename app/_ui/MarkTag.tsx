@@ -1,6 +1,6 @@
 import { type MarkKind, markLetter } from '../_charts/prepareMarks'
 
-/** The letter of a mark on a time axis; a stack of several shows their number. */
+/** The letter of a marker on a time axis. Merged markers show their count. */
 export function MarkTag({ kind, count = 1 }: { kind: MarkKind; count?: number }) {
   return (
     <b

@@ -5,7 +5,7 @@ import type { ReactElement, ReactNode } from 'react'
 import { Icon } from './Icon'
 
 export interface MenuProps {
-  /** One button. */
+  /** A single button element. */
   readonly trigger: ReactElement
   readonly label: string
   readonly align?: 'start' | 'end'
@@ -41,7 +41,7 @@ interface MenuCheckProps {
   readonly children: ReactNode
 }
 
-/** Stays open, so that several can be chosen. */
+/** Keeps the menu open, so that several items can be selected. */
 export function MenuCheck({ checked, onChange, children }: MenuCheckProps) {
   return (
     <DropdownMenu.CheckboxItem

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { useSession } from '../_client/session'
 import { UnknownState } from './States'
 
-/** The API does not tell a limited user whether an object exists in another namespace. */
+/** For a user who is limited to some namespaces, the API does not reveal whether an object exists in another one. */
 export function NotFound({ title, children }: { title: string; children: ReactNode }) {
   const namespaces = useSession().data?.user?.namespaces
   if (namespaces == null) return <UnknownState title={title}>{children}</UnknownState>

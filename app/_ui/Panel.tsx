@@ -2,18 +2,18 @@ import type { ReactNode } from 'react'
 
 export interface PanelProps {
   readonly title: ReactNode
-  /** Dim words beside the title: what of, over which time. */
+  /** Secondary text next to the title, such as the subject or time range. */
   readonly note?: ReactNode
-  /** Right end of the head: legend, links, icon buttons. */
+  /** The legend, links or icon buttons at the right end of the header. */
   readonly actions?: ReactNode
   readonly foot?: ReactNode
-  /** Tables go edge to edge. */
+  /** Removes the padding, for tables. */
   readonly flush?: boolean
   readonly className?: string
   readonly children: ReactNode
 }
 
-/** One question, one panel. Never a panel in a panel: divide with a hairline. */
+/** A titled section about one subject. Do not nest panels. Divide one with a hairline instead. */
 export function Panel({ title, note, actions, foot, flush = false, className = '', children }: PanelProps) {
   return (
     <section className={`panel ${className}`} aria-label={typeof title === 'string' ? title : undefined}>

@@ -7,7 +7,10 @@ export interface QuotaBarProps {
   readonly tone?: 'neutral' | 'warn' | 'critical'
 }
 
-/** Database against quota: in use solid, free pages inside the file fainter. Without a quota nothing is full. */
+/**
+ * Shows the database size against its quota. Used space is solid, and free pages are fainter. Without a quota, it
+ * renders nothing.
+ */
 export function QuotaBar({ inUseBytes, sizeBytes, quotaBytes, tone = 'neutral' }: QuotaBarProps) {
   if (quotaBytes === null) return null
   const share = (bytes: number) => `${Math.min(100, quotaBytes === 0 ? 0 : (bytes / quotaBytes) * 100)}%`
@@ -21,7 +24,7 @@ export function QuotaBar({ inUseBytes, sizeBytes, quotaBytes, tone = 'neutral' }
   )
 }
 
-/** A share as a bar: neutral unless the row has a status. */
+/** Shows a fraction as a bar. Use a tone only if the row has a status. */
 export function ShareBar({ share, tone = 'neutral' }: { share: number; tone?: QuotaBarProps['tone'] }) {
   return (
     <span className="bar" data-tone={tone ?? 'neutral'} aria-hidden="true">

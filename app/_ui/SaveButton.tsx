@@ -5,12 +5,12 @@ import { Button, type ButtonProps } from './Button'
 
 interface SaveButtonProps extends Pick<ButtonProps, 'tone'> {
   readonly name: string
-  /** Made when it is asked for. */
+  /** Called when the button is clicked. */
   readonly content: () => string | Blob
   readonly children: ReactNode
 }
 
-/** Something that the page holds, as a file. */
+/** Downloads content that is generated in the browser. */
 export function SaveButton({ name, content, tone, children }: SaveButtonProps) {
   return (
     <Button icon="download" tone={tone} onClick={() => saveFile(name, content())}>

@@ -12,14 +12,14 @@ export interface SearchFieldProps {
   readonly onChange: (text: string) => void
 }
 
-/** A text to look for: asks when typing rests, at once on Enter; Escape clears. */
+/** A search input. It calls `onChange` after a pause in typing, or immediately on Enter. Escape clears it. */
 export function SearchField({ label, placeholder, value, onChange }: SearchFieldProps) {
   const [text, setText] = useState(value)
   const sent = useRef(value)
   const change = useRef(onChange)
   change.current = onChange
   useEffect(() => {
-    // The address changed elsewhere: the back button, or "clear all".
+    // Adopt a value that changed elsewhere, such as with the back button or "clear all".
     if (value === sent.current) return
     sent.current = value
     setText(value)

@@ -4,7 +4,7 @@ interface SecretEntriesProps {
   readonly entries: readonly { readonly name: string; readonly valueBytes: number; readonly fingerprint: string }[]
 }
 
-/** What is known of the entries of a redacted Secret: equal fingerprints are equal values, in any Secret. */
+/** Lists the entries of a redacted Secret. Equal fingerprints mean equal values, even across Secrets. */
 export function SecretEntries({ entries }: SecretEntriesProps) {
   if (entries.length === 0) return <p className="mid">The Secret has no entries.</p>
   return (

@@ -9,7 +9,7 @@ export interface SegmentedProps<T extends string> {
   readonly onChange: (value: T) => void
 }
 
-/** One of a few, all visible. Arrow keys move. */
+/** A single choice among a few visible options. Arrow keys move between them. */
 export function Segmented<T extends string>({ label, value, options, onChange }: SegmentedProps<T>) {
   return (
     <ToggleGroup.Root
@@ -18,7 +18,7 @@ export function Segmented<T extends string>({ label, value, options, onChange }:
       aria-label={label}
       value={value}
       onValueChange={(next) => {
-        // Radix answers '' when the chosen one is pressed again: one stays chosen.
+        // Radix passes '' when the selected option is pressed again. Ignore that, so that one stays selected.
         const option = options.find((one) => one.value === next)
         if (option !== undefined) onChange(option.value)
       }}

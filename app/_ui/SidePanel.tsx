@@ -9,12 +9,14 @@ export interface SidePanelProps {
   readonly onClose: () => void
   readonly actions?: ReactNode
   readonly foot?: ReactNode
-  /** False where the panel follows a list that is walked through: the focus stays there. */
+  /** Set this to false if the panel follows the selection in a list, so that the list keeps the focus. */
   readonly takesFocus?: boolean
   readonly children: ReactNode
 }
 
-/** Stands beside the content from 1100 px, below it under that. Escape closes, focus goes in and comes back. */
+/**
+ * Appears next to the content from 1100 px, and below it on narrower screens. Escape closes it and restores the focus.
+ */
 export function SidePanel({ title, label, onClose, actions, foot, takesFocus = true, children }: SidePanelProps) {
   const element = useRef<HTMLElement>(null)
   const close = useRef(onClose)
@@ -57,7 +59,7 @@ function CopyLink() {
   )
 }
 
-/** Content with an optional panel at its right; `wide` is 372 px instead of 316. */
+/** Lays out content with an optional panel on the right. `wide` makes the panel 372 px instead of 316 px. */
 export function WithSide({ side, wide = false, children }: { side: ReactNode; wide?: boolean; children: ReactNode }) {
   return (
     <div className="with-side" data-open={side !== null && side !== undefined && side !== false} data-wide={wide}>

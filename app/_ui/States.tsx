@@ -7,8 +7,8 @@ import { Button } from './Button'
 import { StatusMark } from './StatusMark'
 
 /**
- * The insides of a panel or plot while there is nothing to draw. The frame, axes and title stand; these fill the
- * rest. `plot` covers a chart's area, otherwise they take a block of their own.
+ * The common props of the placeholders that a panel or chart shows when it has no data. With `plot`, the placeholder
+ * covers a chart's plot area. Otherwise, it is a block.
  */
 interface Placed {
   readonly plot?: boolean | undefined
@@ -24,9 +24,9 @@ export function LoadingState({ plot = false }: Placed) {
 }
 
 export interface EmptyStateProps extends Placed {
-  /** What was asked: "No change in this range". */
+  /** What is missing, such as "No change in this range". */
   readonly title: string
-  /** Where the nearest answer is: "The newest is from 12:21:40." */
+  /** A hint to the nearest data, such as "The newest is from 12:21:40." */
   readonly children?: ReactNode
   readonly action?: { readonly label: string; readonly onAct: () => void } | undefined
 }
@@ -43,7 +43,7 @@ export function EmptyState({ title, children, action, plot = false }: EmptyState
   )
 }
 
-/** Not visible from here, or it does not exist: a fact, not a failure. */
+/** For data that is inaccessible or does not exist. It is not styled as an error. */
 export function UnknownState({
   title,
   children,
@@ -79,22 +79,22 @@ export function FailedState({ title, error, onRetry, plot = false }: FailedState
   )
 }
 
-/** Over old data that stays: "as of 13:58:40, retrying". */
+/** A note over stale data, such as "as of 13:58:40, retrying". */
 export function StaleNote({ children }: { children: ReactNode }) {
   return <span className="stale-note">{children}</span>
 }
 
 export interface QueryStateOptions extends Placed {
-  /** What failed, in words: "The change log could not be read". */
+  /** The error title, such as "The change log could not be read". */
   readonly failed: string
-  /** Shown instead of the data when the answer is empty. */
+  /** Shown instead of the data if `isEmpty` is true. */
   readonly empty?: EmptyStateProps | undefined
   readonly isEmpty?: boolean | undefined
 }
 
 /**
- * The state that a query asks for, or null when its data can be drawn. Old data is drawn even while a refetch
- * fails: the frame says that the server is away.
+ * Returns the placeholder for a query's state, or null if its data can be rendered. Stale data is still rendered when a
+ * refetch fails, because `Frame` reports the lost connection.
  */
 export function queryState(query: UseQueryResult<unknown>, options: QueryStateOptions): ReactNode {
   const { plot } = options

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import type { StatusTone } from '@/lib/words/statusTone'
 
-/** Six statuses, each with its own silhouette at 10 px: colour is never the only sign. */
+/** Each status has its own shape, recognizable at 10 px, so that colour is never the only indicator. */
 const shapes = {
   ok: <circle cx="6" cy="6" r="4.25" fill="currentColor" />,
   warn: (
@@ -38,7 +38,7 @@ export function StatusMark({ tone, size = 10 }: { tone: StatusTone; size?: numbe
   )
 }
 
-/** Word first: the shape stands before it, the colour is only on what needs attention. */
+/** A status label after its shape. The text is coloured only if the status is not ok. */
 export function Status({ tone, children }: { tone: StatusTone; children: ReactNode }) {
   return (
     <span className="status" data-tone={tone}>

@@ -1,6 +1,6 @@
 import { summaryParts } from '@/lib/words/summaryParts'
 
-/** One line about a change. Where it must be cut, what is new is cut last: it is what people look for. */
+/** A one-line change summary. If it must be truncated, the new value is truncated last, because it matters most. */
 export function Summary({ text }: { text: string }) {
   // Cutting the middle of several changes would join the start of one to the end of another.
   const at = text.includes(', ') ? -1 : text.lastIndexOf(' → ')

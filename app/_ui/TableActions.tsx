@@ -8,7 +8,7 @@ import { type Column, toCsv } from './table'
 
 interface TableActionsProps<T> {
   readonly id: string
-  /** Asked for when they are copied. */
+  /** A getter, so that the component does not depend on the rows. */
   readonly rows: () => readonly T[]
   readonly columns: readonly Column<T>[]
   readonly hasMore: boolean
@@ -16,7 +16,7 @@ interface TableActionsProps<T> {
   readonly onHidden: (hidden: readonly string[]) => void
 }
 
-/** Column choice and copies, at the right end above the table's head. Not drawn again when rows change. */
+/** The column and copy menus above a table. They do not re-render when the rows change. */
 export const TableActions = memo(function TableActions<T>({
   rows,
   hasMore,
@@ -36,7 +36,7 @@ export const TableActions = memo(function TableActions<T>({
             key={column.id}
             checked={!hidden.includes(column.id)}
             onChange={(on) => {
-              // The first column names the row: it stays.
+              // The first column identifies the row and cannot be hidden.
               if (index > 0) onHidden(on ? hidden.filter((one) => one !== column.id) : [...hidden, column.id])
             }}
           >
@@ -79,7 +79,7 @@ function textOf<T>(column: Column<T>, row: T): string {
   return value === null ? '' : String(value)
 }
 
-/** The choice is the reader's own, so it stays in this browser and not in the link. */
+/** The column selection is a personal preference, so it is kept in localStorage instead of the URL. */
 export function useHiddenColumns<T>(id: string, columns: readonly Column<T>[]) {
   const key = `etcdscope.columns.${id}`
   const [hidden, setHidden] = useState<readonly string[]>(() =>

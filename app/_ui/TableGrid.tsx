@@ -6,37 +6,37 @@ import { HEAD_ROW, joinHandlers, useGridKeys } from './useGridKeys'
 import type { useHeld } from './useHeld'
 import { OVERSCAN, useVirtualRows } from './useVirtualRows'
 
-/** What a list shows, and what its rows do. */
+/** The rows, columns and row actions of a table. */
 export interface ListProps<T> {
   readonly label: string
   readonly rows: readonly T[]
   readonly columns: readonly Column<T>[]
   readonly rowKey: (row: T) => string
   readonly selectedKey?: string | null
-  /** Click or Enter on a row. */
+  /** Called when a row is clicked or Enter is pressed on it. */
   readonly onOpen?: (row: T) => void
   /** Rows have a second line. */
   readonly twoLines?: boolean
-  /** A full-width row in place of the cells (a group head, a leader change between changes). */
+  /** Returns content that replaces a row's cells, such as a group header or a leader change. */
   readonly spanning?: (row: T) => ReactNode | null
   readonly maxHeightPx?: number
-  /** Near the end of the list: fetch the next page. */
+  /** Called near the end of the list, to fetch the next page. */
   readonly onEnd?: () => void
   readonly empty?: ReactNode
 }
 
 interface TableGridProps<T> extends ListProps<T> {
-  /** Made by the parent, so that they are not drawn again while somebody scrolls. */
+  /** The parent creates the header cells, so that they do not re-render during scrolling. */
   readonly heads: ReactNode
-  /** What the parent wants to know of the pointer and the focus. */
+  /** The parent's pointer and focus handlers. */
   readonly watch: ReturnType<typeof useHeld>['watch']
 }
 
-/** The part of a table that scrolls: the rows in view, and the keys that lead through them. */
+/** The scrolling part of a table, with its virtualized rows and keyboard navigation. */
 export function TableGrid<T>(props: TableGridProps<T>) {
   const { rows, columns, rowKey, selectedKey, onOpen, onEnd, spanning, twoLines = false } = props
   const scroller = useRef<HTMLDivElement>(null)
-  // With another function the places of all rows would be counted anew, at each step of scrolling.
+  // A new function would make the virtualizer recompute all row positions on every scroll event.
   const keyOf = useCallback(
     (index: number) => {
       const row = rows[index]
@@ -59,7 +59,7 @@ export function TableGrid<T>(props: TableGridProps<T>) {
       if (row !== undefined && (spanning?.(row) ?? null) === null) onOpen?.(row)
     },
   })
-  // Given anew by each parent that draws: the rows would be drawn again with it.
+  // Keep the callback in a ref, because a new function from each parent render would re-render all rows.
   const opener = useRef(onOpen)
   useEffect(() => {
     opener.current = onOpen
@@ -68,7 +68,7 @@ export function TableGrid<T>(props: TableGridProps<T>) {
   const lastShown = items[items.length - 1]?.index ?? -1
   const isNearEnd = lastShown >= rows.length - OVERSCAN
   useEffect(() => {
-    // Also when a page has come while the reader waits at the end of the one before.
+    // This also runs when a page arrives while the user is still at the end of the list.
     if (isNearEnd && rows.length > 0) onEnd?.()
   }, [isNearEnd, rows.length, onEnd])
 
@@ -123,7 +123,7 @@ export function TableGrid<T>(props: TableGridProps<T>) {
 
 interface TableRowProps<T> {
   readonly columns: readonly Column<T>[]
-  /** In place of the cells. */
+  /** Content that replaces the cells. */
   readonly wide: ReactNode | null
   readonly onOpen: ((row: T) => void) | undefined
   readonly row: T
@@ -135,7 +135,7 @@ interface TableRowProps<T> {
   readonly measure: (row: Element | null) => void
 }
 
-/** While one scrolls, only rows that come into view are drawn. */
+/** Memoized, so that scrolling renders only the rows that come into view. */
 const TableRow = memo(function TableRow<T>(props: TableRowProps<T>) {
   const { row, index, columns, wide, onOpen } = props
   return (
@@ -183,7 +183,7 @@ const TableRow = memo(function TableRow<T>(props: TableRowProps<T>) {
   )
 }) as <T>(props: TableRowProps<T>) => ReactNode
 
-/** Links and buttons inside a row act for themselves; selecting text is not opening. */
+/** A click on a link or button in a row, or one that selects text, does not open the row. */
 function isOwnControl(target: EventTarget): boolean {
   const control = target instanceof Element && target.closest('a, button, input') !== null
   return control || (window.getSelection()?.toString() ?? '') !== ''

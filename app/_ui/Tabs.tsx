@@ -9,16 +9,16 @@ export interface Tab {
   readonly isChosen: boolean
 }
 
-/** The parts of one place. Where they do not all fit, the chosen one is in view. */
+/** Navigation tabs. If they overflow, the selected tab is scrolled into view. */
 export function Tabs({ label, tabs }: { label: string; tabs: readonly Tab[] }) {
   const bar = useRef<HTMLElement>(null)
   const chosen = tabs.find(({ isChosen }) => isChosen)?.href
-  // They come later, and push the chosen one aside.
+  // Counts load later and can push the selected tab out of view.
   const counts = tabs.map(({ count }) => count).join()
   useEffect(() => {
     const link = chosen === undefined ? null : bar.current?.querySelector<HTMLElement>('[aria-current]')
     if (!link || bar.current === null) return
-    // Not scrollIntoView: that would move the page too.
+    // scrollIntoView would scroll the page too.
     bar.current.scrollLeft = link.offsetLeft - (bar.current.clientWidth - link.offsetWidth) / 2
   }, [chosen, counts])
   return (

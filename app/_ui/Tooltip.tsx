@@ -5,7 +5,7 @@ import type { ReactElement, ReactNode } from 'react'
 
 export interface TooltipProps {
   readonly content: ReactNode
-  /** One focusable element: what hovers also focuses. */
+  /** One focusable element, so that the tooltip also opens by keyboard. */
   readonly children: ReactElement
   readonly side?: 'top' | 'right' | 'bottom' | 'left'
 }

@@ -7,12 +7,12 @@ import { StatusMark, type StatusTone } from './StatusMark'
 
 export interface VerdictProps {
   readonly tone?: StatusTone | undefined
-  /** One sentence that answers the screen's question. */
+  /** One sentence that summarizes the screen. */
   readonly sentence: string
-  /** The reasons, quieter. */
+  /** Supporting details in secondary text. */
   readonly reasons?: ReactNode
   readonly actions?: ReactNode
-  /** Reasons come and go while one looks: their line is kept free, so that nothing below moves. */
+  /** Reserves a line for the reasons, so that the layout does not shift when they appear or disappear. */
   readonly keepsLine?: boolean
 }
 

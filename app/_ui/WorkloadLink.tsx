@@ -6,7 +6,10 @@ import { useSharedSearch } from '../_client/useUrlState'
 import { foundWorkloadsQuery } from '../_client/workloadQueries'
 import { LinkButton } from './Button'
 
-/** From a key to its page as a workload, where it is one: a Pod that nothing owns is, one of a Deployment is not. */
+/**
+ * Links from a key to its workload page, if it is a workload. A standalone Pod is one, but a Pod of a Deployment is
+ * not.
+ */
 export function WorkloadLink({ cluster, objectKey }: { cluster: string; objectKey: string | undefined }) {
   const shared = useSharedSearch()
   // A workload's key ends with its name.

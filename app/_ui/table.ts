@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import { csvLine } from '@/lib/core/csv'
 
-/** The parts of a table that decide something: order, held-back rows, copies. Pure; DataTable draws. */
+/** The pure logic of DataTable: sorting, stable rows during live updates, and CSV export. */
 
 export type SortValue = string | number | bigint | null
 
@@ -9,18 +9,18 @@ export interface Column<T> {
   readonly id: string
   readonly head: string
   readonly cell: (row: T) => ReactNode
-  /** Plain text for copies; default: the sort value. */
+  /** The plain text for exports. It defaults to the sort value. */
   readonly text?: (row: T) => string
   /** Makes the column sortable. */
   readonly sort?: (row: T) => SortValue
   readonly align?: 'start' | 'end'
-  /** A grid track: `minmax(120px, 2fr)`, `90px`. */
+  /** A CSS grid track, such as `minmax(120px, 2fr)` or `90px`. */
   readonly width?: string
-  /** Not shown until chosen. */
+  /** Hidden until the user selects it. */
   readonly optional?: boolean
   /**
-   * Its place under 640 px, where a row has no columns: the title and at its side, below them a line of its own, or
-   * nowhere. Without one it stands last, as a small figure with its name.
+   * The cell's role below 640 px, where rows have no columns: the title, next to the title, a line of its own, or
+   * hidden. By default, it comes last as a small labelled value.
    */
   readonly narrow?: 'title' | 'side' | 'line' | 'off'
 }
@@ -30,7 +30,7 @@ export interface Sort {
   readonly descending: boolean
 }
 
-/** `-bytes` is descending; anything unreadable is no sort. */
+/** Parses a column ID, with a leading `-` for descending order. Returns null if it is invalid. */
 export function parseSort(text: string | null, columns: readonly string[]): Sort | null {
   if (text === null) return null
   const column = text.replace(/^-/, '')
@@ -39,7 +39,7 @@ export function parseSort(text: string | null, columns: readonly string[]): Sort
 
 export const sortText = (sort: Sort): string => `${sort.descending ? '-' : ''}${sort.column}`
 
-/** Unknown values stand last in both directions. */
+/** Null values sort last in both directions. */
 export function compareValues(a: SortValue, b: SortValue, descending: boolean): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1
   const order =
@@ -59,8 +59,8 @@ export interface Held<T> {
 }
 
 /**
- * While a reader points at a table, rows that came on top since wait. Rows already shown are brought up to date and
- * stay in place; if none of them is left, the view is another one and everything shows.
+ * Hides the rows that were added above `firstShownKey`. The other rows are still updated. If that row is gone, all rows
+ * are shown.
  */
 export function holdBack<T>(rows: readonly T[], keyOf: (row: T) => string, firstShownKey: string | null): Held<T> {
   if (firstShownKey === null) return { shown: rows, waiting: 0 }
@@ -69,8 +69,8 @@ export function holdBack<T>(rows: readonly T[], keyOf: (row: T) => string, first
 }
 
 /**
- * The same for a list in which rows change their place: each row that is shown stays where it is, with its newest
- * content, and one that is gone stays as it last was. Rows that are new, gone, or of another rank by now wait.
+ * Keeps the rows of `frozenRows` in their order, with their latest content. A removed row keeps its last content.
+ * `waiting` counts the rows that were added, removed or changed rank.
  */
 export function holdPlaces<T>(
   rows: readonly T[],

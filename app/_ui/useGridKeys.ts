@@ -2,7 +2,7 @@
 
 import { type FocusEvent, type KeyboardEvent, type RefObject, useLayoutEffect, useState } from 'react'
 
-/** Above the first row: the heads, which sort. */
+/** The index of the header row, which has the sort buttons. */
 export const HEAD_ROW = -1
 const PAGE_ROWS = 10
 const controls = 'a[href], button, input'
@@ -16,13 +16,13 @@ interface GridKeysOptions {
 }
 
 /**
- * One Tab stop for a whole grid. The grid itself has the focus and one row is active: up and down, Page, Home and End
- * move it, Enter opens it. To the right lie the links and buttons of the row, and Escape leads back.
+ * Makes a grid a single tab stop with one active row. Up, Down, Page Up, Page Down, Home and End move the active row,
+ * and Enter opens it. Right moves into the row's links and buttons, and Escape returns.
  */
 export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptions) {
   const [active, setActive] = useState<number | null>(null)
   useLayoutEffect(() => {
-    // Rows come and go while one scrolls: whatever they bring is reached by arrows.
+    // Scrolling mounts new rows. Their controls are reached with arrow keys, not with Tab.
     for (const one of scroller.current?.querySelectorAll<HTMLElement>(inTabOrder) ?? []) one.tabIndex = -1
   })
 
@@ -70,7 +70,7 @@ export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptio
 
 type Handlers = Readonly<Record<string, ((event: never) => void) | undefined>>
 
-/** Two parts of a table may want to know of the same event. */
+/** Combines two sets of event handlers, so that both receive a shared event. */
 export function joinHandlers(first: Handlers, second: Handlers): Handlers {
   const names = new Set([...Object.keys(first), ...Object.keys(second)])
   return Object.fromEntries(

@@ -3,9 +3,9 @@
 import { useMemo, useRef, useState } from 'react'
 import { holdBack, holdPlaces } from './table'
 
-/** What a live table does while a reader points at it: see table.ts, which decides. */
+/** These hooks keep a live table still while the user points at it. The logic is in table.ts. */
 
-/** Keeps new rows back while the table is pointed at, focused or scrolled. */
+/** Hides new rows while the table is hovered or focused. */
 export function useHeld<T>(rows: readonly T[], keyOf: (row: T) => string, on: boolean) {
   const [firstKey, setFirstKey] = useState<string | null>(null)
   const pointed = useRef(false)
@@ -46,7 +46,9 @@ export function useHeld<T>(rows: readonly T[], keyOf: (row: T) => string, on: bo
   return { ...held, release, watch }
 }
 
-/** Keeps every row in its place meanwhile. `list` names what is listed: another name lets go; null never holds. */
+/**
+ * Freezes the row order while the table is hovered or focused. A different `list` releases it, and null disables it.
+ */
 export function usePlaces<T>(
   rows: readonly T[],
   keyOf: (row: T) => string,

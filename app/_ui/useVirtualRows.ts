@@ -13,7 +13,7 @@ interface VirtualRowsOptions {
 }
 
 interface VirtualRows {
-  /** Those that can be seen, and a few around them. */
+  /** The visible rows and a few around them. */
   readonly items: readonly VirtualItem[]
   readonly heightPx: number
   /** Where the first row begins, in the coordinates of `items`. */
@@ -22,7 +22,7 @@ interface VirtualRows {
   readonly scrollTo: (index: number) => void
 }
 
-/** One for all lists: each asks at every step of scrolling. */
+/** Shared by all lists, because it is read on every scroll event. */
 let narrow: MediaQueryList | undefined
 const narrowMedia = () => {
   narrow ??= window.matchMedia('(max-width: 639px)')
@@ -34,7 +34,10 @@ function watchWidth(onChange: () => void): () => void {
   return () => narrowMedia().removeEventListener('change', onChange)
 }
 
-/** Only the rows in view are drawn. A list scrolls by itself, and on a telephone with the page: two scrolls fight there. */
+/**
+ * Renders only the visible rows. A list has its own scroll area, except on narrow screens. There it scrolls with the
+ * page, because nested scrolling is awkward on phones.
+ */
 export function useVirtualRows({ scroller, count, rowPx, keyOf }: VirtualRowsOptions): VirtualRows {
   const isNarrow = useSyncExternalStore(
     watchWidth,
@@ -62,8 +65,8 @@ export function useVirtualRows({ scroller, count, rowPx, keyOf }: VirtualRowsOpt
 }
 
 /**
- * On a wide screen nearly every row is as high as expected, and the observer tells of others: asking each new row would
- * make the browser lay out the page once more while somebody scrolls.
+ * Uses the observer's measurement, or else the cached or estimated height. Measuring each new row would force a layout
+ * during scrolling, and on wide screens the estimate is nearly always right.
  */
 function heightOf(row: Element, entry: ResizeObserverEntry | undefined, list: Virtualizer<HTMLDivElement, Element>) {
   const height = entry?.borderBoxSize[0]?.blockSize
@@ -72,7 +75,7 @@ function heightOf(row: Element, entry: ResizeObserverEntry | undefined, list: Vi
   return list.itemSizeCache.get(list.options.getItemKey(index)) ?? list.options.estimateSize(index)
 }
 
-/** Where the list begins on the page; what stands above it may still grow. */
+/** Tracks the list's offset on the page, which changes when the content above it grows. */
 function useTop(scroller: RefObject<HTMLDivElement | null>, isAsked: boolean): number {
   const [topPx, setTopPx] = useState(0)
   useLayoutEffect(() => {

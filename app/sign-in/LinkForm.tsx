@@ -9,12 +9,12 @@ import { FormField, Wrong, wrongAt } from '../_ui/FormParts'
 
 interface LinkFormProps {
   readonly link: string
-  /** Whose it is; null: it makes the first admin, who chooses a name. */
+  /** The user that the link is for. Null means the first admin, who chooses a name. */
   readonly name: string | null
   readonly onDone: () => void
 }
 
-/** A password is set with a link that works once. */
+/** Sets a password with a single-use link. */
 export function LinkForm({ link, name: given, onDone }: LinkFormProps) {
   const [name, setName] = useState(given ?? '')
   const [password, setPassword] = useState('')

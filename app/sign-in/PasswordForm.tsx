@@ -8,7 +8,7 @@ import { Button } from '../_ui/Button'
 import { FormField, Wrong } from '../_ui/FormParts'
 
 interface PasswordFormProps {
-  /** Not the one way among others: its button is the primary one. */
+  /** True if there is no identity provider, which makes this form's button the primary one. */
   readonly isFirst: boolean
   readonly onDone: () => void
 }

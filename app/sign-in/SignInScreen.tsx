@@ -11,9 +11,9 @@ import { PasswordForm } from './PasswordForm'
 import { readSignInAddress, type SignInAddress } from './signInAddress'
 import './signIn.css'
 
-/** The one page without the frame: it shows nothing of any cluster. */
+/** The sign-in page has no frame, because it must not show any cluster data. */
 export function SignInScreen() {
-  // What stands behind the # is known to the browser alone.
+  // The URL fragment is available only in the browser.
   const [address, setAddress] = useState<SignInAddress | null>(null)
   useEffect(() => {
     const read = () => setAddress(readSignInAddress(window.location.search, window.location.hash))
@@ -52,7 +52,7 @@ export function SignInScreen() {
   )
 }
 
-/** A whole new page: nothing that was asked for before signing in stays. */
+/** Loads a new page, which discards everything that was cached before sign-in. */
 function goTo(path: string): void {
   window.location.replace(withBasePath(path))
 }
@@ -65,7 +65,7 @@ function AtProvider({ name, to, failed }: { name: string; to: string; failed: Si
   }
   return (
     <>
-      {/* A whole new page, on a server that is not ours. */}
+      {/* A full navigation, which redirects to the identity provider. */}
       <a className="btn" data-tone="ink" href={endpointHref('beginSignIn', { to })}>
         Sign in with {name}
       </a>

@@ -1,15 +1,15 @@
 import { withBasePath } from '@/lib/core/basePath'
 import { ownPath } from '@/lib/core/ownPath'
 
-/** What the address of the sign-in page says. Pure. */
+/** The parameters in the URL of the sign-in page. */
 
 export interface SignInAddress {
-  /** Where to go afterwards: a path of ours, whatever a stranger's link says. */
+  /** The page to open after sign-in. It is always a local path, even if the link is crafted. */
   readonly to: string
-  /** Behind the `#`, which no server or proxy logs: a link that works once, and whose it is. */
+  /** The single-use token and its user. They are in the URL fragment, which servers and proxies do not log. */
   readonly link: string | null
   readonly name: string | null
-  /** Why the provider of identities led back here. */
+  /** Why sign-in at the identity provider failed. */
   readonly failed: (typeof failures)[number] | null
 }
 
@@ -26,7 +26,7 @@ export function readSignInAddress(search: string, hash: string): SignInAddress {
   }
 }
 
-/** The address of the page to sign in on, which leads back. */
+/** Returns the URL of the sign-in page, which returns to `path` afterwards. */
 export function signInHref(path: string): string {
   return withBasePath(path === '/' ? '/sign-in' : `/sign-in?to=${encodeURIComponent(path)}`)
 }

@@ -8,13 +8,13 @@ interface PageProps {
   readonly params: Promise<{ readonly path?: readonly string[] }>
 }
 
-/** Every screen's address. What stands there is drawn by the frame, in the browser as on the server. */
+/** The route of every screen. It only validates the path, because `Frame` renders the screen. */
 export default async function ScreenPage({ params }: PageProps) {
   const { path = [] } = await params
   const pathname = `/${path.join('/')}`
   if (path.length === 2 && path[0] === 'c') redirect(`${pathname}/overview`)
   if (findScreen(pathname) === null) notFound()
-  // Every screen waits for the clusters: the browser asks for them while it still reads the page's code.
+  // Every screen needs the cluster list, so the browser fetches it while the scripts are still loading.
   preload(withBasePath(routes.clusters.path), { as: 'fetch', crossOrigin: 'anonymous' })
   return null
 }

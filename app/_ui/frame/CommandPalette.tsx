@@ -12,10 +12,10 @@ interface PaletteProps {
   readonly cluster: string | null
 }
 
-/** Typing rests this long before the server is asked. */
+/** The delay between the last keystroke and the search request. */
 const REST_MS = 120
 
-/** Ctrl K: the thing itself, by its name. The first result is chosen, so that Enter goes there. */
+/** The Ctrl+K search dialog. The first result is preselected, so that Enter opens it. */
 export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   const [text, setText] = useState('')
   const rested = useRested(text.trim())
@@ -23,7 +23,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   const [first] = groups.flatMap(({ items }) => items)
   const [chosen, choose] = useState('')
   const hasMoved = useRef(false)
-  // Enter before the results are there means the first of them.
+  // If Enter is pressed while results are loading, the first result opens when they arrive.
   const [goesToFirst, setGoesToFirst] = useState(false)
   const ids = groups.flatMap(({ items }) => items.map(({ id }) => id))
   const go = (href: string) => {
@@ -43,10 +43,10 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
       onOpenChange={onOpenChange}
       label="Search or jump to"
       shouldFilter={false}
-      // What is found arrives in parts: the first of all is chosen until the reader has moved.
+      // Results arrive in parts. The first one stays selected until the user moves the selection.
       value={isLooking ? '' : ids.includes(chosen) ? chosen : (first?.id ?? '')}
       onValueChange={(id) => {
-        // The list also chooses by itself, whatever happened to arrive first.
+        // Ignore cmdk's automatic selection of whichever result arrived first.
         if (hasMoved.current) choose(id)
       }}
       onPointerMove={() => {
@@ -90,7 +90,6 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   )
 }
 
-/** What was typed, once typing rests. */
 function useRested(text: string): string {
   const [rested, setRested] = useState(text)
   useEffect(() => {

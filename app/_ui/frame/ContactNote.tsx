@@ -6,7 +6,7 @@ import { useContact } from '@/app/_client/live/contact'
 import { retryNow } from '@/app/_client/live/LiveProvider'
 import { StatusMark } from '../StatusMark'
 
-/** Over every screen while the server does not answer: from when what is shown is, and when it is tried again. */
+/** A banner for when the server does not respond. It shows the age of the data and the time until the next retry. */
 export function ContactNote() {
   const { asOfMs, nextTryAtMs } = useContact()
   const leftS = useSecondsTo(asOfMs === null ? null : nextTryAtMs)
@@ -26,7 +26,7 @@ export function ContactNote() {
   )
 }
 
-/** Null once the moment is there. */
+/** Counts down the seconds to a time. Returns null once it has passed. */
 function useSecondsTo(ms: number | null): number | null {
   const [nowMs, setNowMs] = useState(() => Date.now())
   useEffect(() => {

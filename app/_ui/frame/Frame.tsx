@@ -25,10 +25,10 @@ import { fitted, hasRange, type Place, placeOf } from './places'
 import { Rail } from './Rail'
 import { Tour } from './Tour'
 
-/** These screens chart what is measured at the members, so their automatic range starts when that began. */
+/** These sections chart member measurements, so their default range starts when polling began. */
 const measuredPlaces = ['overview', 'members', 'metrics']
 
-/** Screens with many charts move less often. */
+/** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
 
 /** The sidebar and header around every screen. All charts inside share one range and one cursor. */
@@ -63,7 +63,7 @@ export function Frame() {
   useEffect(() => {
     if (path !== undefined) loadScreen(path)
   }, [path])
-  // The server responds to an unknown address with a page of its own.
+  // The server renders its own 404 page for an unknown path.
   if (found === null) return null
   return (
     <RangeProvider
@@ -117,7 +117,7 @@ function Content({ found, place }: { found: FoundScreen; place: Place | null }) 
     <>
       {cluster !== null && place !== null && <PlaceTabs cluster={cluster} place={place} path={path} />}
       {isSettled ? (
-        // The key formats every time again when the zone changes.
+        // Changing the key re-renders all timestamps in the new zone.
         <Fragment key={zone}>
           <Tour cluster={cluster} />
           <Screen found={found} />

@@ -28,7 +28,7 @@ const axes = [
   { value: 'revision', label: 'Revision' },
 ] as const
 
-/** Where you are, search, axis, range, live: in the same place on every screen. */
+/** The page title and the search, axis, range and live controls, which every screen shares. */
 export function Header({ title, cluster, place, onFind, hasRange }: HeaderProps) {
   const [state, update] = useUrlState()
   const zone = useTimeZone()
@@ -63,7 +63,7 @@ export function Header({ title, cluster, place, onFind, hasRange }: HeaderProps)
   )
 }
 
-/** Under 640 px the rail is a menu. */
+/** Below 640 px, the sidebar becomes a drawer. */
 function NarrowMenu({ cluster, place }: { cluster: string | null; place: Place | null }) {
   const [open, setOpen] = useState(false)
   return (

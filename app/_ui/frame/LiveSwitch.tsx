@@ -7,7 +7,7 @@ import { useRange } from '@/app/_client/range'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Icon } from '../Icon'
 
-/** Says whether the page follows the clock. Pausing is part of the URL. */
+/** Shows and toggles whether the page is live. The pause time is stored in the URL. */
 export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
   const [{ pausedAtMs }, update] = useUrlState()
   const { following, state } = useRange()

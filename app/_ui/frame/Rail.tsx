@@ -17,12 +17,12 @@ import { recorderWords } from './recorder'
 import { SessionMenu } from './SessionMenu'
 import { ThemeToggle } from './ThemeToggle'
 
-/** The insides of the rail; under 640 px the same stand in a menu that slides in. */
+/** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
 export function Rail({ cluster, place, onGo }: { cluster: string | null; place: Place | null; onGo?: () => void }) {
   const search = useSharedSearch()
   const clusters = useOfClusters(namesOf)
   const who = useSession().data?.user
-  // From the overview a place of one cluster is that of the only one, or asks which.
+  // Without a selected cluster, links go to the only cluster. If there are several, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
   return (

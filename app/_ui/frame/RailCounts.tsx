@@ -8,7 +8,10 @@ import type { HealthCounts } from '@/lib/contract'
 import { gravest, heard, severityTone } from '@/lib/words/severity'
 import { StatusMark } from '../StatusMark'
 
-/** How many need a look, with the shape of the gravest; nothing while none does. Null: of all clusters together. */
+/**
+ * A sidebar badge shows how many items need attention, with the mark of the most severe. A null cluster means all
+ * clusters.
+ */
 interface CountProps {
   readonly cluster: string | null
 }
@@ -31,7 +34,7 @@ export function WorkloadCount({ cluster }: { readonly cluster: string }) {
   return counts === undefined ? null : <NotCurrent counts={[counts]} />
 }
 
-/** Beside the overview, from its own answer. Of what is over nobody needs to know on the way elsewhere. */
+/** The count for all clusters, from the overview's query. Archived clusters are excluded. */
 export function AllWorkloadsCount() {
   const { data: clusters = [] } = useClusters()
   const living = new Set(clusters.filter(({ state }) => state !== 'archived').map(({ name }) => name))

@@ -8,7 +8,7 @@ import { withBasePath } from '@/lib/core/basePath'
 import { IconButton } from '../Button'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 
-/** Who is signed in, and the way out. Nothing where nobody has to sign in. */
+/** Shows the signed-in user and a sign-out item. It renders nothing if sign-in is disabled. */
 export function SessionMenu() {
   const user = useSession().data?.user
   const signOut = useMutation({

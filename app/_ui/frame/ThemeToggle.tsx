@@ -5,7 +5,10 @@ import { IconButton } from '../Button'
 
 const YEAR_S = 31_536_000
 
-/** Follows the system until chosen; the cookie lets the server send the right theme, so that nothing flashes. */
+/**
+ * The theme follows the system until the user toggles it. The cookie lets the server render the right theme without a
+ * flash.
+ */
 export function ThemeToggle() {
   const toggle = () => {
     const root = document.documentElement

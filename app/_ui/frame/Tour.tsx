@@ -7,7 +7,7 @@ import { screenHref } from '@/lib/contract/plain'
 
 const TourStop = dynamic(async () => (await import('./TourStop')).TourStop, { ssr: false })
 
-/** Over the screen that the tour has come to, where the address says that somebody takes it. */
+/** Shows the tour stop that the `tour` URL parameter names, above the screen. */
 export function Tour({ cluster }: { cluster: string | null }) {
   const [at, setAt] = useUrlParam('tour')
   return at === null || cluster === null ? null : (
@@ -15,7 +15,7 @@ export function Tour({ cluster }: { cluster: string | null }) {
   )
 }
 
-/** Says that a cluster is the demo. */
+/** The banner that identifies a demo cluster. */
 export function DemoBanner({ cluster }: { cluster: string }) {
   return (
     <aside className="demo-banner" aria-label="Demo">

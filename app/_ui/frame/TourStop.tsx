@@ -8,12 +8,12 @@ import { tourStops, tourWords } from './tourStops'
 
 interface TourStopProps {
   readonly cluster: string
-  /** The id of the stop, as the address has it. */
+  /** The ID of the stop, from the URL. */
   readonly at: string
   readonly onEnd: () => void
 }
 
-/** What a word of the product means, told on the screen that shows it, with what the cluster does just now. */
+/** Explains one concept on the screen that shows it, with live data from the cluster. */
 export function TourStop({ cluster, at, onEnd }: TourStopProps) {
   const stop = tourStops.find(({ id }) => id === at)
   const known = useCluster(cluster).data

@@ -6,7 +6,7 @@ import type { SearchAnswer, WorkloadItem } from '@/lib/contract'
 import { incidentHref, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
-/** What a search found, as the palette lists it. Pure. */
+/** A search result in the command palette. */
 
 export interface Item {
   readonly id: string
@@ -23,7 +23,7 @@ export interface ItemGroup {
   readonly items: readonly Item[]
 }
 
-/** What one cluster has of what was typed. */
+/** The search results of one cluster. */
 export interface FoundIn {
   readonly cluster: string
   readonly search: SearchAnswer | undefined
@@ -32,13 +32,13 @@ export interface FoundIn {
 
 const LISTED = 8
 
-/** Apart, because places stand between what lives and what is gone. */
+/** The groups are separate because the palette lists pages between live and deleted objects. */
 export interface FoundGroups {
   readonly live: readonly ItemGroup[]
   readonly gone: ItemGroup
 }
 
-/** `several`: more than one cluster was asked, so each thing says where it is. */
+/** If `several` is true, more than one cluster was searched, so each result names its cluster. */
 export function foundGroups(
   found: readonly FoundIn[],
   text: string,
@@ -49,7 +49,7 @@ export function foundGroups(
     [...parts, several ? cluster : null].filter((part) => part !== null).join(', ')
   const group = (heading: string, itemsOf: (one: FoundIn) => readonly Item[]): ItemGroup => ({
     heading,
-    // Of several clusters the one that has the very name comes first.
+    // Exact name matches come first.
     items: found
       .flatMap(itemsOf)
       .toSorted((a, b) => Number(isNamed(b, text)) - Number(isNamed(a, text)))

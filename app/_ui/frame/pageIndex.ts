@@ -3,7 +3,7 @@ import { type Grant, type RouteName, refusalOf, routes, screenHref } from '@/lib
 import type { IconName } from '../Icon'
 import { needsKubernetes, placePath, placesOf } from './places'
 
-/** What the palette finds of the product itself: screens, and the parts of screens by the words people look for. Pure. */
+/** A screen, or a part of one, that the command palette finds by its title or keywords. */
 
 export interface FoundPage {
   readonly title: string
@@ -15,10 +15,10 @@ export interface FoundPage {
 interface Part {
   readonly title: string
   readonly icon: IconName
-  /** Below the cluster's address, with its parameters. */
+  /** The path relative to the cluster's URL. */
   readonly screen: string
   readonly params?: Readonly<Record<string, string>>
-  /** Further words that lead here. */
+  /** Additional search terms. */
   readonly words: string
   readonly asks: RouteName
 }
@@ -128,7 +128,7 @@ export function findPages(given: {
   readonly text: string
   readonly who: Grant | null | undefined
   readonly clusters: readonly string[]
-  /** Whose screens are meant. */
+  /** The cluster whose screens are linked. */
   readonly cluster: string | null
   readonly hasKubernetes?: boolean
 }): readonly FoundPage[] {

@@ -10,9 +10,9 @@ export interface Place {
   readonly icon: IconName
   /** The path of the same page for all clusters. */
   readonly ofAllPath?: string
-  /** The place is hidden from users who may not call this endpoint. */
+  /** The section is hidden from users who may not call this endpoint. */
   readonly asks: EndpointName
-  readonly tabs?: readonly (readonly [screen: ScreenPath, title: string, asks: EndpointName])[]
+  readonly tabs?: readonly (readonly [screen: ScreenPath, title: string, endpoint: EndpointName])[]
 }
 
 export const places: readonly Place[] = [
@@ -71,10 +71,10 @@ export const places: readonly Place[] = [
   },
 ]
 
-/** Screens that show the same for every time range. */
+/** False for screens that do not depend on the time range. */
 export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)
 
-/** `who`: undefined or null while nobody is known to look. */
+/** Returns the sections that a user may see. All are returned while the user is unknown. */
 export function placesOf(who: Grant | null | undefined, hasKubernetes = true): readonly Place[] {
   return places
     .filter(({ asks }) => who == null || refusalOf(routes[asks], who) === null)
@@ -87,12 +87,12 @@ export const fitted = (place: Place, hasKubernetes: boolean): Place =>
 /** Screens that show nothing for a cluster without Kubernetes. */
 export const needsKubernetes = (screen: string): boolean => /^(workloads\/|history\/requests)/.test(screen)
 
-/** The address of a place, without parameters. A place of one cluster needs one. */
+/** Returns the path of a section. Without a cluster, it is the all-clusters page or else the home page. */
 export function placePath(place: Place, cluster: string | null): string {
   return cluster !== null ? screenHref(cluster, place.id) : (place.ofAllPath ?? withBasePath('/'))
 }
 
-/** The place that a screen belongs to. */
+/** Returns the section that a screen belongs to. */
 export function placeOf(found: FoundScreen | null): Place | null {
   if (found === null) return null
   const [id] = found.path.replace(/^all\//, '').split('/')

@@ -3,7 +3,7 @@ import type { Cluster } from '@/lib/contract'
 import { backfillProgress } from '@/lib/words/clusterWords'
 import type { StatusTone } from '../StatusMark'
 
-/** What the recorder does, in two short lines for the foot of the rail. Pure. */
+/** The recording status in two short lines, for the bottom of the sidebar. */
 export interface RecorderWords {
   readonly tone: StatusTone
   readonly title: string

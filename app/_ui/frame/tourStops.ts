@@ -1,18 +1,18 @@
 import { formatClockShort, formatCount, formatDuration } from '@/app/_client/format'
 import type { Cluster, LeaderChange, WorkloadsAnswer } from '@/lib/contract'
 
-/** The tour: three words, each on the screen that it belongs to, and the way to one's own cluster. Pure. */
+/** The tour explains three concepts on their screens, and ends with connecting the user's own cluster. */
 
 interface TourStop {
   readonly id: 'revision' | 'leader' | 'drift' | 'connect'
-  /** What the button before it says. */
+  /** The label on the previous stop's Next button. */
   readonly name: string
   readonly screen: string
   readonly title: string
   readonly meaning: string
 }
 
-/** The way in leads to the first. */
+/** The demo banner links to the first stop. */
 export const tourStops: readonly TourStop[] = [
   {
     id: 'revision',
@@ -50,7 +50,7 @@ interface Known {
   readonly workloads: WorkloadsAnswer['healthCounts'] | undefined
 }
 
-/** What the cluster does just now, in a sentence; empty while that is not known. */
+/** Describes the cluster's current state for a stop. It is empty while the data is loading. */
 export function tourWords(stop: TourStop['id'], { cluster, changes, workloads }: Known): string {
   if (stop === 'revision') {
     return cluster.storedRevision === null

@@ -10,7 +10,7 @@ import { findPages } from './pageIndex'
 
 const FOUND = 8
 
-/** `text`: what stands in the field; `rested`: the same, once typing rests. */
+/** `text` is the current input, and `debouncedText` is what the server is searched for. */
 export function useFound(
   open: boolean,
   given: string | null,
