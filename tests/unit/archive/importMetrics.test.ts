@@ -15,14 +15,14 @@ const target = (instance: string) => `instance="${instance}",job="etcd"`
 
 type Form = 'openmetrics' | 'prometheus'
 
-/** `name{labels} value time` in the two forms that Prometheus writes. */
+/** Formats `name{labels} value time` in either text format of Prometheus. */
 function line(form: Form, name: string, labels: string, value: number | string, scrape: number): string {
   return `${name}{${labels}} ${value} ${form === 'openmetrics' ? seconds(at(scrape)) : at(scrape)}`
 }
 
 interface Told {
   readonly instance: string
-  /** Totals at each scrape; null: it was not scraped. */
+  /** The total at each scrape. Null is a missed scrape. */
   readonly puts: readonly (number | null)[]
   readonly size: readonly (number | null)[]
   /** Cumulative counts of ≤ 1 ms, ≤ 2 ms, all. */
@@ -38,7 +38,7 @@ function linesOf(form: Form, { instance, puts, size, fsync, processStart }: Told
     ...each(puts, (value, scrape) => [line(form, 'etcd_mvcc_put_total', labels, value, scrape)]),
     ...each(size, (value, scrape) => [line(form, 'etcd_mvcc_db_total_size_in_bytes', labels, value, scrape)]),
     ...each(processStart ?? [], (value, scrape) => [line(form, 'process_start_time_seconds', labels, value, scrape)]),
-    // As a dump of the database: one series after the other.
+    // One series after the other, as in a TSDB dump.
     ...[0, 1, 2].flatMap((bucket) => {
       const le = ['0.001', '0.002', '+Inf'][bucket]
       return each(fsync, (counts, scrape) => [
@@ -95,7 +95,7 @@ async function imported(text: string | Buffer, options: Partial<MetricImportOpti
   })
 }
 
-/** Everything that the record holds of the cluster's samples. */
+/** Returns all stored samples of a cluster. */
 async function stored(cluster = 'past') {
   const row = await record.reader.cluster(cluster)
   if (row === null) return null
@@ -114,9 +114,9 @@ async function samplesOf(metric: string, member: string) {
   ])
 }
 
-describe('metrics of a Prometheus', () => {
+describe('importMetrics', () => {
   test.each<Form>(['openmetrics', 'prometheus'])(
-    'become increases, gauges and bucket increases of each member: %s',
+    'stores increases, gauges and bucket increases per member: %s',
     async (form) => {
       record = await testRecord()
       const result = await imported(`# HELP x y\n${two.flatMap((told) => linesOf(form, told)).join('\n')}\n# EOF\n`)
@@ -145,9 +145,9 @@ describe('metrics of a Prometheus', () => {
     },
   )
 
-  test('read the same in any order, gzipped, and however little is held at once', async () => {
+  test('gives the same result for shuffled, gzipped and sliced input', async () => {
     const lines = two.flatMap((told) => linesOf('prometheus', told))
-    // A day later once more: another slice.
+    // The same samples an hour later fall into another time slice.
     const later = lines.map((text) => text.replace(/\d{13}$/, (ms) => String(Number(ms) + 3_600_000)))
     const text = [...lines, ...later].join('\n')
     record = await testRecord()
@@ -166,7 +166,7 @@ describe('metrics of a Prometheus', () => {
     }
   })
 
-  test('change nothing when they are imported again', async () => {
+  test('is idempotent', async () => {
     record = await testRecord()
     const text = `${two.flatMap((told) => linesOf('openmetrics', told)).join('\n')}\n# EOF`
     await imported(text)
@@ -175,7 +175,7 @@ describe('metrics of a Prometheus', () => {
     expect(await stored()).toEqual(once)
   })
 
-  test('that were cut off are refused, before anything is written', async () => {
+  test('rejects a truncated file before writing anything', async () => {
     record = await testRecord()
     const text = `${two.flatMap((told) => linesOf('openmetrics', told)).join('\n')}\n# EOF`
     for (const part of [0.3, 0.5, 0.7]) {
@@ -188,7 +188,7 @@ describe('metrics of a Prometheus', () => {
     expect(await stored()).toBeNull()
   })
 
-  test('begin anew where a counter went back or the process was replaced: nothing is invented over it', async () => {
+  test('stores no increase across a counter reset or a process restart', async () => {
     record = await testRecord()
     const reset: Told = {
       instance: 'a',
@@ -202,7 +202,7 @@ describe('metrics of a Prometheus', () => {
         [4, 4, 5],
         [9, 9, 10],
       ],
-      // The process that counts 9 is another one than the one that counted 6, although no counter tells.
+      // The process restarts between the totals 6 and 9, although no counter decreases.
       processStart: [1, 1, 2, 2, 3, 3],
     }
     await imported(linesOf('prometheus', reset).join('\n'))
@@ -218,7 +218,7 @@ describe('metrics of a Prometheus', () => {
     ])
   })
 
-  test('that were missed for a while are one increase over that while; over too long a while none', async () => {
+  test('stores one increase across a short scrape gap, and none across a long one', async () => {
     record = await testRecord()
     const gap = Array.from({ length: 40 }, (_, scrape) =>
       scrape === 0 || scrape === 3 || scrape === 39 ? scrape * 10 : null,
@@ -227,7 +227,7 @@ describe('metrics of a Prometheus', () => {
     expect(await samplesOf('etcd_mvcc_put_total', 'a')).toEqual([[3, 30, 3 * scrapeMs]])
   })
 
-  test('of a new cluster are an archive, with what each member was', async () => {
+  test('creates an archived cluster with member states', async () => {
     record = await testRecord()
     const labels = target('a')
     const lines = [1, 1, 0, 1].flatMap((leads, scrape) => [
@@ -245,13 +245,13 @@ describe('metrics of a Prometheus', () => {
     ])
   })
 
-  test('may have their name among the labels, as a dump of the database prints it', async () => {
+  test('accepts the metric name as a label, as in a TSDB dump', async () => {
     record = await testRecord()
     await imported(`{__name__="etcd_server_has_leader", instance="a", job="etcd"} 1 ${at(0)}`)
     expect(await samplesOf('etcd_server_has_leader', 'a')).toEqual([[0, 1, 0]])
   })
 
-  test('know their members by id, and name the peers', async () => {
+  test('identifies members by ID and names their peers', async () => {
     record = await testRecord()
     const lines = [
       line('prometheus', 'etcd_server_id', `${target('a:1')},server_id="8e9e05c52164694d"`, 1, 0),
@@ -270,7 +270,7 @@ describe('metrics of a Prometheus', () => {
     ])
   })
 
-  test('leave out other programs and what is not kept, and say how much', async () => {
+  test('skips and counts metrics that are not stored', async () => {
     record = await testRecord()
     const lines = [
       line('prometheus', 'etcd_server_has_leader', target('a'), 1, 0),
@@ -285,7 +285,7 @@ describe('metrics of a Prometheus', () => {
     ])
   })
 
-  test('reach only up to where the record of a watched cluster begins', async () => {
+  test('imports only up to the first collected sample of a watched cluster', async () => {
     record = await testRecord()
     const own = {
       metric: 'etcdscope_raft_term',
@@ -302,7 +302,7 @@ describe('metrics of a Prometheus', () => {
     expect(puts?.samples.map(({ atMs }) => (atMs - start) / scrapeMs)).toEqual([1])
   })
 
-  test('stay as they came when upkeep rolls up and drops, and are rolled up for charts', async () => {
+  test('keeps imported samples during maintenance and rolls them up for charts', async () => {
     record = await testRecord()
     await imported(linesOf('prometheus', two[0] as Told).join('\n'))
     const before = await stored()
@@ -323,27 +323,27 @@ describe('metrics of a Prometheus', () => {
   })
 })
 
-describe('as people have them', () => {
+describe('importMetrics with real-world files', () => {
   const size = 'etcd_mvcc_db_total_size_in_bytes'
   const one = (value: number, scrape: number, more = '') =>
     line('prometheus', size, `${target('a')}${more}`, value, scrape)
   const sizes = () => samplesOf(size, 'a')
 
-  test('two Prometheus that scrape one member are one history', async () => {
+  test('merges the samples of two Prometheus servers for one member', async () => {
     record = await testRecord()
     const replicas = [0, 1, 2, 3].map((scrape) => one(scrape, scrape, `,prometheus_replica="p-${scrape % 2}"`))
     expect(await imported(replicas.join('\n'))).toMatchObject({ samples: 4 })
     expect(await sizes()).toEqual([0, 1, 2, 3].map((scrape) => [scrape, scrape, 0]))
   })
 
-  test('labels of the target are none of the metric', async () => {
+  test('drops target labels', async () => {
     record = await testRecord()
     await imported([one(1, 0, ',component="etcd",tier="x"'), one(2, 1)].join('\n'))
     expect((await stored())?.map(({ labels }) => labels)).toEqual([{ member: 'a', member_id: 'a' }])
     expect(await sizes()).toHaveLength(2)
   })
 
-  test('several clusters are refused by name, and one can be chosen', async () => {
+  test('rejects several clusters by name and imports the one that --match selects', async () => {
     record = await testRecord()
     const text = [one(111, 0, ',cluster="prod"'), one(999, 0, ',cluster="test"')].join('\n')
     await expect(imported(text)).rejects.toThrow('cluster is prod, test. Choose one with --match cluster=prod')
@@ -353,7 +353,7 @@ describe('as people have them', () => {
   })
 
   test.each(['clusterID', 'cluster_id', 'k8s_cluster_name', 'openshift_cluster', 'site', 'tenant', 'prometheus'])(
-    'two clusters at the same addresses are told apart by whatever label differs: %s',
+    'distinguishes two clusters at the same addresses by the label %s',
     async (label) => {
       record = await testRecord()
       const lines = ['prod', 'test'].flatMap((cluster, id) => [
@@ -367,7 +367,7 @@ describe('as people have them', () => {
     },
   )
 
-  test('a member that took the address of another is no other cluster, whoever scraped them', async () => {
+  test('does not mistake a replaced member for another cluster', async () => {
     record = await testRecord()
     const lines = [0, 1, 2, 3].flatMap((scrape) =>
       ['p-0', 'p-1'].map((replica) => {
@@ -378,7 +378,7 @@ describe('as people have them', () => {
     expect(await imported(lines.join('\n'))).toMatchObject({ members: ['a'] })
   })
 
-  test('two clusters at addresses of their own are told apart by their peers', async () => {
+  test('distinguishes two clusters at different addresses by their peers', async () => {
     record = await testRecord()
     const memberOf = (cluster: string, own: string, peer: string) => {
       const labels = `instance="${own}",job="etcd",pod="etcd-${own}",region="${cluster}"`
@@ -396,12 +396,12 @@ describe('as people have them', () => {
 
   test.each([
     [
-      'a native histogram beside it is counted',
+      'a file that also has a native histogram',
       `${one(7, 0)}\netcd_x{instance="a"} {count:822, [-Inf,0.001]:800} 1`,
       1,
     ],
     ['names in quotes, tabs, an exemplar', `{"${size}", "k8s.x}"="y # z",instance="a"}\t7\t${at(0)} # {a="b"} 1`, 0],
-    ['a mark in front', `\ufeff${one(7, 0)}`, 0],
+    ['a byte-order mark', `\ufeff${one(7, 0)}`, 0],
     ['UTF-16', Buffer.from(`\ufeff${one(7, 0)}\r\n`, 'utf16le'), 0],
     ['a range query', rangeAnswer(size), 0],
     [
@@ -409,13 +409,13 @@ describe('as people have them', () => {
       JSON.stringify({ metric: { __name__: size, instance: 'a' }, values: [7], timestamps: [at(0)] }),
       0,
     ],
-  ])('%s', async (_what, text, native) => {
+  ])('imports %s', async (_what, text, native) => {
     record = await testRecord()
     expect(await imported(text)).toMatchObject({ samples: 1, native })
     expect(await sizes()).toEqual([[0, 7, 0]])
   })
 
-  test('a saved page, with its time and member', async () => {
+  test('imports a saved /metrics response with a given time and member', async () => {
     record = await testRecord()
     const reading = { match: {}, instance: 'a', atMs: at(0) }
     await imported(`# TYPE ${size} gauge\n${size} 7e+00\n`, { reading })
@@ -426,7 +426,7 @@ describe('as people have them', () => {
     ['with a value that may have been cut', '\netcd_server_quota_backend_bytes 21', true],
     ['with a comment', '\n# EOF', false],
     ['with a line break', '\n', false],
-  ])('a saved page that ends %s is taken without what may be wrong, and says so', async (_how, end, says) => {
+  ])('imports only complete lines of a saved response that ends %s', async (_how, end, says) => {
     record = await testRecord()
     const log: string[] = []
     const reading = { match: {}, instance: 'a', atMs: at(0) }
@@ -436,14 +436,18 @@ describe('as people have them', () => {
   })
 
   test.each([
-    ['a table', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'chart export'],
+    ['a chart export', '"Time","10.0.0.1:2381"\n2025-12-01 12:00:00,24.0 MiB', 'chart export'],
     ['JSON that was cut off', rangeAnswer(size).slice(0, -5), 'truncated or invalid JSON'],
-    ['a time without etcd', `${size}{instance="a"} 1 1000`, 'predates etcd'],
+    ['a time before etcd existed', `${size}{instance="a"} 1 1000`, 'predates etcd'],
     ['a time in microseconds', `${size}{instance="a"} 1 ${at(0)}000`, 'line 1: the timestamp is in microseconds'],
     ['a time in nanoseconds', `${size}{instance="a"} 1 ${at(0)}000000`, 'the timestamp is in nanoseconds'],
-    ['a time to come', `${size}{instance="a"} 1 ${Date.UTC(2150, 0)}`, '2150-01-01T00:00:00.000Z is in the future'],
-    ['a time that no date can be', `${size}{instance="a"} 1 9e30`, 'is in the future'],
-  ])('%s is refused with its cause', async (_what, text, cause) => {
+    [
+      'a time in the future',
+      `${size}{instance="a"} 1 ${Date.UTC(2150, 0)}`,
+      '2150-01-01T00:00:00.000Z is in the future',
+    ],
+    ['a time outside the range of Date', `${size}{instance="a"} 1 9e30`, 'is in the future'],
+  ])('rejects %s with the cause', async (_what, text, cause) => {
     record = await testRecord()
     await expect(imported(text)).rejects.toThrow(cause)
     expect(await stored()).toBeNull()
@@ -455,25 +459,29 @@ function rangeAnswer(metric: string): string {
   return JSON.stringify({ status: 'success', data: { resultType: 'matrix', result } })
 }
 
-describe('a file that cannot be read changes nothing and names the line', () => {
+describe('importMetrics with an invalid file', () => {
   const good = line('prometheus', 'etcd_server_has_leader', target('a'), 1, 0)
   test.each([
     ['no time', 'etcd_server_has_leader{instance="a"} 1', 'line 2: the sample has no timestamp'],
-    ['no number', `etcd_server_has_leader{instance="a"} one ${at(0)}`, 'the value "one" is not a number'],
+    ['a non-numeric value', `etcd_server_has_leader{instance="a"} one ${at(0)}`, 'the value "one" is not a number'],
     ['no value', 'etcd_server_has_leader{instance="a"}', 'the sample has no value'],
     ['broken labels', `etcd_server_has_leader{instance="a} 1 ${at(0)}`, 'labels cannot be parsed'],
-    ['nobody', `etcd_server_has_leader{job="etcd"} 1 ${at(0)}`, 'no instance or endpoint label'],
-    ['too much', `etcd_server_has_leader{instance="a"} 1 ${at(0)} 7`, 'unexpected text after the value and timestamp'],
+    ['no instance label', `etcd_server_has_leader{job="etcd"} 1 ${at(0)}`, 'no instance or endpoint label'],
+    [
+      'trailing text',
+      `etcd_server_has_leader{instance="a"} 1 ${at(0)} 7`,
+      'unexpected text after the value and timestamp',
+    ],
     ['a bad time', 'etcd_server_has_leader{instance="a"} 1 -4', 'the timestamp "-4" is invalid'],
-    ['no bound', `etcd_disk_wal_fsync_duration_seconds_bucket{instance="a"} 1 ${at(0)}`, 'no numeric le label'],
-    ['no text', '\u0000\u0001 not metrics', 'is no'],
-  ])('%s', async (_, bad, message) => {
+    ['no le label', `etcd_disk_wal_fsync_duration_seconds_bucket{instance="a"} 1 ${at(0)}`, 'no numeric le label'],
+    ['binary data', '\u0000\u0001 not metrics', 'is no'],
+  ])('rejects a line with %s and writes nothing', async (_, bad, message) => {
     record = await testRecord()
     await expect(imported(`${good}\n${bad}\n`)).rejects.toThrow(message)
     expect(await stored()).toBeNull()
   })
 
-  test('a gzip file that ends early', async () => {
+  test('rejects a truncated gzip file', async () => {
     record = await testRecord()
     const text = Array.from({ length: 5_000 }, (_, scrape) =>
       line('prometheus', 'etcd_server_has_leader', target('a'), scrape % 7, scrape),
@@ -482,7 +490,7 @@ describe('a file that cannot be read changes nothing and names the line', () => 
     expect(await stored()).toBeNull()
   })
 
-  test('a file without any etcd member', async () => {
+  test('rejects a file without etcd member metrics', async () => {
     record = await testRecord()
     await expect(imported(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
     expect(await stored()).toBeNull()

@@ -6,12 +6,12 @@ import { deflateSync, gunzipSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { openSnapshot } from '@/lib/archive/openSnapshot'
 
-/** The first page of a database of bbolt, and what `etcdctl snapshot save` puts behind the last one. */
+/** A minimal bbolt database. `snapshot` adds the checksum that `etcdctl snapshot save` appends. */
 const database = Buffer.alloc(8192)
 database.write('edda0ced', 16, 'hex')
 const snapshot = Buffer.concat([database, Buffer.alloc(32, 7)])
 
-/** The two packed by other tools: Info-ZIP (from a file, from a stream as Go does, for more than 4 GiB), GNU tar, … */
+/** The same files packed by other tools, such as Info-ZIP (from a file, from a stream and as Zip64) and GNU tar. */
 const packed = {
   zip: 'UEsDBBQAAAAIAAAAgV2iWov9JgAAACAgAAAEAAAAcy5kYu3BoREAMAgEsHc13X+47sAO6Co0d0mSX71bAQAAAAAAAABWOYMGUEsBAh4DFAAAAAgAAACBXaJai/0mAAAAICAAAAQAAAAAAAAAAAAAAKSBAAAAAHMuZGJQSwUGAAAAAAEAAQAyAAAASAAAAAAA',
   zipStreamed:
@@ -56,7 +56,7 @@ function opened(path: string, more: { roomBytes?: number; env?: Record<string, s
 }
 
 it.each<[string, Buffer, Buffer]>([
-  ['as etcdctl saves it', snapshot, snapshot],
+  ['a plain snapshot', snapshot, snapshot],
   ['gzip', gzipSync(snapshot), snapshot],
   ['zlib', deflateSync(snapshot), snapshot],
   ['zip', bytesOf('zip'), snapshot],
@@ -71,32 +71,35 @@ it.each<[string, Buffer, Buffer]>([
   ['tar.gz with the headers of POSIX', bytesOf('paxTgz'), snapshot],
   ['tar.gz with long names', bytesOf('gnuTgz'), snapshot],
   ['a packed snapshot in an archive', gzipSync(bytesOf('zip')), snapshot],
-])('%s is read, whatever it is called', async (_, bytes, expected) => {
+])('reads %s regardless of the file name', async (_, bytes, expected) => {
   const { file, hasChecksum } = await opened(await given(bytes))
   expect([(await readFile(file)).equals(expected), hasChecksum]).toEqual([true, expected === snapshot])
   expect((await readdir(temporary)).length).toBeLessThanOrEqual(1)
 })
 
-it.each(['zstd', 'xz'] as const)('%s is read with its program, or the program is named', async (name) => {
+it.each(['zstd', 'xz'] as const)('decompresses %s with its program, or reports that it is missing', async (name) => {
   const path = await given(bytesOf(name))
   await expect(opened(path, { env: { PATH: folder } })).rejects.toThrow(
     `${path} is compressed with ${name}, which is not installed. Install it, or unpack the file first.`,
   )
-  // A program of the same name stands in for the real one, which not every machine has.
+  // A stub replaces the real program, which not every machine has.
   const program = `#!/bin/sh\n[ "$1" = -dc ] && cat > /dev/null && cat "${await given(snapshot, 'unpacked')}"\n`
   await writeFile(join(folder, name), program, { mode: 0o755 })
   const { file } = await opened(path, { env: { PATH: folder } })
   expect((await readFile(file)).equals(snapshot)).toBe(true)
 })
 
-it.each(['', 'member', 'member/snap'])('a data folder is read when %j of it is named', async (inner) => {
-  await mkdir(join(folder, 'data/member/snap'), { recursive: true })
-  await given(database, 'data/member/snap/db')
-  const { file, hasChecksum } = await opened(join(folder, 'data', inner))
-  expect([(await readFile(file)).equals(database), hasChecksum]).toEqual([true, false])
-})
+it.each(['', 'member', 'member/snap'])(
+  'finds the database from the subdirectory %j of a data directory',
+  async (inner) => {
+    await mkdir(join(folder, 'data/member/snap'), { recursive: true })
+    await given(database, 'data/member/snap/db')
+    const { file, hasChecksum } = await opened(join(folder, 'data', inner))
+    expect([(await readFile(file)).equals(database), hasChecksum]).toEqual([true, false])
+  },
+)
 
-it("the file's age ends what it can hold, unless a tool has dated it before etcd", async () => {
+it('uses the modification time as an upper bound unless it predates etcd', async () => {
   const path = await given(snapshot)
   await utimes(path, 1_780_000_000, 1_780_000_000)
   expect((await opened(path)).notAfterMs).toBe(1_780_000_000_000)
@@ -104,17 +107,17 @@ it("the file's age ends what it can hold, unless a tool has dated it before etcd
   expect((await opened(path)).notAfterMs).toBeUndefined()
 })
 
-/** Begins like a snapshot and goes on for a long time. */
+/** Begins like a snapshot and decompresses to 4 MB. */
 const bomb = gzipSync(Buffer.concat([database, Buffer.alloc(4_000_000)]))
 
 it.each<[string, Buffer, string | RegExp]>([
   ['text', Buffer.from('no snapshot'), 'is not an etcd snapshot.'],
-  ['nothing', Buffer.alloc(0), 'is not an etcd snapshot.'],
+  ['an empty file', Buffer.alloc(0), 'is not an etcd snapshot.'],
   ['packed text', gzipSync('no snapshot'), 'contains no etcd snapshot.'],
   ['packed zeros', gzipSync(Buffer.alloc(4_000_000)), 'contains no etcd snapshot.'],
-  ['an archive without one', gzipSync(gzipSync('no snapshot')), 'contains no etcd snapshot.'],
+  ['an archive without a snapshot', gzipSync(gzipSync('no snapshot')), 'contains no etcd snapshot.'],
   ['a snapshot that is cut off', snapshot.subarray(0, 5000), 'is truncated'],
-  ['a packed one that is cut off', gzipSync(snapshot).subarray(0, 30), 'cannot be unpacked: unexpected end of file.'],
+  ['a truncated gzip file', gzipSync(snapshot).subarray(0, 30), 'cannot be unpacked: unexpected end of file.'],
   ['a zip that is cut off', bytesOf('zip').subarray(0, 60), 'cannot be unpacked: it is truncated or corrupt.'],
   ['a truncated tar', plainTar.subarray(0, 6144), 'cannot be unpacked: it is truncated or corrupt.'],
   [
@@ -130,16 +133,20 @@ it.each<[string, Buffer, string | RegExp]>([
     'contains s.db, which uses an unsupported compression method',
   ],
   [
-    'several at once',
+    'an archive with several snapshots',
     bytesOf('twoTgz'),
     'contains several snapshots (s.db, t.db). Unpack it and import them oldest first.',
   ],
-  ['one behind a password', bytesOf('zipLocked'), 'contains s.db, which is protected by a password'],
+  ['a password-protected zip', bytesOf('zipLocked'), 'contains s.db, which is protected by a password'],
   ['age', Buffer.from('age-encryption.org/v1\n'), 'is encrypted with age: decrypt it first with age -d.'],
   ['the database of k3s without etcd', Buffer.from('SQLite format 3\0'), 'ETCDSCOPE_KUBECONFIG'],
-  ['more than the disk has room for', bomb, 'set TMPDIR'],
-  ['layer upon layer', [1, 2, 3, 4, 5].reduce((bytes) => gzipSync(bytes), snapshot), 'has too many nested archives'],
-])('%s is refused in one sentence', async (_, bytes, why) => {
+  ['a file that is too large to unpack', bomb, 'set TMPDIR'],
+  [
+    'too many nested archives',
+    [1, 2, 3, 4, 5].reduce((bytes) => gzipSync(bytes), snapshot),
+    'has too many nested archives',
+  ],
+])('rejects %s with a one-line message', async (_, bytes, why) => {
   const path = await given(bytes)
   const refusal = opened(path, { roomBytes: 1_000_000 })
   await expect(refusal).rejects.toThrow(why)
@@ -147,7 +154,7 @@ it.each<[string, Buffer, string | RegExp]>([
   await expect(refusal).rejects.not.toThrow(/ --\w|\n/)
 })
 
-it('a missing file, a device and a folder of something else are refused', async () => {
+it('rejects a missing file, a device and an unrelated directory', async () => {
   await expect(opened('/dev/null')).rejects.toThrow('Save it to a file first')
   await expect(opened(join(folder, 'none.db'))).rejects.toThrow('does not exist')
   await expect(opened(folder)).rejects.toThrow('Specify a snapshot file')

@@ -6,7 +6,7 @@ import { runHere } from '../../support/commandLine'
 import { unpackRecord } from '../../support/releasedRecord'
 import { temporaryFolder } from '../store/recordFixture'
 
-it('admin-link prints an address that makes one admin, once', async () => {
+it('admin-link prints a single-use link that creates an admin', async () => {
   const { databaseUrl } = unpackRecord('1', temporaryFolder())
   const env = { DATABASE_URL: databaseUrl, ETCDSCOPE_EXTERNAL_URL: 'https://etcdscope.example' }
   const { code, out } = await runHere(['admin-link'], { env })

@@ -15,7 +15,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-describe('a line is completed with', () => {
+describe('__complete', () => {
   it.each([
     ['etcdscope hi', ['history']],
     ['etcdscope changes --fo', ['--follow']],
@@ -27,20 +27,20 @@ describe('a line is completed with', () => {
     ['etcdscope get /registry/dep', ['/registry/deployments/']],
     ['etcdscope get deploy/media/th', ['deploy/media/thumbnailer']],
     ['etcdscope -n media get deploy/th', ['deploy/thumbnailer']],
-  ])('%s', async (line, values) => {
+  ])('completes %s', async (line, values) => {
     const { out } = await runHere(['__complete', line], { env })
     expect(out.split('\n').map((text) => text.split('\t', 1)[0])).toEqual([...values, ''])
   })
 })
 
-/** Each shell reads its script and completes; `etcdscope` stands in for the program and answers as it does. */
+/** Each shell loads its script and completes a line. A stub `etcdscope` function prints these candidates. */
 const answers = String.raw`'/registry/clusterroles/system:node\tmeaning\n/registry/clusterroles/system:x\n'`
 const shells = {
   bash: [
     `etcdscope() { printf ${answers}; }; ${scripts.bash}
      COMP_LINE='etcdscope get /registry/clusterroles/system:n' COMP_POINT=46 COMP_WORDS=(etcdscope)
      _etcdscope; printf '%s\\n' "\${COMPREPLY[@]}"`,
-    // bash itself puts back what stands before the colon.
+    // bash itself keeps the text before the colon.
     'node\nx\n',
   ],
   fish: [
@@ -57,7 +57,7 @@ const shells = {
 } as const
 
 describe.each(Object.entries(shells))('%s', (shell, [script, expected]) => {
-  it('completes by its script', { tags: [shell] }, () => {
+  it('completes a key with the generated script', { tags: [shell] }, () => {
     expect(spawnSync(shell, ['-c', script], { encoding: 'utf8' }).stdout).toBe(expected)
   })
 })

@@ -6,7 +6,7 @@ import { ScopeError } from '@/lib/core/errors'
 import { seededRandom } from '../../support/seededRandom'
 import { change, testRecord } from '../store/recordFixture'
 
-/** Answers as a server does that is cut off and started again while it is followed. */
+/** Wraps a source so that requests fail and the stream disconnects at random, as during server restarts. */
 function unreliable(source: Source, random: () => number): Source {
   return {
     ...source,
@@ -27,7 +27,7 @@ function unreliable(source: Source, random: () => number): Source {
   }
 }
 
-it('hands out each change once and in order, over cuts, refusals and a restored cluster', async () => {
+it('yields each change once and in order across disconnections, errors and a cluster restore', async () => {
   const record = await testRecord()
   const { writer, cluster, ownership, databaseUrl, append } = record
   const write = async (from: number, to: number) => {

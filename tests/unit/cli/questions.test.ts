@@ -9,7 +9,7 @@ import { runHere } from '../../support/commandLine'
 import { unpackRecord } from '../../support/releasedRecord'
 import { change } from '../store/recordFixture'
 
-/** The commands on the record of a Kubernetes cluster, read in this process while nothing else runs. */
+/** Runs the query commands in this process against the recorded history of a Kubernetes cluster. */
 
 let folder = ''
 let env: Record<string, string> = {}
@@ -24,7 +24,7 @@ const ask = (line: string, columns?: number) =>
 
 describe('history', () => {
   it.each(['/registry/deployments/media/thumbnailer', 'deploy/media/thumbnailer', 'Deployment/thumbnailer -n media'])(
-    'tells who changed what of %s',
+    'shows who changed what in %s',
     async (typed) => {
       const { code, out } = await ask(`history ${typed} --limit 2`)
       expect(code).toBe(0)
@@ -34,12 +34,12 @@ describe('history', () => {
     },
   )
 
-  it('is the answer of the interface as JSON', async () => {
+  it('prints the API response as JSON', async () => {
     const { out } = await ask('history deploy/media/thumbnailer --limit 3 --json')
     expect(historyAnswer.parse(JSON.parse(out)).items.map(({ revision }) => revision)[0]).toBe('10786')
   })
 
-  it('of an unknown key ends with code 3', async () => {
+  it('exits with code 3 for an unknown key', async () => {
     expect(await ask('history no/such')).toEqual({
       code: 3,
       out: '',
@@ -49,7 +49,7 @@ describe('history', () => {
 })
 
 describe('changes', () => {
-  it('lists the newest last, without status and heartbeats unless asked', async () => {
+  it('lists the newest last, and hides status updates and heartbeats by default', async () => {
     const revisions = (out: string) =>
       [...out.matchAll(/^\d+ \w{3} \S+ +(\d+)/gm)].map(([, revision]) => Number(revision))
     const quiet = revisions((await ask('changes --limit 4')).out)
@@ -58,7 +58,7 @@ describe('changes', () => {
     expect(all).toEqual([10925, 10926, 10927, 10928])
   })
 
-  it('prints one change a line as JSON, and all of a range however long', async () => {
+  it('prints a range of any length as one JSON change per line', async () => {
     const { out } = await ask('changes --from 2026-11-22T12:04Z --to 2026-11-22T12:18Z --all -o json')
     const items = out.trimEnd().split('\n')
     expect(changesAnswer.shape.items.parse(items.slice(0, 5).map((line) => JSON.parse(line)))).toHaveLength(5)
@@ -88,7 +88,7 @@ describe('changes of several clusters', () => {
   })
   const askAll = (line: string) => runHere(line.split(' '), { env: ownEnv })
 
-  it('are one list, which names the cluster of each', async () => {
+  it('lists all clusters together and names the cluster of each change', async () => {
     const { code, out, err } = await askAll('changes --limit 3')
     expect(code).toBe(0)
     expect(out.split('\n')[0]).toMatch(/^TIME +CLUSTER +REVISION/)
@@ -102,18 +102,18 @@ describe('changes of several clusters', () => {
     expect(lines.map((line) => JSON.parse(line).cluster)).toEqual(['other', 'other'])
   })
 
-  it('are found with and without the first slash, as each cluster has it', async () => {
+  it('matches a prefix with or without the leading slash', async () => {
     const { out } = await askAll('changes app/key- --limit 1 -o json')
     expect(JSON.parse(out)).toMatchObject({ cluster: 'other', key: '/app/key-3' })
   })
 
-  it('are followed in one of them', async () => {
+  it('rejects --follow without a cluster', async () => {
     expect(await askAll('changes --follow')).toMatchObject({ code: 2, out: '' })
   })
 })
 
-describe('one value', () => {
-  it('is printed as kubectl prints it, at any moment', async () => {
+describe('get, diff and blame', () => {
+  it('prints current and past values like kubectl', async () => {
     const now = await ask('get deploy/media/thumbnailer')
     expect(now.out).toMatch(/^apiVersion: apps\/v1\nkind: Deployment\nmetadata:\n {2}name: thumbnailer\n/)
     expect(now.out).toContain('image: media/thumb:2\n')
@@ -121,12 +121,12 @@ describe('one value', () => {
     expect((await ask('get deploy/media/thumbnailer --at 10785')).out).toContain('image: media/thumb:1\n')
   })
 
-  it('comes out as raw bytes for a program, never for a terminal', async () => {
+  it('writes raw bytes to a pipe, but not to a terminal', async () => {
     expect((await ask('get cm/looks-like --raw')).out).toMatch(/^k8s\0/)
     expect(await ask('get cm/looks-like --raw', 80)).toMatchObject({ code: 2, out: '' })
   })
 
-  it('is compared with exit codes as of diff', async () => {
+  it('compares versions with the exit codes of diff', async () => {
     const changed = await ask('diff deploy/media/thumbnailer')
     expect(changed.code).toBe(1)
     expect(changed.out).toMatch(/^--- \/registry\/deployments\/media\/thumbnailer\trevision 9564\n/)
@@ -138,13 +138,13 @@ describe('one value', () => {
     expect((await ask('diff deploy/media/none')).code).toBe(3)
   })
 
-  it('is blamed line by line', async () => {
+  it('attributes each line', async () => {
     const { out } = await ask('blame deploy/media/thumbnailer')
     expect(out).toMatch(/^ +10786 .* kubectl-set +image: media\/thumb:2$/m)
   })
 })
 
-it('keys are listed by level, or all, at any moment', async () => {
+it('keys lists one level or all keys at any revision', async () => {
   const top = await ask('keys /registry/ --at 800')
   expect(top.out).toMatch(/^ +\d+ +[\d.]+ [KM]iB +\/registry\/configmaps\/$/m)
   const all = await ask('keys registry/configmaps/iot-edge/ -R')
@@ -154,14 +154,14 @@ it('keys are listed by level, or all, at any moment', async () => {
   )
 })
 
-it('a prefix is compared at two moments, with exit codes as of diff', async () => {
+it('compare shows the differences under a prefix with the exit codes of diff', async () => {
   const { code, out } = await ask('compare /registry/configmaps/iot-edge/ --from 10700')
   expect(code).toBe(1)
   expect(out).toMatch(/^changed +cm\/iot-edge\/looks-like /m)
   expect(await ask('compare /registry/configmaps/iot-edge/ --from 10800')).toEqual({ code: 0, out: '', err: '' })
 })
 
-it('workloads come with what is wrong first, also of the past', async () => {
+it('workloads lists problems first, for the present or a past revision', async () => {
   const { out, err } = await ask('workloads --status Failed -n media')
   expect(out).toMatch(/^deploy\/media\/captions +Degraded +0\/2 .*not ready: asr$/m)
   expect(out.trimEnd().split('\n')).toHaveLength(3)
@@ -169,12 +169,12 @@ it('workloads come with what is wrong first, also of the past', async () => {
   expect((await ask('workloads --kind Deployment -n media --at 800 --json')).out).toContain('"revision": "800"')
 })
 
-it('alerts are those that fire', async () => {
+it('alerts lists firing alerts by default', async () => {
   expect((await ask('alerts')).out.match(/WorkloadRolloutFailed/g)).toHaveLength(3)
   expect((await ask('alerts --state resolved')).err).toBe('No alert is resolved.\n')
 })
 
-it('verify proves the record and looks for a head that was written down', async () => {
+it('verify checks the hash chain and a saved head hash', async () => {
   const head = 'e8b37df8cbffe967f7da3bb51a61f4323542cc143b6d798d880db71980a12bb7'
   const { code, out } = await ask(`verify --head=${head.toUpperCase()}`)
   expect(code).toBe(0)
@@ -189,7 +189,7 @@ it('verify proves the record and looks for a head that was written down', async 
   expect(replaced.out).toContain('BROKEN: no hash chain contains 000')
 })
 
-it('export writes the file of the download', async () => {
+it('export writes the same file as the download', async () => {
   const { out } = await ask('export /registry/configmaps/iot-edge/ --at 10700 --format ndjson')
   const items = out
     .trimEnd()
@@ -199,7 +199,7 @@ it('export writes the file of the download', async () => {
   expect((await ask('export /registry/configmaps/iot-edge/')).out).toMatch(/^(#.*\n)*(---\n)?apiVersion: v1\n/m)
 })
 
-it('status fits on one screen, and --check tells scripts that something needs attention', async () => {
+it('status fits on one screen, and --check exits with 1 if a cluster needs attention', async () => {
   const { code, out } = await ask('status --check', 80)
   expect(code).toBe(1)
   expect(out).toMatch(/^prod {2}/)
@@ -213,7 +213,7 @@ it.each([
   ['changes --from 2026-02-31', 2, '--from is not a valid calendar date.'],
   ['changes --limit many', 2, '--limit must be a positive integer.'],
   ['changes --op remove', 2, ''],
-])('%s ends with code %i', async (line, code, sentence) => {
+])('%s exits with code %i', async (line, code, sentence) => {
   const said = await ask(line)
   expect(said.code).toBe(code)
   expect(said.err).toContain(sentence)

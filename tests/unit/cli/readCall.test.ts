@@ -5,7 +5,7 @@ import { runHere } from '../../support/commandLine'
 
 const head = 'aB'.repeat(32)
 
-describe('a command line is understood', () => {
+describe('parseCommandLine', () => {
   it.each<[string[], string, Record<string, unknown>]>([
     [[], 'serve', {}],
     [['serve', '--dev'], 'serve', { dev: true }],
@@ -20,7 +20,7 @@ describe('a command line is understood', () => {
     [['changes', '-fn', 'shop', '--from', '-1h'], 'changes', { follow: true, namespace: 'shop', from: '-1h' }],
     [['-n', 'status', 'history', 'a'], 'history', { namespace: 'status', key: 'a' }],
     [['history', '--', '--odd-key'], 'history', { key: '--odd-key' }],
-  ])('%j', (args, name, given) => {
+  ])('parses %j', (args, name, given) => {
     const call = readCall(args, commands)
     expect(call).toMatchObject({ kind: 'run', command: { spec: { name } } })
     expect(call).toHaveProperty('given', given)
@@ -34,14 +34,14 @@ describe('a command line is understood', () => {
     [['serve', '--help'], 'help', 'serve'],
     [['history', 'a', '-h'], 'help', 'history'],
     [['help', 'history'], 'help', 'history'],
-  ])('%j asks for the %s', (args, kind, name) => {
+  ])('parses %j as a request for the %s', (args, kind, name) => {
     const call = readCall(args, commands)
     expect(call.kind).toBe(kind)
     expect(call.kind === 'help' ? call.command?.spec.name : undefined).toBe(name)
   })
 })
 
-describe('a wrong call ends with code 2 and one sentence that helps', () => {
+describe('usage errors', () => {
   it.each([
     [['histroy', 'a'], 'Unknown command "histroy". Did you mean "history"?'],
     [['frobnicate'], 'Unknown command "frobnicate". See etcdscope --help.'],
@@ -63,7 +63,7 @@ describe('a wrong call ends with code 2 and one sentence that helps', () => {
       'import-metrics requires FILE. Usage: etcdscope import-metrics FILE --cluster NAME [options]',
     ],
     [['verify', '--head=12'], '--head must be the 64 hex digits printed by an earlier verify.'],
-  ])('%j', async (args, sentence) => {
+  ])('exits with code 2 and a helpful message for %j', async (args, sentence) => {
     expect(await runHere(args)).toEqual({ code: 2, out: '', err: `etcdscope: ${sentence}\n` })
   })
 })
@@ -71,7 +71,7 @@ describe('a wrong call ends with code 2 and one sentence that helps', () => {
 describe('every command', () => {
   const all = commands.map(({ spec }) => [spec.name, spec] as const)
 
-  it.each(all)('%s explains itself within 80 columns, with an example that is understood', async (name, spec) => {
+  it.each(all)('prints help for %s within 80 columns, with valid examples', async (name, spec) => {
     const { out, code } = await runHere([name, '--help'])
     expect(code).toBe(0)
     expect(out).toContain(`usage: etcdscope ${name}`)
@@ -85,7 +85,7 @@ describe('every command', () => {
     ).toEqual([])
   })
 
-  it('takes a value with an option wherever another one does, so that options may stand before the command', () => {
+  it('agrees with other commands on which options take a value, so that options can precede the command', () => {
     const kinds = new Map<string, boolean>()
     for (const [, { options = {} }] of all) {
       for (const [name, { short, value }] of Object.entries(options)) {

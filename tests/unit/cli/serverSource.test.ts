@@ -9,7 +9,7 @@ const refusal = (status: number, code: string, detail: string) => ({
   body: JSON.stringify({ type: 'urn:x', title: 'x', status, code, detail }),
 })
 
-it('a server is asked with the token, and waited for when it says when', async () => {
+it('sends the token and retries after Retry-After', async () => {
   const server = await startHttpReceiver()
   server.answers.push(
     { ...refusal(429, 'TOO_MANY_REQUESTS', 'Slowly.'), headers: { 'retry-after': '0' } },
@@ -28,7 +28,7 @@ it.each([
   [refusal(414, 'URL_TOO_LONG', 'The address is too long.'), 1, 'The address is too long.'],
   [{ status: 502, body: '<html>' }, 1, 'returned HTTP 502, and the response is not from etcdscope.'],
   [{ body: '{"items":1}' }, 1, 'returned an unexpected response'],
-])('%j ends with code %i', async (answer, code, sentence) => {
+])('handles the response %j with exit code %i', async (answer, code, sentence) => {
   const server = await startHttpReceiver()
   server.answers.push(answer)
   const said = await runHere(['alerts', '--server', server.url])
@@ -36,7 +36,7 @@ it.each([
   expect(said.err).toContain(sentence)
 })
 
-it('a server that is away is named', async () => {
+it('names a server that is unreachable', async () => {
   const [port] = await freePorts(1)
   const { code, err } = await runHere(['alerts', '--server', `127.0.0.1:${port}`])
   expect(code).toBe(1)

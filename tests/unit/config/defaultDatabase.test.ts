@@ -14,16 +14,16 @@ const linux: Place = {
 const windows: Place = { ...linux, cwd: 'D:\\here', platform: 'win32', home: 'C:\\Users\\ada' }
 
 it.each<[string, Place, string]>([
-  ['a checkout keeps it beside its sources', { ...linux, isCheckout: true }, '/srv/here/data/etcdscope.db'],
+  ['a checkout', { ...linux, isCheckout: true }, '/srv/here/data/etcdscope.db'],
   [
-    'a record in the working folder goes on',
+    'an existing database in the working directory',
     { ...linux, exists: (path) => path === '/srv/here/data/etcdscope.db' },
     '/srv/here/data/etcdscope.db',
   ],
   ['Linux', linux, '/home/ada/.local/share/etcdscope/etcdscope.db'],
   ['XDG_DATA_HOME', { ...linux, env: { XDG_DATA_HOME: '/data/ada' } }, '/data/ada/etcdscope/etcdscope.db'],
   [
-    'a relative XDG_DATA_HOME, which its specification has ignored',
+    'a relative XDG_DATA_HOME, which is ignored',
     { ...linux, env: { XDG_DATA_HOME: 'data' } },
     '/home/ada/.local/share/etcdscope/etcdscope.db',
   ],
@@ -34,6 +34,6 @@ it.each<[string, Place, string]>([
   ],
   ['Windows', { ...windows, env: { LOCALAPPDATA: 'E:\\Local' } }, 'E:\\Local\\etcdscope\\etcdscope.db'],
   ['Windows without LOCALAPPDATA', windows, 'C:\\Users\\ada\\AppData\\Local\\etcdscope\\etcdscope.db'],
-])('the record lies where the user can write: %s', (_name, place, path) => {
+])('chooses a writable default database path: %s', (_name, place, path) => {
   expect(defaultDatabasePath(place)).toBe(path)
 })

@@ -6,29 +6,29 @@ import { loadSettings } from '@/lib/config/loadSettings'
 const read = (...written: string[]) => normaliseEndpoints('ENDPOINTS', written, false)
 const [a, b] = ['http://10.0.0.1:2379', 'http://10.0.0.2:2379']
 
-describe('endpoints are read as people type and paste them', () => {
+describe('normaliseEndpoints', () => {
   it.each([
     ['quotes', '"10.0.0.1:2379","10.0.0.2:2379"'],
     ['quotes around all', "'10.0.0.1:2379,10.0.0.2:2379'"],
     ['typographic quotes', '“10.0.0.1:2379”, „10.0.0.2:2379“'],
     ['semicolons', '10.0.0.1:2379;10.0.0.2:2379;'],
-    ['blanks', '10.0.0.1:2379 10.0.0.2:2379'],
+    ['spaces', '10.0.0.1:2379 10.0.0.2:2379'],
     ['line breaks', '10.0.0.1:2379\r\n10.0.0.2:2379\n'],
     ['trailing commas and slashes', 'http://10.0.0.1:2379/, http://10.0.0.2:2379//,'],
     ['an upper-case scheme', 'HTTP://10.0.0.1:2379,Http://10.0.0.2:2379'],
-    ['no port: etcd’s own', '10.0.0.1,http://10.0.0.2'],
+    ['hosts without a port', '10.0.0.1,http://10.0.0.2'],
     [
       'lines of etcdctl member list',
       '8e9e05c52164694d, started, m1, http://10.0.0.1:2380, http://10.0.0.1:2379, false\n' +
         '91bc3c398fb3c146, started, m2, http://10.0.0.2:2380, http://10.0.0.2:2379, false\n',
     ],
     [
-      'its table',
+      'the table of etcdctl member list',
       '+------+---------+\n|        ID        | STATUS  | NAME |       PEER ADDRS      |      CLIENT ADDRS     | IS LEARNER |\n' +
         '| 8e9e05c52164694d | started | m1   | http://10.0.0.1:2380 | http://10.0.0.1:2379 | false |\n' +
         '| 91bc3c398fb3c146 | started | m2   | http://10.0.0.2:2380 | http://10.0.0.2:2379 | false |\n',
     ],
-  ])('%s', (_name, written) => {
+  ])('accepts %s', (_name, written) => {
     expect(read(written)).toEqual([a, b])
   })
 
@@ -36,7 +36,7 @@ describe('endpoints are read as people type and paste them', () => {
     ['[::1]:2379', ['http://[::1]:2379']],
     ['[::1]', ['http://[::1]:2379']],
     ['https://lb.example:443', ['https://lb.example:443']],
-  ])('%s', (written, endpoints) => {
+  ])('accepts %s', (written, endpoints) => {
     expect(read(written)).toEqual(endpoints)
   })
 
@@ -51,13 +51,13 @@ describe('endpoints are read as people type and paste them', () => {
     ['a:0', /is not host:port/],
     ['a:99999', /is not host:port/],
     [' ; ', /contains no endpoints/],
-  ])('%s is refused without repeating a credential', (written, reason) => {
+  ])('rejects %s without quoting a credential', (written, reason) => {
     expect(() => read(written)).toThrow(reason)
     expect(() => read(written)).not.toThrow(/hunter2/)
   })
 })
 
-describe('a domain whose SRV records name the endpoints', () => {
+describe('SRV discovery', () => {
   const records = (zone: Record<string, { name: string; port: number }[]>) => {
     const asked: string[] = []
     const resolveSrv = async (name: string) => {
@@ -70,7 +70,7 @@ describe('a domain whose SRV records name the endpoints', () => {
   }
   const settings = (env: Record<string, string>) => loadSettings(env, { cwd: '/' })
 
-  it('is asked as etcd’s own client asks, https first', async () => {
+  it('looks up the same records as the etcd client and prefers https', async () => {
     const { asked, resolveSrv } = records({
       '_etcd-client-ssl-prod._tcp.example.org': [
         { name: 'm2.example.org.', port: 2379 },
@@ -85,7 +85,7 @@ describe('a domain whose SRV records name the endpoints', () => {
     expect(clusters[0]?.tls).not.toBeNull()
   })
 
-  it('may have endpoints without TLS, unless only secure ones are wanted', async () => {
+  it('accepts endpoints without TLS unless secure discovery is required', async () => {
     const { resolveSrv } = records({ '_etcd-client._tcp.example.org': [{ name: 'm1', port: 4001 }] })
     const env = { ETCDCTL_DISCOVERY_SRV: 'example.org' }
     const { clusters } = await withDiscoveredEndpoints(settings(env), resolveSrv)
@@ -94,7 +94,7 @@ describe('a domain whose SRV records name the endpoints', () => {
     await expect(withDiscoveredEndpoints(strict, resolveSrv)).rejects.toThrow(/did not resolve to any endpoint/)
   })
 
-  it('without records is refused with what was looked up', async () => {
+  it('lists the looked-up names if there are no records', async () => {
     const found = withDiscoveredEndpoints(settings({ ETCDCTL_DISCOVERY_SRV: 'example.org' }), records({}).resolveSrv)
     await expect(found).rejects.toThrow(
       'ETCDCTL_DISCOVERY_SRV did not resolve to any endpoint. Looked up _etcd-client-ssl._tcp.example.org and _etcd-client._tcp.example.org (ENOTFOUND).',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parseEnvText, readEnvFile } from '@/lib/config/envFile'
 
-describe('the lines of a .env file', () => {
+describe('parseEnvText', () => {
   it.each([
     ['A=b', 'b'],
     ['export A=b', 'b'],
@@ -17,7 +17,7 @@ describe('the lines of a .env file', () => {
     ['A=C:\\new', 'C:\\new'],
     ['A="first\nsecond"', 'first\nsecond'],
     ['A=', ''],
-  ])('%j', (line, value) => {
+  ])('parses %j', (line, value) => {
     expect(parseEnvText(`# before\r\n\r\n${line}\r\nB=1`)).toEqual([
       ['A', value],
       ['B', '1'],
@@ -28,28 +28,28 @@ describe('the lines of a .env file', () => {
     ['A=1\nhunter2', '.env line 2 is not NAME=value.'],
     ['A="hunter2\nB=1', '.env line 1 has a quote that is not closed.'],
     ['A="b" hunter2', '.env line 1 has unexpected text after the closing quote.'],
-  ])('%j is refused with its line', (text, sentence) => {
+  ])('rejects %j with its line number', (text, sentence) => {
     expect(() => parseEnvText(text)).toThrow(sentence)
   })
 })
 
-describe('the .env file of the working folder', () => {
+describe('readEnvFile', () => {
   let cwd = ''
   beforeAll(() => {
     cwd = mkdtempSync(join(tmpdir(), 'etcdscope-env-'))
   })
   afterAll(() => rmSync(cwd, { recursive: true, force: true }))
 
-  it('adds the names that etcdscope knows, and the real environment wins', () => {
+  it('applies known variables and gives the process environment precedence', () => {
     writeFileSync(join(cwd, '.env'), '\ufeffETCDCTL_ENDPOINTS=a:1\nPORT=9000\nNODE_OPTIONS=--inspect\nSLACK=x\n')
     const { env, others, used } = readEnvFile({ PORT: '9001', HOME: '/root' }, cwd)
     expect(env).toEqual({ PORT: '9001', HOME: '/root', ETCDCTL_ENDPOINTS: 'a:1' })
     expect(used).toEqual(['ETCDCTL_ENDPOINTS'])
-    // Only a setting that names it itself, as urlEnv does, finds it.
+    // Other variables are available only to settings that refer to them, such as urlEnv.
     expect(others).toEqual({ NODE_OPTIONS: '--inspect', SLACK: 'x' })
   })
 
-  it('need not be there', () => {
+  it('accepts a missing file', () => {
     expect(readEnvFile({ A: '1' }, join(cwd, 'none'))).toEqual({ env: { A: '1' }, others: {}, used: [] })
   })
 })

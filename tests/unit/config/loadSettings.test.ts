@@ -52,8 +52,8 @@ function expectOneLine(error: ScopeError) {
   expect(error.message).toMatch(/[.?]$/)
 }
 
-describe('nothing configured', () => {
-  it('means the demo, on loopback, with the data in ./data', () => {
+describe('an empty environment', () => {
+  it('runs the demo on loopback, with the data in ./data', () => {
     expect(load({})).toMatchObject({
       demo: true,
       clusters: [],
@@ -67,16 +67,16 @@ describe('nothing configured', () => {
     })
   })
 
-  it('blank variables count as unset', () => {
+  it('treats blank variables as unset', () => {
     expect(load({ ETCDCTL_ENDPOINTS: ' ', PORT: '', HOST: '', ETCDSCOPE_CONFIG: '' }).demo).toBe(true)
   })
 
-  it('ETCDSCOPE_DEMO=1 means the demo although a cluster is configured', () => {
+  it('runs the demo with ETCDSCOPE_DEMO=1 even if a cluster is configured', () => {
     expect(load({ ETCDSCOPE_DEMO: '1', ETCDCTL_ENDPOINTS: 'etcd:2379' })).toMatchObject({ demo: true, clusters: [] })
   })
 })
 
-describe('the names that etcdctl uses', () => {
+describe('etcdctl variables', () => {
   it.each([
     ['host:port', 'a:2379', {}, ['http://a:2379']],
     ['several, spaces around', 'a:2379, b:2379 ,,c:2379', {}, ['http://a:2379', 'http://b:2379', 'http://c:2379']],
@@ -84,15 +84,15 @@ describe('the names that etcdctl uses', () => {
     ['IPv6', '[::1]:2379', {}, ['http://[::1]:2379']],
     ['https without files', 'https://a:2379', {}, ['https://a:2379']],
     ['host:port with a CA', 'a:2379', { ETCDCTL_CACERT: 'one.crt' }, ['https://a:2379']],
-    ['a port that is the scheme’s own', 'https://a:443', {}, ['https://a:443']],
+    ['the default port of the scheme', 'https://a:443', {}, ['https://a:443']],
     ['the same endpoint twice', 'a:2379,http://a:2379', {}, ['http://a:2379']],
-  ])('endpoints: %s', (_name, endpoints, env, expected) => {
+  ])('parses endpoints: %s', (_name, endpoints, env, expected) => {
     const [cluster] = load({ ETCDCTL_ENDPOINTS: endpoints, ...env }).clusters
     expect(cluster?.endpoints).toEqual(expected)
     expect(cluster?.tls === null).toBe(expected[0]?.startsWith('http:'))
   })
 
-  it('without endpoints the other names mean etcdctl’s default endpoint, not the demo', () => {
+  it('uses etcdctl’s default endpoint instead of the demo if only other variables are set', () => {
     const settings = load({ ETCDCTL_USER: 'root:secret' })
     expect(settings.demo).toBe(false)
     expect(settings.clusters[0]?.endpoints).toEqual(['http://127.0.0.1:2379'])
@@ -105,11 +105,11 @@ describe('the names that etcdctl uses', () => {
       { user: 'root', password: ' spaced ' },
     ],
     [{}, null],
-  ])('user and password %#', (env, auth) => {
+  ])('parses the user and password %#', (env, auth) => {
     expect(load({ ETCDCTL_ENDPOINTS: 'a:2379', ...env }).clusters[0]?.auth).toEqual(auth)
   })
 
-  it('mutual TLS: the files are read', () => {
+  it('reads the files for mutual TLS', () => {
     const [cluster] = load({
       ETCDCTL_ENDPOINTS: 'a:2379',
       ETCDCTL_CACERT: 'one.crt',
@@ -122,7 +122,7 @@ describe('the names that etcdctl uses', () => {
     expect(cluster?.tls?.insecureSkipVerify).toBe(false)
   })
 
-  it('ETCDCTL_INSECURE_SKIP_TLS_VERIFY is passed on', () => {
+  it('applies ETCDCTL_INSECURE_SKIP_TLS_VERIFY', () => {
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_INSECURE_SKIP_TLS_VERIFY: 'true' }
     expect(load(env).clusters[0]).toMatchObject({ endpoints: ['https://a:2379'], tls: { insecureSkipVerify: true } })
   })
@@ -131,24 +131,24 @@ describe('the names that etcdctl uses', () => {
     'environment=production,region=eu-1',
     ' environment = production ; region: eu-1 ',
     'environment: production\nregion=eu-1\n',
-  ])('ETCDSCOPE_LABELS tells what it is: %j', (text) => {
+  ])('parses ETCDSCOPE_LABELS=%j', (text) => {
     const [cluster] = load({ ETCDCTL_ENDPOINTS: 'a:2379', ETCDSCOPE_LABELS: text }).clusters
     expect(cluster?.labels).toEqual({ environment: 'production', region: 'eu-1' })
   })
 
-  it('ETCDSCOPE_CLUSTER names it', () => {
+  it('takes the cluster name from ETCDSCOPE_CLUSTER', () => {
     expect(load({ ETCDCTL_ENDPOINTS: 'a:2379', ETCDSCOPE_CLUSTER: 'prod-eu' }).clusters[0]?.name).toBe('prod-eu')
   })
 })
 
-describe('files that settings name', () => {
+describe('files in settings', () => {
   const certificate = () => new X509Certificate(readFileSync(join(cwd, 'one.crt')))
   const key = () => createPrivateKey(readFileSync(join(cwd, 'one.key')))
   const write = (name: string, content: string | Buffer) => writeFileSync(join(cwd, name), content)
   const withTls = (ca: string, cert = 'one.crt', own = 'one.key') =>
     load({ ETCDCTL_ENDPOINTS: 'a', ETCDCTL_CACERT: ca, ETCDCTL_CERT: cert, ETCDCTL_KEY: own }).clusters[0]?.tls
 
-  it('hold certificates and keys as PEM, also where they are DER, UTF-16 or base64', () => {
+  it('converts DER, UTF-16 and base64 certificates and keys to PEM', () => {
     write('der.crt', certificate().raw)
     write('der.key', key().export({ type: 'sec1', format: 'der' }))
     write('utf16.crt', Buffer.from(`\ufeff${readFileSync(join(cwd, 'one.crt'), 'utf8')}`, 'utf16le'))
@@ -160,7 +160,7 @@ describe('files that settings name', () => {
     }
   })
 
-  it('are refused by name when they are swapped, locked or the text itself', () => {
+  it('rejects swapped files, encrypted keys and pasted contents', () => {
     write('locked.key', key().export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' }))
     expect(() => withTls('one.crt', 'one.key', 'one.crt')).toThrow(
       /ETCDCTL_CERT points to one.key, which contains a private key/,
@@ -175,7 +175,7 @@ describe('files that settings name', () => {
     )
   })
 
-  it('are found by paths as people type them', () => {
+  it('resolves quotes, home directories and file URLs in paths', () => {
     expect(localPath('~/a.crt', cwd, '/home/me')).toBe('/home/me/a.crt')
     expect(localPath('$HOME/a.crt', cwd, '/home/me')).toBe('/home/me/a.crt')
     expect(localPath('~', cwd, '/home/me')).toBe('/home/me')
@@ -185,7 +185,7 @@ describe('files that settings name', () => {
     expect(localPath('~other/a.crt', cwd)).toBe(join(cwd, '~other/a.crt'))
   })
 
-  it('are read in UTF-16, and a Windows code page is refused with its line', () => {
+  it('reads UTF-16 and rejects a Windows code page with its line', () => {
     const yaml = "clusters:\n  - { name: a, endpoints: a, auth: { user: viewer, password: 'Grüße 7' } }\n"
     write('typed.yaml', Buffer.from(`\ufeff${yaml}`, 'utf16le'))
     const settings = load({ ETCDSCOPE_CONFIG: '"typed.yaml"' })
@@ -199,7 +199,7 @@ describe('files that settings name', () => {
 
 const secret = 'p4ssw0rd-never-shown'
 
-describe('a wrong variable is rejected with a message that names it', () => {
+describe('invalid variables', () => {
   it.each<[string, Record<string, string>, RegExp]>([
     ['ETCDCTL_ENDPOINTS', { ETCDCTL_ENDPOINTS: ',' }, /contains no endpoints/],
     ['ETCDSCOPE_EXTERNAL_URL', { ETCDSCOPE_EXTERNAL_URL: `https://me:${secret}@scope.example` }, /must be a URL/],
@@ -260,7 +260,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
     ['ETCDSCOPE_CLUSTER', { ETCDSCOPE_CLUSTER: 'a/b' }, /letters, digits/],
     ['ETCDSCOPE_LABELS', { ETCDCTL_ENDPOINTS: 'a', ETCDSCOPE_LABELS: 'production' }, /invalid label "production"/],
     ['ETCDSCOPE_CONFIG', { ETCDSCOPE_CONFIG: 'nowhere.yaml' }, /nowhere\.yaml, which cannot be read/],
-  ])('%s %#', (name, env, reason) => {
+  ])('rejects %s and names it in the message %#', (name, env, reason) => {
     const error = refusal(() => load(env))
     expectOneLine(error)
     expect(error.message).toContain(name)
@@ -268,7 +268,7 @@ describe('a wrong variable is rejected with a message that names it', () => {
     expect(error.message).not.toContain(secret)
   })
 
-  it.each(['127.0.0.1', '127.0.0.53', 'localhost', '::1', '[::1]'])('HOST=%s is loopback and taken', (HOST) => {
+  it.each(['127.0.0.1', '127.0.0.53', 'localhost', '::1', '[::1]'])('accepts the loopback address HOST=%s', (HOST) => {
     expect(load({ HOST }).host).toBe(HOST.replace(/[[\]]/g, ''))
   })
 
@@ -281,13 +281,13 @@ describe('a wrong variable is rejected with a message that names it', () => {
     [{ HOST: '192.168.1.10' }, true],
     [{ HOST: '127.example.com' }, true],
     [{ HOST: '0.0.0.0', ETCDSCOPE_INSECURE: '1' }, false],
-  ])('%j: people have to sign in: %s', (env, signIn) => {
+  ])('decides for %j whether sign-in is required: %s', (env, signIn) => {
     expect(load(env).access.signIn).toBe(signIn)
   })
 })
 
 describe('the YAML file', () => {
-  it('names several clusters, with defaults for what it does not say', () => {
+  it('loads several clusters and applies defaults', () => {
     const settings = loadYaml(
       `
 clusters:
@@ -361,7 +361,7 @@ role: collector
     })
   })
 
-  it('holds rules of alerting, each with its place in the file, and how often they are evaluated', () => {
+  it('loads alert rules with their locations, and the evaluation interval', () => {
     const { alerts } = loadYaml(`${cluster('')}alerts:\n  interval: 2s\n  rules:\n    - ${alarmRule}\n`)
     expect(alerts.intervalMs).toBe(2_000)
     expect(alerts.rules).toMatchObject([
@@ -370,7 +370,7 @@ role: collector
     expect(loadYaml(cluster('')).alerts).toMatchObject({ intervalMs: 5_000, rules: [] })
   })
 
-  it('holds channels with their secrets, and where they may connect to', () => {
+  it('loads channels with their secrets and the allowed targets', () => {
     const channels = `${cluster('')}alerts:
   allowTargets: [ 10.0.0.0/8, am.internal ]
   caFile: one.crt
@@ -403,7 +403,7 @@ role: collector
     })
   })
 
-  it('takes the addresses under which people come, and the proxies that they come through', () => {
+  it('loads external URLs and trusted proxies', () => {
     const both = `externalUrl: scope.example\ntrustedProxies: [10.0.0.0/8, "::1"]\n${cluster('')}`
     const settings = loadYaml(both)
     expect(settings).toMatchObject({
@@ -423,7 +423,7 @@ role: collector
     expect(load({})).toMatchObject({ externalUrls: [], trustedProxies: [], access: { signIn: false } })
   })
 
-  it('takes the keys of stored secrets as openssl prints them, or a file of them', () => {
+  it('loads secret keys in base64 or hex, inline or from a file', () => {
     const [one, two] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)]
     writeFileSync(join(cwd, 'secret.keys'), `${one.toString('base64')}\n${two.toString('hex')}\n`)
     writeFileSync(join(cwd, 'channels.key'), one)
@@ -435,7 +435,7 @@ role: collector
     expect(loadYaml(`${cluster('')}secretKeyFile: secret.keys\n`).secretKeys).toHaveLength(2)
   })
 
-  it('takes how long each class is kept, for all clusters and for one', () => {
+  it('loads the default retention policy and a cluster’s own', () => {
     const common = 'retention: { heartbeats: 7d, status: 4w, maxDatabaseSize: 20GiB }\n'
     const own = 'clusters: [{ name: a, endpoints: [a:1] }, { name: b, endpoints: [b:1], retention: { events: 12h } }]\n'
     const [a, b] = loadYaml(common + own).clusters
@@ -456,7 +456,7 @@ role: collector
     expect(b?.retention).toEqual({ ...forEver, eventsMs: dayMs / 2 })
   })
 
-  it('takes a provider of identities from the file or the environment, with what its groups may do', () => {
+  it('loads the identity provider and group roles from the file or the environment', () => {
     const groups = 'groups: [{ group: ops, role: admin }, { group: "*", role: viewer, clusters: [a] }]'
     const oidc = 'oidc: { issuer: https://login.example/realm, clientId: scope, clientSecretEnv: CLIENT }'
     const fromFile = loadYaml(`${cluster('')}access: { ${oidc}, ${groups} }\n`, { CLIENT: secret }).access
@@ -481,7 +481,7 @@ role: collector
     ])
   })
 
-  it('takes durations and sizes as people write them', () => {
+  it('parses durations and sizes in several formats', () => {
     const own = "intervals: { status: 1 s, hash: '1h30m' }, retention: { events: 2 days, maxDatabaseSize: 50 GB }"
     const [cluster] = loadYaml(
       `clusters: [{ name: a, endpoints: [a:1], ${own} }]\nalerts: { interval: PT5S }\n`,
@@ -493,7 +493,7 @@ role: collector
     })
   })
 
-  it('takes shared parts by anchor and merge', () => {
+  it('supports anchors and merge keys', () => {
     const { clusters } = loadYaml(
       'clusters:\n  - &a { name: a, endpoints: "a;b", intervals: { status: 2s } }\n  - { <<: *a, name: b }\n',
     )
@@ -503,7 +503,7 @@ role: collector
     ])
   })
 
-  it('the environment wins over the file', () => {
+  it('gives the environment precedence over the file', () => {
     const yaml = 'clusters: [{ name: a, endpoints: [a:1] }]\nport: 9000\nrole: web\n'
     expect(loadYaml(yaml, { PORT: '9001', ETCDSCOPE_ROLE: 'all' })).toMatchObject({ port: 9001, role: 'all' })
   })
@@ -529,17 +529,17 @@ role: collector
       /line 2 column \d+, retention\.heartbeats must be a duration from 1h to 100y/,
     ],
     [
-      'a size that holds nothing',
+      'a size below the minimum',
       'clusters: [{ name: a, endpoints: [a:1], retention: { maxDatabaseSize: 1MiB } }]\n',
       /clusters\[0\]\.retention\.maxDatabaseSize must be a size of at least 16MiB/,
     ],
     [
-      'a class that there is not',
+      'an unknown retention class',
       'clusters: [{ name: a, endpoints: [a:1] }]\nretention: { heartbeat: 7d }\n',
       /retention\.heartbeat is not a known setting\. Did you mean heartbeats\?/,
     ],
     ['a list that was cut off', 'clusters:\n', /line 1 column 10, clusters must be a list/],
-    ['clusters is text', 'clusters: prod\n', /clusters must be a list/],
+    ['a string for clusters', 'clusters: prod\n', /clusters must be a list/],
     ['a missing name', 'clusters:\n  - endpoints: [a:1]\n', /line 2 column 5, clusters\[0\]\.name is missing/],
     [
       'a mistyped key',
@@ -599,11 +599,7 @@ role: collector
       cluster(`    auth: { user: a, password: *${secret} }\n`),
       /line 4 .*Quote strings/,
     ],
-    [
-      'a blank copied from a web page',
-      'clusters:\n\u00a0\u00a0- name: a\n',
-      /line 2 .*: the line contains a non-breaking/,
-    ],
+    ['a non-breaking space', 'clusters:\n\u00a0\u00a0- name: a\n', /line 2 .*: the line contains a non-breaking/],
     [
       'a fence copied from a chat',
       '```yaml\nclusters: []\n```\n',
@@ -616,7 +612,7 @@ role: collector
       /name must be a string\. Put it in quotes/,
     ],
     [
-      'a domain beside endpoints',
+      'discoverySrv together with endpoints',
       cluster('    discoverySrv: example.org\n'),
       /discoverySrv and endpoints are mutually exclusive/,
     ],
@@ -627,7 +623,7 @@ role: collector
       /tls is set although the endpoints use http/,
     ],
     [
-      'a path that is none',
+      'an invalid field path',
       cluster('    redact: { paths: [ { resource: configmaps, path: data..x } ] }\n'),
       /redact\.paths\[0\]\.path is not a valid path/,
     ],
@@ -642,12 +638,12 @@ role: collector
       /redact\.resources\[0\] is not a valid kind\. Use a form such as Token, tokens\.example\.io/,
     ],
     [
-      'a path of nothing',
+      'a field path without a resource or prefix',
       cluster('    redact: { paths: [ { path: data.x } ] }\n'),
       /redact\.paths\[0\] needs exactly one of resource and keyPrefix/,
     ],
     [
-      'an evaluation interval',
+      'an evaluation interval out of bounds',
       `${cluster('')}alerts: { interval: 1ms }\n`,
       /alerts\.interval must be between 500ms and/,
     ],
@@ -667,17 +663,17 @@ role: collector
       /alerts\.rules\[0\]\.label is not a known setting\. Did you mean labels\?/,
     ],
     [
-      'a rule about a state that there is not',
+      'a rule with an unknown state',
       `${cluster('')}alerts: { rules: [ ${alarmRule.replace('state: alarm', 'state: alarms')} ] }\n`,
       /alerts\.rules\[0\]\.measure\.state must be one of/,
     ],
     [
-      'two rules of one name',
+      'a duplicate rule name',
       `${cluster('')}alerts: { rules: [ ${alarmRule}, ${alarmRule} ] }\n`,
       /alerts\.rules\[1\]\.name repeats the name "A"/,
     ],
     [
-      'a channel of no kind',
+      'an unknown channel kind',
       `${cluster('')}alerts: { channels: [ { name: a, target: { kind: pigeon } } ] }\n`,
       /alerts\.channels\[0\]\.target\.kind/,
     ],
@@ -687,7 +683,7 @@ role: collector
       /alerts\.channels\[0\]\.minSeverty is not a known setting\. Did you mean minSeverity\?/,
     ],
     [
-      'a secret in two places',
+      'a secret with two sources',
       `${cluster('')}alerts: { channels: [ { name: a, target: { kind: slack, url: "https://s.example/hunter2", urlEnv: X } } ] }\n`,
       /alerts\.channels\[0\]\.target must set only one of url and urlEnv/,
     ],
@@ -702,30 +698,30 @@ role: collector
       /alerts\.channels\[0\]\.target\.routingKey is missing/,
     ],
     [
-      'an authority of receivers that is none',
+      'an invalid CA file for receivers',
       `${cluster('')}alerts: { caFile: password }\n`,
       /alerts\.caFile points to password, which does not contain a PEM certificate/,
     ],
     [
-      'two channels of one name',
+      'a duplicate channel name',
       `${cluster('')}alerts: { channels: [ ${mailChannel}, ${mailChannel} ] }\n`,
       /alerts\.channels\[1\]\.name repeats the name "mail"/,
     ],
-    ['a role', `${cluster('')}role: boss\n`, /role must be one of all, web, collector/],
-    ['a port', `${cluster('')}port: 99999\n`, /port must be at most 65535/],
-    ['a host', `${cluster('')}host: a b\n`, /host is not a host name/],
+    ['an unknown role', `${cluster('')}role: boss\n`, /role must be one of all, web, collector/],
+    ['a port out of range', `${cluster('')}port: 99999\n`, /port must be at most 65535/],
+    ['an invalid host', `${cluster('')}host: a b\n`, /host is not a host name/],
     [
-      'a length of sessions',
+      'a session lifetime out of bounds',
       `${cluster('')}access: { sessions: { idle: 1s } }\n`,
       /access\.sessions\.idle must be between/,
     ],
     [
-      'a provider whose people may do nothing',
+      'an identity provider without group roles',
       `${cluster('')}access: { oidc: { issuer: https://login.example, clientId: scope } }\n`,
       /access\.oidc\.issuer is set, but no group has access/,
     ],
     [
-      'a header that everybody could send',
+      'an identity header without trusted proxies',
       `${cluster('')}access: { proxyIdentity: { userHeader: Remote-User }, groups: [{ group: '*', role: viewer }] }\n`,
       /access\.proxyIdentity requires trustedProxies/,
     ],
@@ -735,25 +731,25 @@ role: collector
       /access\.oidc\.issuer must begin with https/,
     ],
     [
-      'a database',
+      'an invalid database URL',
       `${cluster('')}databaseUrl: postgresql://a:${secret}@b/\n`,
       /databaseUrl must have the form postgresql:/,
     ],
-  ])('%s is rejected with a message that names the place', (_name, yaml, reason) => {
+  ])('rejects %s and reports its location', (_name, yaml, reason) => {
     const error = refusal(() => loadYaml(yaml))
     expectOneLine(error)
     expect(error.message).toMatch(reason)
     expect(error.message).not.toContain(secret)
   })
 
-  it('and ETCDCTL_ENDPOINTS together are refused', () => {
+  it('rejects clusters in both the file and ETCDCTL_ENDPOINTS', () => {
     const error = refusal(() => loadYaml(cluster(''), { ETCDCTL_ENDPOINTS: 'a:1' }))
     expectOneLine(error)
     expect(error.message).toContain('both define clusters')
   })
 })
 
-describe('an apiserver', () => {
+describe('API server settings', () => {
   const file = (name: string, content: object | string) =>
     writeFileSync(join(cwd, name), typeof content === 'string' ? content : JSON.stringify(content))
   const kubeconfig = (more: object = {}) => ({
@@ -768,7 +764,7 @@ describe('an apiserver', () => {
     ...more,
   })
 
-  it('from a kubeconfig is a cluster without etcd', () => {
+  it('defines a cluster without etcd from a kubeconfig', () => {
     file('kube', kubeconfig())
     const settings = load({ ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_CLUSTER: 'managed' })
     expect(settings.demo).toBe(false)
@@ -777,7 +773,7 @@ describe('an apiserver', () => {
     ])
   })
 
-  it('beside etcd endpoints is one cluster with both', () => {
+  it('combines a kubeconfig and etcd endpoints into one cluster', () => {
     file('kube', kubeconfig())
     const { clusters } = load({
       ETCDSCOPE_KUBECONFIG: join(cwd, 'kube'),
@@ -787,57 +783,73 @@ describe('an apiserver', () => {
     expect(clusters).toMatchObject([{ endpoints: ['http://a:2379'], kubernetes: { context: 'prod' } }])
   })
 
-  it('is never taken from KUBECONFIG or the home folder', () => {
+  it('ignores KUBECONFIG and the home directory', () => {
     expect(load({ KUBECONFIG: 'kube', HOME: cwd, KUBERNETES_SERVICE_HOST: '10.0.0.1' })).toMatchObject({
       demo: true,
       clusters: [],
     })
   })
 
-  it('in the YAML file stands instead of endpoints, its path relative to the file', () => {
+  it('accepts a kubeconfig instead of endpoints, relative to the YAML file', () => {
     file('kube', kubeconfig())
     const { clusters } = loadYaml('clusters:\n  - name: a\n    kubernetes: { kubeconfig: kube, context: prod }\n')
     expect(clusters).toMatchObject([{ endpoints: [], kubernetes: { kubeconfig: join(cwd, 'kube'), context: 'prod' } }])
   })
 
   it.each([
-    ['no such file', { ETCDSCOPE_KUBECONFIG: 'missing' }, /ETCDSCOPE_KUBECONFIG points to missing.*no such file/],
-    ['no YAML', { ETCDSCOPE_KUBECONFIG: 'broken' }, /ETCDSCOPE_KUBECONFIG points to broken, which is not valid YAML/],
+    ['a missing file', { ETCDSCOPE_KUBECONFIG: 'missing' }, /ETCDSCOPE_KUBECONFIG points to missing.*no such file/],
     [
-      'no kubeconfig',
+      'invalid YAML',
+      { ETCDSCOPE_KUBECONFIG: 'broken' },
+      /ETCDSCOPE_KUBECONFIG points to broken, which is not valid YAML/,
+    ],
+    [
+      'a file that is not a kubeconfig',
       { ETCDSCOPE_KUBECONFIG: 'other' },
       /ETCDSCOPE_KUBECONFIG points to other, which is not a valid kubeconfig \(at clusters\)/,
     ],
-    ['no current context', { ETCDSCOPE_KUBECONFIG: 'undecided' }, /no current-context\. Set ETCDSCOPE_KUBE_CONTEXT/],
+    [
+      'a missing current context',
+      { ETCDSCOPE_KUBECONFIG: 'undecided' },
+      /no current-context\. Set ETCDSCOPE_KUBE_CONTEXT/,
+    ],
     [
       'a mistyped context',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'prd' },
       /ETCDSCOPE_KUBE_CONTEXT selects the context prd, .* Did you mean prod\?/,
     ],
     [
-      'a lost cluster',
+      'an undefined cluster',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'lost' },
       /refers to two, which is not defined in kube/,
     ],
     [
-      'a lost user',
+      'an undefined user',
       { ETCDSCOPE_KUBECONFIG: 'kube', ETCDSCOPE_KUBE_CONTEXT: 'nobody' },
       /refers to you, which is not defined in kube/,
     ],
     ['plain http', { ETCDSCOPE_KUBECONFIG: 'plain' }, /uses http, which requires insecure-skip-tls-verify/],
-    ['a context alone', { ETCDSCOPE_KUBE_CONTEXT: 'prod' }, /ETCDSCOPE_KUBE_CONTEXT needs ETCDSCOPE_KUBECONFIG/],
     [
-      'not in a pod',
+      'a context without a kubeconfig',
+      { ETCDSCOPE_KUBE_CONTEXT: 'prod' },
+      /ETCDSCOPE_KUBE_CONTEXT needs ETCDSCOPE_KUBECONFIG/,
+    ],
+    [
+      'in-cluster access outside a Pod',
       { ETCDSCOPE_IN_CLUSTER: '1' },
       /ETCDSCOPE_IN_CLUSTER is set, but etcdscope is not running in a pod/,
     ],
-    ['both', { ETCDSCOPE_IN_CLUSTER: '1', ETCDSCOPE_KUBECONFIG: 'kube' }, /are mutually exclusive/],
     [
-      'two places',
+      'in-cluster access with a kubeconfig',
+      { ETCDSCOPE_IN_CLUSTER: '1', ETCDSCOPE_KUBECONFIG: 'kube' },
+      /are mutually exclusive/,
+    ],
+    [
+      'clusters in both the file and the environment',
       { ETCDSCOPE_CONFIG: 'scope.yaml', ETCDSCOPE_KUBECONFIG: 'kube' },
       /ETCDSCOPE_CONFIG and ETCDSCOPE_KUBECONFIG both/,
     ],
-  ])('%s is rejected with a message that names the setting', (_name, env, reason) => {
+  ])('rejects %s and names the setting', (_name, env, reason) => {
     file('kube', kubeconfig())
     file('broken', 'a: [')
     file('other', 'colour: red')
@@ -850,19 +862,19 @@ describe('an apiserver', () => {
     expect(error.message).not.toContain('c4n4ry')
   })
 
-  it('a cluster with neither is refused', () => {
+  it('rejects a cluster without endpoints or an API server', () => {
     const error = refusal(() => loadYaml('clusters:\n  - name: a\n'))
     expectOneLine(error)
     expect(error.message).toMatch(/endpoints is missing\. Set endpoints, discoverySrv or kubernetes/)
   })
 })
 
-describe('how long a member may take to answer', () => {
+describe('the member response timeout', () => {
   const ofFile = (written: string) => {
     return loadYaml(`clusters:\n  - { name: a, endpoints: ["http://a:2379"], timeouts: { answer: ${written} } }\n`)
   }
 
-  it('is measured unless it is set', () => {
+  it('has no fixed value unless it is configured', () => {
     expect(load({ ETCDCTL_ENDPOINTS: 'a:2379' }).clusters[0]?.answerTimeoutMs).toBeUndefined()
     expect(ofFile('3s').clusters[0]?.answerTimeoutMs).toBe(3_000)
   })
@@ -872,12 +884,12 @@ describe('how long a member may take to answer', () => {
     ['1m0s', 60_000],
     ['2.5s', 2_500],
     ['10m', 60_000],
-  ])('ETCDCTL_COMMAND_TIMEOUT=%s, as etcdctl takes it', (written, answerTimeoutMs) => {
+  ])('uses ETCDCTL_COMMAND_TIMEOUT=%s', (written, answerTimeoutMs) => {
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_COMMAND_TIMEOUT: written }
     expect(load(env).clusters[0]?.answerTimeoutMs).toBe(answerTimeoutMs)
   })
 
-  it('is refused where it cannot be meant', () => {
+  it('rejects invalid values', () => {
     expectOneLine(refusal(() => ofFile('10ms')))
     expect(refusal(() => ofFile('10ms')).message).toMatch(/timeouts\.answer must be between 100ms and 60000ms/)
     const env = { ETCDCTL_ENDPOINTS: 'a:2379', ETCDCTL_COMMAND_TIMEOUT: 'soon' }

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { createBoundedCache } from '@/lib/core/boundedCache'
 import { seededRandom } from '../../support/seededRandom'
 
-describe('the cache of raw values', () => {
-  it('never answers with anything but the newest value, whatever was evicted', () => {
+describe('createBoundedCache', () => {
+  it('returns only the latest value of a key, regardless of evictions', () => {
     const random = seededRandom(3)
     const cache = createBoundedCache<number, number>(20_000)
     const truth = new Map<number, number>()
@@ -28,7 +28,7 @@ describe('the cache of raw values', () => {
     expect(hits).toBeGreaterThan(1000)
   })
 
-  it('keeps what is used and drops the rest, within its bytes', () => {
+  it('keeps recently used entries and evicts others to stay within its limit', () => {
     const cache = createBoundedCache<number, string>(10_000)
     cache.set(-1, 'used', 100)
     for (let key = 0; key < 1000; key++) {
@@ -40,7 +40,7 @@ describe('the cache of raw values', () => {
     expect(cache.get(999)).toBe('999')
   })
 
-  it('does not take a value that would push out everything, and forgets the older one under that key', () => {
+  it('rejects an oversized value and drops the previous value of its key', () => {
     const cache = createBoundedCache<string, string>(10_000)
     cache.set('k', 'small', 10)
     cache.set('k', 'huge', 9_000)

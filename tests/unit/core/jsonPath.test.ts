@@ -3,7 +3,7 @@ import { parseJsonPath, pathText } from '@/lib/core/jsonPath'
 
 const every = { every: true }
 
-describe('paths in settings', () => {
+describe('JSON paths', () => {
   it.each([
     ['data', ['data']],
     ['$.data', ['data']],
@@ -39,11 +39,11 @@ describe('paths in settings', () => {
     ['data.', null],
     ['a b', null],
     ['x.'.repeat(40), null],
-  ])('%s', (text, steps) => {
+  ])('parses or rejects %s', (text, steps) => {
     expect(parseJsonPath(text)).toEqual(steps)
   })
   it.each(['{.spec.users[].password}', "data['db.url'][0]", "data['it\\'s']"])(
-    '%s is told so that it reads back as the same',
+    'formats %s so that it parses to the same path',
     (text) => {
       const steps = parseJsonPath(text) ?? []
       expect(parseJsonPath(pathText(steps))).toEqual(steps)

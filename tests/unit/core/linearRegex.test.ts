@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { compileLinearRegex, regexFault } from '@/lib/core/linearRegex'
 import { seededRandom } from '../../support/seededRandom'
 
-describe('a pattern', () => {
+describe('linear regular expressions', () => {
   it.each<[string, string, boolean]>([
     ['abc', 'abc', true],
     ['abc', 'xabc', false],
@@ -31,7 +31,7 @@ describe('a pattern', () => {
     ['.*\\bword', 'a word', true],
     ['[[:alpha:]]+', 'abc', true],
     ['\\p{Greek}+', 'αβγ', true],
-  ])('%s over %j: %s', (pattern, text, matches) => {
+  ])('matches %s against %j: %s', (pattern, text, matches) => {
     expect(compileLinearRegex(pattern).matches(text)).toBe(matches)
   })
 
@@ -50,11 +50,11 @@ describe('a pattern', () => {
     ['(a)\\1', 'invalid escape'],
     ['a\\', 'trailing backslash'],
     ['('.repeat(100), 'missing closing'],
-  ])('%s is refused with its reason', (pattern, reason) => {
+  ])('rejects %s with a reason', (pattern, reason) => {
     expect(regexFault(pattern)).toContain(reason)
   })
 
-  it('agrees with the language’s own engine on random patterns and texts', () => {
+  it('agrees with RegExp on random patterns and texts', () => {
     const random = seededRandom(11)
     const pick = <T>(of: readonly T[]): T => of[Math.floor(random() * of.length)] as T
     const part = (depth: number): string => {
@@ -72,12 +72,12 @@ describe('a pattern', () => {
   })
 
   it.each(['(a+)+', '(a|a)*', '(a*)*', '(.*a){20}', 'a?'.repeat(30) + 'a'.repeat(30)])(
-    'of the catastrophic kind, %s, takes linear time',
+    'matches the catastrophic pattern %s in linear time',
     (pattern) => {
       const regex = compileLinearRegex(pattern)
       const startedMs = performance.now()
       regex.matches(`${'a'.repeat(2_000)}!`)
-      // A backtracking engine would not end within the life of the universe.
+      // A backtracking engine would take exponential time.
       expect(performance.now() - startedMs).toBeLessThan(5_000)
     },
   )

@@ -19,7 +19,7 @@ function written(stream: 'stdout' | 'stderr'): string[] {
   return lines
 }
 
-it('as JSON everything that a process prints is one record a line, without what parsers quote', () => {
+it('writes all output as JSON lines and omits error messages that may quote input', () => {
   const lines = written('stdout')
   openLog('collector', 'json')
   logLine('  watching  prod: http://127.0.0.1:2379')
@@ -41,7 +41,7 @@ it('as JSON everything that a process prints is one record a line, without what 
   expect(lines.join('')).not.toContain('hunter2')
 })
 
-it('at a terminal it is sentences, which name the process that is not the first one', () => {
+it('prefixes text lines with the name of a child process', () => {
   const lines = written('stdout')
   openLog('alerts', 'text')
   logLine('another process evaluates the rules, standing by', 'warn')

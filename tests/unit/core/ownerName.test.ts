@@ -2,16 +2,16 @@ import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { isOwnerGone, ownerName } from '@/lib/core/ownerName'
 
-describe('the owner of a lease', () => {
-  it('is never the same twice', () => {
+describe('lease owner names', () => {
+  it('generates a different name each time', () => {
     expect(ownerName()).not.toBe(ownerName())
   })
 
-  it('is not gone while its process runs', () => {
+  it('reports a running owner as alive', () => {
     expect(isOwnerGone(ownerName())).toBe(false)
   })
 
-  it('is gone once its process on this machine has ended', () => {
+  it('reports an owner as gone after its local process has exited', () => {
     const ended = spawnSync(process.execPath, ['-e', '']).pid
     expect(isOwnerGone(ownerName().replace(`:${process.pid}:`, `:${ended}:`))).toBe(true)
   })
@@ -19,7 +19,7 @@ describe('the owner of a lease', () => {
   it.each([
     ['another machine', 'elsewhere/0123abcd:1:00000000'],
     ['an unreadable name', 'somebody'],
-  ])('on %s is never called gone', (_, owner) => {
+  ])('never reports an owner as gone with %s', (_, owner) => {
     expect(isOwnerGone(owner, () => false)).toBe(false)
   })
 })

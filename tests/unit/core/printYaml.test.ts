@@ -7,7 +7,7 @@ import { printYaml, yamlLines } from '@/lib/core/printYaml'
 const objects = 'tests/fixtures/kubernetes/objects.json.gz'
 
 describe('printYaml', () => {
-  it('prints a Kubernetes object as one expects it', () => {
+  it('prints a Kubernetes object in the usual layout', () => {
     const object = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -41,7 +41,7 @@ list:
   - null
 `)
   })
-  it('knows names from values', () => {
+  it('marks keys and values with different token kinds', () => {
     expect(yamlLines({ a: 1 })[0]?.tokens).toEqual([
       ['key', 'a'],
       ['mark', ':'],
@@ -49,7 +49,7 @@ list:
       ['number', '1'],
     ])
   })
-  it('prints what is in clusters as the yaml package does', () => {
+  it('prints real cluster objects like the yaml package', () => {
     const lists = Object.values(JSON.parse(gunzipSync(readFileSync(objects)).toString('utf8')))
     // That package folds text with carriage returns over several lines.
     const plain = lists.filter((list) => !JSON.stringify(list).includes('\\r'))
@@ -64,10 +64,10 @@ list:
     ['\u2028', '"\\u2028"'],
     ['\ufeff', '"\\ufeff"'],
     ['\u007f', '"\\u007f"'],
-  ])('escapes %j, which readers take for the end of a line or refuse', (text, printed) => {
+  ])('escapes %j, which parsers reject or treat as a line break', (text, printed) => {
     expect(printYaml({ text })).toBe(`text: ${printed}\n`)
   })
-  it('keeps text as lines that begins with spaces', () => {
+  it('prints multi-line text with leading spaces as a block scalar', () => {
     expect(printYaml({ text: '  a\nb\n', more: ['\n c'] })).toBe('text: |2\n    a\n  b\nmore:\n  - |2-\n\n     c\n')
   })
   const awkward = [
@@ -136,12 +136,12 @@ list:
       '# a\nb',
     ],
   ]
-  it.each(awkward)('%j is read back as the same text, by both versions', (text) => {
+  it.each(awkward)('round-trips %j in YAML 1.1 and 1.2', (text) => {
     const value = { [text]: text, list: [text, { inner: text }], last: 1 }
     for (const version of ['1.1', '1.2'] as const) expect(parse(printYaml(value), { version })).toEqual(value)
     expect(parse(printYaml(text))).toEqual(text)
   })
-  it('reads back whatever is put into it', () => {
+  it('round-trips random values', () => {
     const seed = 20251122
     const random = randomFrom(seed)
     for (let round = 0; round < 200; round++) {
@@ -163,7 +163,7 @@ list:
   }
 })
 
-/** mulberry32 */
+/** The mulberry32 generator. */
 function randomFrom(seed: number): () => number {
   let state = seed
   return () => {

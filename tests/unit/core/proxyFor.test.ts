@@ -4,7 +4,7 @@ import { proxyFor } from '@/lib/core/outbound/proxyFor'
 const proxy = 'http://proxy.test:3128'
 const originFor = (url: string, env: Record<string, string>) => proxyFor(new URL(url), env)?.origin ?? null
 
-describe('the proxy of a URL', () => {
+describe('proxyFor', () => {
   it.each([
     ['https://a.test', { HTTPS_PROXY: proxy }, proxy],
     ['https://a.test', { https_proxy: ` "${proxy}/" ` }, proxy],
@@ -17,7 +17,7 @@ describe('the proxy of a URL', () => {
     ['https://127.0.0.1:6443', { HTTPS_PROXY: proxy }, null],
     ['https://[::1]:6443', { HTTPS_PROXY: 'socks5://proxy.test' }, null],
     ['https://localhost', { HTTPS_PROXY: '127.0.0.1:3128' }, 'http://127.0.0.1:3128'],
-  ])('%s with %o is %s', (url, env, expected) => expect(originFor(url, env)).toBe(expected))
+  ])('selects for %s with %o the proxy %s', (url, env, expected) => expect(originFor(url, env)).toBe(expected))
 
   it.each([
     ['*', 'a.test', true],

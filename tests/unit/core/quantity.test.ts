@@ -6,7 +6,7 @@ const min = 60 * s
 const h = 60 * min
 const d = 24 * h
 
-describe('a duration is read as people type it', () => {
+describe('durations', () => {
   it.each([
     ['500ms', 500],
     ['1s', s],
@@ -39,7 +39,7 @@ describe('a duration is read as people type it', () => {
     ['P2W', 14 * d],
     ['0', 0],
     ['0 s', 0],
-  ])('%s', (typed, ms) => {
+  ])('parses %s', (typed, ms) => {
     expect(readDuration(typed)).toEqual({ value: ms })
   })
 
@@ -63,18 +63,18 @@ describe('a duration is read as people type it', () => {
     ['x5m', /must be a duration/],
     ['5m!', /must be a duration/],
     [`${'9'.repeat(400)}s`, /must be a duration/],
-  ])('%j is refused with the reason', (typed, fault) => {
+  ])('rejects %j with a reason', (typed, fault) => {
     expect(readDuration(typed)).toEqual({ fault: expect.stringMatching(fault) })
   })
 
-  it('an age may be for ever', () => {
+  it('accepts "forever" as a retention period', () => {
     for (const typed of ['forever', 'for ever', 'Forever', 'unlimited']) expect(readAge(typed)).toEqual({ value: null })
     expect(readAge('30 days')).toEqual({ value: 30 * d })
     expect(readAge('never')).toHaveProperty('fault')
   })
 })
 
-describe('a size is read as people type it', () => {
+describe('sizes', () => {
   it.each([
     ['50GB', 50e9],
     ['50 GB', 50e9],
@@ -87,7 +87,7 @@ describe('a size is read as people type it', () => {
     ['1,5TB', 1.5e12],
     ['64 kB', 64_000],
     ['512 bytes', 512],
-  ])('%s', (typed, bytes) => {
+  ])('parses %s', (typed, bytes) => {
     expect(readSize(typed)).toEqual({ value: bytes })
   })
 
@@ -98,7 +98,7 @@ describe('a size is read as people type it', () => {
     ['', /must be a size/],
     ['-1GB', /must be a size/],
     ['much', /must be a size/],
-  ])('%j is refused with the reason', (typed, fault) => {
+  ])('rejects %j with a reason', (typed, fault) => {
     expect(readSize(typed)).toEqual({ fault: expect.stringMatching(fault) })
   })
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createSteadyClock } from '@/lib/core/steadyClock'
 
-/** A machine whose time passes, sleeps and is set by hand. */
+/** A fake machine whose time can pass, be suspended and be set. */
 function machine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
   const is = { wallMs: startMs, awakeMs: 5_000, uptimeMs: 9_000 }
   const jumps: number[] = []
@@ -29,7 +29,7 @@ function machine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
 
 const [second, minute, day] = [1_000, 60_000, 86_400_000]
 
-it('a clock that is two days ahead for ten seconds changes nothing', () => {
+it('ignores a jump of two days that lasts ten seconds', () => {
   const its = machine()
   its.pass(minute)
   its.set(2 * day)
@@ -46,7 +46,7 @@ it('a clock that is two days ahead for ten seconds changes nothing', () => {
 it.each([
   ['forward', 3 * 60 * minute],
   ['back', -3 * 60 * minute],
-])('a clock that was set %s is believed once that has stood for two looks of a time service', (_, byMs) => {
+])('accepts a jump %s after it has persisted for two NTP polls', (_, byMs) => {
   const its = machine()
   its.set(byMs)
   expect(its.now()).toBe(0)
@@ -58,7 +58,7 @@ it.each([
   expect(its.now()).toBe(2 * minute + 9 * second + byMs)
 })
 
-it('the time that the machine sleeps passes, also while a clock that was set is in doubt', () => {
+it('follows time spent suspended, even while a jump is pending', () => {
   const its = machine()
   its.sleep(8 * 60 * minute)
   expect(its.now()).toBe(8 * 60 * minute)
@@ -68,7 +68,7 @@ it('the time that the machine sleeps passes, also while a clock that was set is 
   expect(its.now()).toBe(8 * 60 * minute + minute)
 })
 
-it('a clock that a time service slows down or speeds up is followed', () => {
+it('follows a clock that NTP slews', () => {
   const its = machine()
   for (let i = 1; i <= 600; i++) {
     its.pass(second)
@@ -77,7 +77,7 @@ it('a clock that a time service slows down or speeds up is followed', () => {
   }
 })
 
-it('a clock that is set again before it is believed begins its time anew', () => {
+it('restarts the waiting period if the clock jumps again', () => {
   const its = machine()
   its.set(day)
   for (let i = 0; i < 2; i++) {

@@ -7,7 +7,7 @@ const away = new ScopeError('UNREACHABLE', 'm1 does not answer.')
 
 it.each<{ what: string; play: (troubles: Troubles) => void; said: string[] }>([
   {
-    what: 'that stays is said once, and once when it is over',
+    what: 'logs a persistent failure once, and once when it ends',
     play(troubles) {
       for (let n = 0; n < 5; n++) troubles.failed('record', full)
       for (let n = 0; n < 5; n++) troubles.over('record')
@@ -15,14 +15,14 @@ it.each<{ what: string; play: (troubles: Troubles) => void; said: string[] }>([
     said: ['The disk is full.', 'resolved: The disk is full.'],
   },
   {
-    what: 'that changes is said anew',
+    what: 'logs again when the error changes',
     play(troubles) {
       for (const error of [away, full, full, away]) troubles.failed('record', error)
     },
     said: [away.message, full.message, away.message],
   },
   {
-    what: 'that several parts suffer from is said once, and over when it is so for all of them',
+    what: 'logs a shared cause once, and resolves it when all operations succeed',
     play(troubles) {
       for (const part of ['record', 'samples', 'record']) troubles.failed(part, full)
       troubles.over('record')
@@ -31,16 +31,16 @@ it.each<{ what: string; play: (troubles: Troubles) => void; said: string[] }>([
     said: ['The disk is full.', 'resolved: The disk is full.'],
   },
   {
-    what: 'that never was is never over',
+    what: 'logs nothing for an operation that never failed',
     play: (troubles) => troubles.over('record'),
     said: [],
   },
   {
-    what: 'that does not explain itself names the part',
+    what: 'prefixes an unexpected error with the operation',
     play: (troubles) => troubles.failed('samples are not stored', 'locked'),
     said: ['samples are not stored: locked'],
   },
-])('a trouble $what', ({ play, said }) => {
+])('FailureLog $what', ({ play, said }) => {
   const log: string[] = []
   play(new Troubles((message) => log.push(message)))
   expect(log).toEqual(said)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseKeyPrefix, parseResource } from '@/lib/core/typedNames'
 
-describe('a resource as people type it', () => {
+describe('parseResource', () => {
   it.each([
     ['Token', 'token', null],
     ['  "tokens" ', 'tokens', null],
@@ -22,12 +22,12 @@ describe('a resource as people type it', () => {
     ['*', '*', null],
     ['*.example.io', '*', 'example.io'],
     ['tokens.*', 'tokens', null],
-  ])('%s', (text, name, group) => {
+  ])('parses %s', (text, name, group) => {
     expect(parseResource(text)).toEqual({ name, group })
   })
 
   it.each(['', 'secret/db', 'pods/log', 'tokens, secrets', 'my token', 'example.io/tokens/shop/x', '/app', 'a_b'])(
-    'nothing is guessed of %j',
+    'rejects %j',
     (text) => expect(parseResource(text)).toBeNull(),
   )
 })
@@ -42,6 +42,6 @@ it.each([
   ['/', ''],
   ['*', ''],
   ['/app/*/token', null],
-])('the prefix %s is %j', (text, prefix) => {
+])('parses the prefix %s as %j', (text, prefix) => {
   expect(parseKeyPrefix(text)).toBe(prefix)
 })

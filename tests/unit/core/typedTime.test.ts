@@ -5,7 +5,7 @@ const nowMs = Date.parse('2026-03-01T12:00:00.000Z')
 const utc = { nowMs, zone: 'utc' } as const
 const iso = (ms: number) => new Date(ms).toISOString().replace('.000Z', 'Z')
 
-describe('a time is read as people and scripts write it', () => {
+describe('readTime', () => {
   it.each([
     ['now', '2026-03-01T12:00:00Z'],
     ['-1h', '2026-03-01T11:00:00Z'],
@@ -34,7 +34,7 @@ describe('a time is read as people and scripts write it', () => {
     ['1772366400000', '2026-03-01T12:00:00Z'],
     ['1772366400000000', '2026-03-01T12:00:00Z'],
     ['1772366400000000000', '2026-03-01T12:00:00Z'],
-  ])('%s', (typed, expected) => {
+  ])('parses %s', (typed, expected) => {
     const read = readTime(typed, utc)
     expect('value' in read ? iso(read.value) : read.fault).toBe(expected)
   })
@@ -44,11 +44,11 @@ describe('a time is read as people and scripts write it', () => {
     ['yesterday', '2026-03-01T00:00:00Z'],
     ['today', '2026-03-02T00:00:00Z'],
     ['2026-02-28T10:00Z', '2026-02-28T10:00:00Z'],
-  ])('as the end of a range a day is whole: %s', (typed, expected) => {
+  ])('includes the whole day at the end of a range: %s', (typed, expected) => {
     expect(readTime(typed, { ...utc, isEnd: true })).toEqual({ value: Date.parse(expected) })
   })
 
-  it('a screen reads what names no zone by its own clock', () => {
+  it('reads a time without a zone as local time in the UI', () => {
     const local = { nowMs, zone: 'local' } as const
     expect(readTime('2026-02-28 10:30', local)).toEqual({ value: new Date(2026, 1, 28, 10, 30).getTime() })
     expect(readTime('0:00', local)).toEqual({ value: new Date(nowMs).setHours(0, 0, 0, 0) })
@@ -69,12 +69,12 @@ describe('a time is read as people and scripts write it', () => {
     ['-1', /no unit/],
     ['now-1M', /minutes or months/],
     ['2026-02-28 10:30 30', /must be a time/],
-  ])('%j is refused with the reason', (typed, fault) => {
+  ])('rejects %j with a reason', (typed, fault) => {
     expect(readTime(typed, utc)).toEqual({ fault: expect.stringMatching(fault) })
   })
 })
 
-describe('a revision is read as people copy it', () => {
+describe('readRevision', () => {
   it.each([
     ['12345', '12345'],
     ['012', '12'],
@@ -89,12 +89,12 @@ describe('a revision is read as people copy it', () => {
     ['#123', '123'],
     ['revision 1,234', '1234'],
     ['9223372036854775807', '9223372036854775807'],
-  ])('%s', (typed, revision) => {
+  ])('parses %s', (typed, revision) => {
     expect(readRevision(typed)).toBe(revision)
   })
 
   it.each(['', 'now', '12,34', '12,345.678', '1234,567', '-5', '1.5', '9223372036854775808', '2026-01-31', '1h'])(
-    '%j is none',
+    'rejects %j',
     (typed) => {
       expect(readRevision(typed)).toBeNull()
     },

@@ -14,16 +14,16 @@ const settings = (given: Record<string, unknown>) => {
 }
 const around = { clusters: [], demo: false }
 
-describe('rules of the settings file', () => {
-  it('that can be evaluated are taken', () => {
+describe('checkSettingsRules', () => {
+  it('accepts a valid rule', () => {
     expect(() => checkSettingsRules({ ...around, ...settings({}) })).not.toThrow()
   })
 
   it.each([
-    ['of an unknown metric', { measure: { kind: 'metric', metric: 'nothing', agg: 'last' } }, 'measure.metric'],
+    ['with an unknown metric', { measure: { kind: 'metric', metric: 'nothing', agg: 'last' } }, 'measure.metric'],
     ['for an unknown cluster', { clusters: ['nowhere'] }, 'clusters refers to "nowhere"'],
-    ['with an unknown place in a text', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
-  ])('%s stop the start with one sentence that names file, line and field', (_what, given, field) => {
+    ['with an unknown template placeholder', { annotations: { summary: '{{ colour }}' } }, 'annotations.summary'],
+  ])('rejects a rule %s and names the file, line and field', (_what, given, field) => {
     const check = () => checkSettingsRules({ ...around, ...settings(given) })
     expect(check).toThrow(`scope.yaml line 7 column 7, alerts.rules[0].${field}`)
     expect(check).toThrow(expect.objectContaining({ code: 'BAD_SETTING' }))

@@ -21,15 +21,15 @@ function refusal(run: () => unknown): string {
   throw new Error('was accepted')
 }
 
-describe('the data folder', () => {
-  it('is made with all its parents, for nobody else to read', () => {
+describe('the data directory', () => {
+  it('creates it with its parents, accessible only to the owner', () => {
     const deep = join(folder, 'a/b')
     prepareDataFolder(deep)
     expect(statSync(deep).mode & 0o777).toBe(0o700)
     prepareDataFolder(deep)
   })
 
-  it('that cannot be made is named in one sentence', () => {
+  it('names the directory if it cannot be created', () => {
     writeFileSync(join(folder, 'file'), '')
     const path = join(folder, 'file/data')
     expect(refusal(() => prepareDataFolder(path))).toBe(
@@ -39,7 +39,7 @@ describe('the data folder', () => {
 })
 
 describe('the fingerprint key', () => {
-  it('is made once, 32 bytes, for nobody else to read', () => {
+  it('generates 32 bytes once, readable only by the owner', () => {
     const first = loadFingerprintKey({ dataDir: folder, fingerprintKey: null })
     expect(first).toHaveLength(32)
     expect(statSync(join(folder, 'fingerprint.key')).mode & 0o777).toBe(0o600)
@@ -48,7 +48,7 @@ describe('the fingerprint key', () => {
     expect(existsSync(join(folder, `fingerprint.key.${process.pid}`))).toBe(false)
   })
 
-  it('of a wrong length is refused, not replaced', () => {
+  it('rejects a key of the wrong length and does not replace it', () => {
     writeFileSync(join(folder, 'fingerprint.key'), 'short')
     expect(refusal(() => loadFingerprintKey({ dataDir: folder, fingerprintKey: null }))).toContain(
       'contains 5 bytes, but a key must have 32',

@@ -4,7 +4,7 @@ import type { AuditRequest, AuditStore } from '@/lib/store'
 import { clusterSettings } from '../../support/collectorHarness'
 import { readAuditRequests } from '../../support/recordedAudit'
 
-describe('addresses of an audit log', () => {
+describe('audit address masking', () => {
   it.each([
     ['10.1.2.3', '10.1.2.0/24'],
     ['::ffff:10.1.2.3', '10.1.2.0/24'],
@@ -15,7 +15,7 @@ describe('addresses of an audit log', () => {
     ['::1', '::/48'],
     ['a machine of alice', null],
     ['', null],
-  ])('of %s the network is %s', (address, network) => {
+  ])('masks %s to %s', (address, network) => {
     expect(networkOf(address)).toBe(network)
   })
 
@@ -23,7 +23,7 @@ describe('addresses of an audit log', () => {
     ['whole', ['127.0.0.1', 'unreadable']],
     ['network', ['127.0.0.0/24']],
     ['none', []],
-  ] as const)('are stored as the cluster’s settings say: %s', async (addresses, expected) => {
+  ] as const)('stores addresses according to the cluster’s setting: %s', async (addresses, expected) => {
     const [request] = readAuditRequests()
     if (request === undefined) throw new Error('the recorded log is empty')
     const stored: AuditRequest[] = []

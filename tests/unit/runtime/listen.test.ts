@@ -14,24 +14,24 @@ afterEach(async () => {
 
 const host = '127.0.0.1'
 
-describe('opening the port', () => {
-  it('0 is any free one', async () => {
+describe('listen', () => {
+  it('uses any free port for port 0', async () => {
     expect(await listen(server(), { host, port: 0, portGiven: true })).toBeGreaterThan(0)
   })
 
-  it('the default moves on when it is taken', async () => {
+  it('tries the next port if the default is taken', async () => {
     const taken = await listen(server(), { host, port: 0, portGiven: true })
     expect(await listen(server(), { host, port: taken, portGiven: false })).toBeGreaterThan(taken)
   })
 
-  it('one that was asked for and is taken is named in one sentence', async () => {
+  it('fails if the configured port is taken', async () => {
     const port = await listen(server(), { host, port: 0, portGiven: true })
     await expect(listen(server(), { host, port, portGiven: true })).rejects.toThrow(
       `PORT ${port} on 127.0.0.1 is already in use. Choose another port.`,
     )
   })
 
-  it('an address of another machine is named in one sentence', async () => {
+  it('fails if the host is not an address of this machine', async () => {
     await expect(listen(server(), { host: '192.0.2.1', port: 0, portGiven: true })).rejects.toThrow(
       'HOST 192.0.2.1 is not an address of this machine.',
     )

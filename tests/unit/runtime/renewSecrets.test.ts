@@ -10,13 +10,13 @@ import { openOperatorWriter, openReader, openServerStores, openWriter } from '@/
 
 const [old, young] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
 
-it('secrets move to the first key at each start, and what no key opens waits for its key', async () => {
+it('re-encrypts secrets with the first key at startup and keeps those that no key decrypts', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'etcdscope-secrets-'))
   onTestFinished(() => rmSync(dataDir, { recursive: true }))
   const databaseUrl = `file:${join(dataDir, 'etcdscope.db')}`
   await (await openWriter({ databaseUrl, clock })).close()
 
-  /** A start with these keys in the settings: what it says, and which keys open the secret after it. */
+  /** Simulates a startup with these keys. Returns its log, and a check of which keys decrypt the secret afterwards. */
   async function start(...secretKeys: Uint8Array[]) {
     const told: string[] = []
     const keys = loadSecretKeys({ dataDir, secretKeys })
@@ -31,7 +31,7 @@ it('secrets move to the first key at each start, and what no key opens waits for
     return { told: told.join(), own: keys.at(-1), entries: entries.length, opens }
   }
 
-  // A database whose secrets lie under the data folder's own key, as every one did that no key was set for.
+  // Without a configured key, secrets are encrypted with the key that is generated in the data directory.
   const [own] = loadSecretKeys({ dataDir, secretKeys: [] })
   const operator = await openOperatorWriter({ databaseUrl, clock })
   const sealed = sealSecrets([own], 'c1', { url: 'sesame' })

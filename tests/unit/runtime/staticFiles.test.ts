@@ -26,7 +26,7 @@ beforeAll(async () => {
 })
 afterAll(() => server.close())
 
-/** Without `fetch`, which would undo the encoding. */
+/** Avoids `fetch`, which would decompress the response. */
 async function get(path: string, headers: Record<string, string>, method = 'GET') {
   const { request } = await import('node:http')
   return new Promise<{ headers: Record<string, unknown>; body: Buffer }>((resolve, reject) => {
@@ -40,13 +40,13 @@ async function get(path: string, headers: Record<string, string>, method = 'GET'
   })
 }
 
-describe('scripts and styles of the pages', () => {
+describe('createStaticFiles', () => {
   it.each([
     ['gzip, deflate, br, zstd', 'br', brotliDecompressSync],
     ['GZIP', 'gzip', gunzipSync],
     ['br;q=0, gzip;q=0.5', 'gzip', gunzipSync],
-  ])('%s is answered with %s', async (accepted, encoding, decompress) => {
-    for (const _ of ['made', 'kept']) {
+  ])('responds to Accept-Encoding %s with %s', async (accepted, encoding, decompress) => {
+    for (const _ of ['first request', 'cached']) {
       const { headers, body } = await get('/_next/static/chunks/a.js', { 'accept-encoding': accepted })
       expect(headers).toMatchObject({
         'content-encoding': encoding,
@@ -59,12 +59,12 @@ describe('scripts and styles of the pages', () => {
   })
 
   it.each([
-    ['no encoding that it has', '/_next/static/chunks/a.js', { 'accept-encoding': 'identity' }],
-    ['a part', '/_next/static/chunks/a.js', { 'accept-encoding': 'br', range: 'bytes=0-9' }],
-    ['what is compressed already', '/_next/static/chunks/a.woff2', { 'accept-encoding': 'br' }],
+    ['an unsupported encoding', '/_next/static/chunks/a.js', { 'accept-encoding': 'identity' }],
+    ['a range request', '/_next/static/chunks/a.js', { 'accept-encoding': 'br', range: 'bytes=0-9' }],
+    ['an already compressed file', '/_next/static/chunks/a.woff2', { 'accept-encoding': 'br' }],
     ['an unknown name', '/_next/static/chunks/b.js', { 'accept-encoding': 'br' }],
-    ['a way out of the folder', '/_next/static/../secret.js', { 'accept-encoding': 'br' }],
-  ])('leaves to Next: %s', async (_, path, headers) => {
+    ['a path outside the directory', '/_next/static/../secret.js', { 'accept-encoding': 'br' }],
+  ])('leaves %s to Next.js', async (_, path, headers) => {
     expect((await get(path, headers)).body.toString()).toBe("Next's")
   })
 })
