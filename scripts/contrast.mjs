@@ -6,10 +6,8 @@ import { readFileSync } from 'node:fs'
 const css = readFileSync(new URL('../app/tokens.css', import.meta.url), 'utf8')
 const tokensOf = (block) =>
   Object.fromEntries([...block.matchAll(/--([\w-]+):\s*(#[0-9a-f]{6})\b/g)].map((m) => [m[1], m[2]]))
-const themes = {
-  light: tokensOf(css.slice(0, css.indexOf('(prefers-color-scheme'))),
-  dark: tokensOf(css.slice(css.indexOf("[data-theme='dark']"))),
-}
+const [light, dark] = css.split('@variant dark-theme').map(tokensOf)
+const themes = { light, dark }
 
 const toLinear = (hex) =>
   [1, 3, 5]
