@@ -79,8 +79,8 @@ function FirstAdmin() {
     <>
       <h1>Nobody can sign in yet</h1>
       <p className="mid">
-        The terminal or log in which etcdscope started shows a link that makes you the first admin. It works once and
-        for an hour; each start makes a new one.
+        The terminal or log in which etcdscope started shows a link that creates the first admin. The link works once
+        and expires after an hour. Each restart prints a new one.
       </p>
     </>
   )

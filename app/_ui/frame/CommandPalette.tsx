@@ -73,7 +73,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
         />
       </div>
       <Command.List>
-        <Command.Empty>{isLooking ? 'Looking …' : `Nothing found for “${text}”.`}</Command.Empty>
+        <Command.Empty>{isLooking ? 'Searching …' : `Nothing found for “${text}”.`}</Command.Empty>
         {groups.map(({ heading, items }) => (
           <Command.Group key={heading} heading={heading}>
             {items.map((item) => (
