@@ -77,10 +77,7 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
   return <ScopeContext value={scope}>{children}</ScopeContext>
 }
 
-/**
- * Returns the revisions at round times in and before the span. If the span reaches the present, the latest stored
- * revision is the last anchor.
- */
+/** Returns the revisions at round times. A span that reaches the present ends with the latest stored revision. */
 function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
   const { stepMs, moments } = roundMoments(span, ANCHORS)

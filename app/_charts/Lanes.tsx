@@ -28,10 +28,7 @@ export interface LanesProps {
   readonly markWords?: ((mark: ChartMark) => string) | undefined
 }
 
-/**
- * One lane per member: a filled bar while it was leader, a line while it was a follower, and hatching while it was
- * down.
- */
+/** One lane per member: a filled bar for leader, a line for follower, and hatching for down. */
 export function Lanes(props: LanesProps) {
   const [isEnlarged, setEnlarged] = useState(false)
   return (

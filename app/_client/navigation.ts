@@ -17,10 +17,7 @@ export function goTo(href: string, { replace = false } = {}): void {
   if (url.hash === '') window.scrollTo(0, 0)
 }
 
-/**
- * Intercepts clicks on plain links to screens until the returned function is called. Other links are left to the
- * browser.
- */
+/** Intercepts clicks on links to screens until the returned function is called. Other links work as usual. */
 export function followLinks(): () => void {
   const follow = (event: MouseEvent) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null

@@ -36,10 +36,7 @@ const clustersQuery = queryOptions({
 })
 export const useClusters = () => useQuery(clustersQuery)
 
-/**
- * Selects part of the cluster list. The list changes with every response, but the caller re-renders only if its
- * selection does.
- */
+/** Selects part of the cluster list, so that the caller re-renders only when that part changes. */
 export const useOfClusters = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
   useQuery({ ...clustersQuery, select: pick }).data
 

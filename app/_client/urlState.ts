@@ -105,10 +105,7 @@ export function urlStateParams(state: UrlState): Record<'range' | 'zoom' | 'axis
   }
 }
 
-/**
- * Applies changes to URL parameters. Null or an empty string removes one. The order is kept, so that equal states have
- * equal links.
- */
+/** Sets URL parameters. Null or '' removes one. The order is kept, so that equal states have equal links. */
 export function withParams(
   current: URLSearchParams,
   changes: Readonly<Record<string, string | null>>,

@@ -16,10 +16,7 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/**
- * The components in this file show a number in readable units, with the exact value on hover. Null is shown as
- * "unknown".
- */
+/** These components show a number in readable units, with the exact value on hover. Null is "unknown". */
 
 const Unknown = () => <span className="dim">unknown</span>
 

@@ -1,9 +1,6 @@
 import type { ReactNode } from 'react'
 
-/**
- * Icons are 16 px with 1.5 px strokes, in the current text colour. They are decorative, so their control needs its own
- * accessible name.
- */
+/** Icons are 16 px with 1.5 px strokes, in the text colour. They are decorative and have no accessible name. */
 const shapes = {
   overview: <path d="M2.5 3.5h11M2.5 8h11M2.5 12.5h7" />,
   members: (

@@ -7,10 +7,7 @@ export interface QuotaBarProps {
   readonly tone?: 'neutral' | 'warn' | 'critical'
 }
 
-/**
- * Shows the database size against its quota. Used space is solid, and free pages are fainter. Without a quota, it
- * renders nothing.
- */
+/** Shows the database size against its quota, if there is one. Used space is solid, and free pages are fainter. */
 export function QuotaBar({ inUseBytes, sizeBytes, quotaBytes, tone = 'neutral' }: QuotaBarProps) {
   if (quotaBytes === null) return null
   const share = (bytes: number) => `${Math.min(100, quotaBytes === 0 ? 0 : (bytes / quotaBytes) * 100)}%`

@@ -6,10 +6,7 @@ import { useSharedSearch } from '../_client/useUrlState'
 import { foundWorkloadsQuery } from '../_client/workloadQueries'
 import { LinkButton } from './Button'
 
-/**
- * Links from a key to its workload page, if it is a workload. A standalone Pod is one, but a Pod of a Deployment is
- * not.
- */
+/** Links to a key's workload page, if it has one. A standalone Pod does, but a Pod of a Deployment does not. */
 export function WorkloadLink({ cluster, objectKey }: { cluster: string; objectKey: string | undefined }) {
   const shared = useSharedSearch()
   // A workload's key ends with its name.

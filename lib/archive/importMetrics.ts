@@ -210,10 +210,7 @@ function isArchived(row: ClusterRow): boolean {
   return row.epochs.every((epoch) => epoch.storedRevision === 0n)
 }
 
-/**
- * Marks the cluster as archived since its last sample. The status from an imported snapshot has more detail and is
- * kept.
- */
+/** Marks the cluster as archived since its last sample, unless it has a status from an imported snapshot. */
 async function writeArchived(
   cluster: ClusterRef,
   lastMs: number,

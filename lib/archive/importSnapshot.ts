@@ -87,10 +87,7 @@ function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigi
   )
 }
 
-/**
- * Checks that the snapshot contains the history that is already recorded. The check is skipped if that revision is
- * compacted.
- */
+/** Checks that the snapshot contains the recorded history, unless it has compacted that revision. */
 async function refuseOther(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
   const { reader, writer, clock } = options
   const cluster = await reader.cluster(settings.name)

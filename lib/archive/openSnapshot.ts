@@ -119,10 +119,7 @@ async function checksumOf(file: string, given: string): Promise<boolean> {
   throw refused(given, 'is truncated: its size is not valid for a snapshot. Copy it again')
 }
 
-/**
- * Copies a database unless etcd is using it. Such a copy would be inconsistent, and opening the original would block on
- * its lock.
- */
+/** Copies a database unless etcd is using it, in which case the copy would be inconsistent. */
 async function copyAtRest(source: string, options: Options): Promise<string> {
   const atWork = refused(
     source,

@@ -91,10 +91,7 @@ function findEtcdServer(env: Options['env']): string {
   )
 }
 
-/**
- * Since 3.6, only etcdutl can restore, and before 3.5 only etcdctl can. A tool in etcd's directory is preferred,
- * because it has the same version.
- */
+/** Restoring needs etcdutl since 3.6, and etcdctl before 3.5. A tool in etcd's directory has etcd's version. */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
     const beside = join(dirname(etcd), tool)

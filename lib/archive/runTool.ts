@@ -11,10 +11,7 @@ interface Errand {
   readonly signal: AbortSignal
 }
 
-/**
- * Runs an etcd tool and returns its standard output. If the tool fails, it rejects with UNSUPPORTED and the tool's
- * error.
- */
+/** Runs an etcd tool and returns its standard output. On failure, it rejects with UNSUPPORTED and the reason. */
 export function runTool(program: string, args: readonly string[], errand: Errand): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {

@@ -2,10 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/**
- * The directory with `package.json`, `.next` and `dist`. It is searched for, because bundling changes this file's
- * location.
- */
+/** The directory with `package.json`, `.next` and `dist`. Its distance from this file depends on bundling. */
 export const projectDir = folderAbove(dirname(fileURLToPath(import.meta.url)))
 
 /** Only a checkout contains the build scripts. A package is built before it is packed. */

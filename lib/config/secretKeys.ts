@@ -22,10 +22,7 @@ export function secretKeys(
   return written === undefined ? [] : keysOfFile(written, config?.where(['secretKeyFile']) ?? '', folder)
 }
 
-/**
- * The key for fingerprints of secret values. All processes that share a database need the same one. Null selects the
- * key in the data directory.
- */
+/** The Secret fingerprint key, which all processes of a database must share. Null selects the generated one. */
 export function fingerprintKey(env: Environment, cwd: string): Uint8Array | null {
   const [first = null, ...others] = keysIn(env, fingerprintVariable, cwd) ?? []
   if (others.length === 0) return first

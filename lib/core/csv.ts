@@ -1,7 +1,4 @@
-/**
- * Formats an RFC 4180 line without the line break. A cell that a spreadsheet could run as a formula gets a leading
- * apostrophe.
- */
+/** Formats an RFC 4180 line without its line break. Cells that could run as formulas get a leading apostrophe. */
 export function csvLine(cells: readonly string[]): string {
   return cells
     .map((text) => {

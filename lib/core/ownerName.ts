@@ -29,10 +29,7 @@ function processRuns(pid: number): boolean {
   }
 }
 
-/**
- * PIDs are comparable only within one boot and PID namespace. If either is unknown, the ID is random, so no owner is
- * considered dead.
- */
+/** PIDs are comparable only within one boot and PID namespace. Otherwise, a random ID prevents any match. */
 function bootId(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().slice(0, 8)

@@ -67,10 +67,7 @@ export function readAge(typed: string): Typed<number | null> {
   return /^(for ?ever|unlimited|infinite)$/i.test(plainSpaces(typed)) ? { value: null } : readDuration(typed)
 }
 
-/**
- * Converts an ISO 8601 duration such as `PT1H30M` to `1h30m`, or returns null. M means months before the T and minutes
- * after it.
- */
+/** Converts ISO 8601 `PT1H30M` to `1h30m`, or returns null. M means months before the T and minutes after it. */
 function isoParts(text: string): string | null {
   const [, date, time = ''] = /^P((?:[\d.,]+[YMWD])*)(?:T((?:[\d.,]+[HMS])+))?$/i.exec(text) ?? []
   if (date === undefined || date + time === '') return null

@@ -29,10 +29,7 @@ export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: num
   return times
 }
 
-/**
- * Returns the times of the maximum-weight non-decreasing subsequence, and NaN for other claims. Earlier times win a
- * tie.
- */
+/** Returns the times of the heaviest non-decreasing subsequence, and NaN elsewhere. Earlier times win a tie. */
 export function believedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
   const values = Float64Array.from(new Set(claims.flatMap((claim) => (claim === null ? [] : [claim.ms])))).sort()
   const rankOf = new Map(Array.from(values, (ms, rank) => [ms, rank]))

@@ -22,10 +22,7 @@ const place = Symbol.for('etcdscope.tracer')
 const shared = globalThis as { [place]?: Tracer | undefined }
 const unseen: OpenSpan = { add: () => {} }
 
-/**
- * Runs `work` in a span that ends when it returns or its promise settles. If tracing is not configured, it only calls
- * `work`.
- */
+/** Runs `work` in a span that ends when it returns or its promise settles. Without a tracer, there is no span. */
 export function traced<T>(name: string, options: SpanOptions, work: (span: OpenSpan) => T): T {
   const tracer = shared[place]
   return tracer === undefined ? work(unseen) : tracer.during(name, options, work)

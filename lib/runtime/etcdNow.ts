@@ -30,10 +30,7 @@ const ofTheUser: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHE
 
 type Access = Awaited<ReturnType<typeof surveyAccess>>
 
-/**
- * Queries etcd directly instead of the database. `clusters` is a function because reloads and the demo's startup change
- * the list.
- */
+/** Queries etcd directly. `clusters` is a function because reloads and the demo's startup change the list. */
 export function createEtcdNow(
   clusters: () => readonly ClusterSettings[],
   clock: Clock,
@@ -145,10 +142,7 @@ function accessOf(found: Access | null): Pick<EtcdUsersAnswer, 'enabled' | 'user
   }
 }
 
-/**
- * Recognizes a range from `etcdctl --prefix`, whose end is the key with its last byte incremented. An end of one zero
- * byte is unbounded.
- */
+/** A range from `etcdctl --prefix` ends at the key with its last byte incremented. A zero byte means no end. */
 function isPrefix(key: Uint8Array, rangeEnd: Uint8Array): boolean {
   const isAll = rangeEnd.length === 1 && rangeEnd[0] === 0
   if (isAll) return key.length === 0 || (key.length === 1 && key[0] === 0)

@@ -21,10 +21,7 @@ interface Wanted {
   readonly cluster: string
 }
 
-/**
- * Implements `etcdscope import-snapshot`. Imports work with or without a running server, and can be interrupted and
- * repeated.
- */
+/** Implements `etcdscope import-snapshot`. Imports can run while a server is running, and can be resumed. */
 export async function importSnapshotFile(wanted: Wanted): Promise<void> {
   const { settings, env } = readSettings(process.env, tellEnvFile)
   await beside(wanted, settings, async (parts) => {

@@ -28,10 +28,7 @@ function kept(address: string, rule: AddressRule): string[] {
   return network === null ? [] : [network]
 }
 
-/**
- * Returns the /24 or /48 network of an IP address, which identifies a site but not a machine. Returns null for invalid
- * input.
- */
+/** Returns the /24 or /48 network, which identifies a site but not a machine, or null for an invalid address. */
 export function networkOf(address: string): string | null {
   const [bare = ''] = address.split('%')
   const v4 = /^(?:::ffff:)?([\d.]+)$/i.exec(bare)?.[1] ?? ''

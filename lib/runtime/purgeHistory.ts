@@ -33,10 +33,7 @@ export interface PurgeResult {
   readonly isErased: boolean
 }
 
-/**
- * Applies the current redaction rules to stored history. It skips changes that are already purged, so it is safe to
- * repeat.
- */
+/** Applies the current redaction rules to stored history. It skips purged changes, so it is safe to repeat. */
 export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> {
   const { settings, fingerprintKey, apply, signal, onProgress } = request
   const database = { databaseUrl: settings.databaseUrl, clock: systemClock }

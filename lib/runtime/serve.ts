@@ -42,10 +42,7 @@ export interface ServeOptions {
 }
 
 export interface Service {
-  /**
-   * Stops the web server, the collector, the demo and the alert engine in that order. It is idempotent and takes up to
-   * about five seconds.
-   */
+  /** Stops the web server, collector, demo and alert engine in order, within about 5 s. It is idempotent. */
   stop(): Promise<void>
   reload(): void
 }

@@ -88,10 +88,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   return { port, stop: onceStopped(server) }
 }
 
-/**
- * Validates the router state header of the Next.js client. Next.js returns a bare 500 for an invalid one, but the full
- * page if it is absent.
- */
+/** Next.js returns a bare 500 for an invalid router state header, but the full page if the header is absent. */
 function isList(escapedJson: string): boolean {
   try {
     return Array.isArray(JSON.parse(decodeURIComponent(escapedJson)))

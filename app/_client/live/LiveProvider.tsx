@@ -24,10 +24,7 @@ export type StreamState = 'connecting' | 'open' | 'polling' | 'lost' | 'paused'
 
 const StreamContext = createContext<Exclude<StreamState, 'lost' | 'paused'>>('connecting')
 
-/**
- * The state of the live indicator. `polling` means that the server responds, but something such as a proxy breaks the
- * stream.
- */
+/** The state of the live indicator. `polling` means that the server responds, but the stream is broken. */
 export function useStreamState(): StreamState {
   const stream = useContext(StreamContext)
   const { asOfMs } = useContact()

@@ -12,10 +12,7 @@ import { Icon } from '../Icon'
 import { Menu, MenuItem, MenuLabel } from '../Menu'
 import { type Place, placePath, places } from './places'
 
-/**
- * Abbreviates a cluster to two letters from the last alphabetic part of its name, so that prod-eu-1 and prod-us-1
- * differ.
- */
+/** Takes two letters from the last word of a cluster's name, so that prod-eu-1 and prod-us-1 differ. */
 export function clusterGlyph(name: string | null): string {
   if (name === null) return 'All'
   const parts = name.split(/[^A-Za-z0-9]+/).filter((part) => /[A-Za-z]/.test(part))

@@ -8,10 +8,7 @@ import type { HealthCounts } from '@/lib/contract'
 import { gravest, heard, severityTone } from '@/lib/words/severity'
 import { StatusMark } from '../StatusMark'
 
-/**
- * A sidebar badge shows how many items need attention, with the mark of the most severe. A null cluster means all
- * clusters.
- */
+/** The props of a sidebar badge that counts items needing attention. A null cluster means all clusters. */
 interface CountProps {
   readonly cluster: string | null
 }

@@ -5,10 +5,7 @@ import { IconButton } from '../Button'
 
 const YEAR_S = 31_536_000
 
-/**
- * The theme follows the system until the user toggles it. The cookie lets the server render the right theme without a
- * flash.
- */
+/** Overrides the system theme. The cookie lets the server render the chosen theme without a flash. */
 export function ThemeToggle() {
   const toggle = () => {
     const root = document.documentElement

@@ -30,10 +30,7 @@ export interface Reading {
 
 export const asItStands: Reading = { match: {}, instance: null, atMs: null }
 
-/**
- * The labels that etcd itself sets, by metric name prefix. All other labels describe the target or the Prometheus
- * server.
- */
+/** The labels that etcd itself sets, by metric name prefix. All other labels come from Prometheus. */
 const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[] = [
   ['grpc_', ['grpc_code', 'grpc_method', 'grpc_service', 'grpc_type']],
   ['etcd_network_', ['To', 'From', 'Local', 'Remote']],

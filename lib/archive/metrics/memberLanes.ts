@@ -2,10 +2,7 @@ import type { Scrape } from '../../collector/members/scrape'
 import type { MemberStretch } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
-/**
- * Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term, so it stays
- * unknown.
- */
+/** Derives member states from `up`, is_leader, is_learner and has_leader. No metric has the raft term. */
 
 /** Scrapes that are further apart start a new interval. */
 const pausedAfterMs = 300_000

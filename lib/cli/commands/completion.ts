@@ -23,10 +23,7 @@ export const completion = command(
   ({ shell }, { terminal }) => terminal.write(scripts[shell]),
 )
 
-/**
- * The internal command that the completion scripts call on each Tab. `commands` is a function because the list includes
- * this command.
- */
+/** The completion scripts call this on each Tab. `commands` is a function because it includes this command. */
 export const completeLine = (commands: () => readonly Command[]): Command =>
   command(
     {

@@ -41,10 +41,7 @@ export const history = question(
   },
 )
 
-/**
- * Unless `all` is set, returns only versions that changed the spec or metadata. If there are none, as for a Lease, it
- * returns all versions.
- */
+/** Returns the versions that changed the spec or metadata, or all versions if there are none, as for a Lease. */
 async function versionsOf(source: Source, asked: KeyName & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.ask('history', { ...asked, ...page }), limit)
   if (all) return newest(count)

@@ -10,10 +10,7 @@ export async function clusterNames(source: Source): Promise<string[]> {
   return (await source.ask('clusters', {})).items.map(({ name }) => name)
 }
 
-/**
- * Completes a key up to the next slash. For `deploy/…`, it completes namespaces and names in the form that `resolveKey`
- * accepts.
- */
+/** Completes a key up to the next slash. For `deploy/…`, it completes namespaces and object names. */
 export async function keysFrom(
   source: Source,
   typed: string,

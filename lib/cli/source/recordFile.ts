@@ -1,10 +1,7 @@
 import { existsSync } from 'node:fs'
 import { ScopeError } from '../../core/errors'
 
-/**
- * Returns the path of an SQLite database, or a PostgreSQL URL unchanged. Throws if the file does not exist, because a
- * query must not create it.
- */
+/** Returns the SQLite path or the PostgreSQL URL. Throws for a missing file, which a query must not create. */
 export function recordFile(databaseUrl: string): string {
   // A missing PostgreSQL database is reported when it is opened.
   if (!databaseUrl.startsWith('file:')) return databaseUrl

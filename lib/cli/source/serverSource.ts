@@ -57,10 +57,7 @@ function addressOf<N extends Asked | Download | 'stream'>(name: N, parameters: P
   return `${path}?${query}`
 }
 
-/**
- * The maximum number of attempts and the longest accepted `Retry-After`. Paging through a long list can be rate
- * limited.
- */
+/** The maximum attempts and `Retry-After` delay. Paging through a long list can be rate limited. */
 const patience = { times: 10, seconds: 30 }
 
 /** Rejects with the server's error, or with UNREACHABLE if the server does not respond. */
