@@ -3,10 +3,10 @@ import { ScopeError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import type { Prisma, PrismaClient } from '../generated/sqlite/client'
 import { METADATA_SCOPE } from '../sql/engine/database'
+import { databaseErrorKindOf } from '../sql/engine/databaseError'
 import { databasePath, engineOf, storeError } from '../sql/engine/openDatabase'
 import { transactionPreamble } from '../sql/engine/postgresql/locks'
 import { PostgresError } from '../sql/engine/postgresql/postgresError'
-import { sqliteCodeOf } from '../sql/engine/sqlite'
 import { connectSqlite } from './sqliteAdapter'
 
 /** Both clients are generated from one schema, so their models have the same types. */
@@ -45,7 +45,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
       return await work(await connection)
     } catch (thrown) {
       const error = engine === 'postgresql' ? unwrapped(thrown) : thrown
-      if (sqliteCodeOf(error) !== 'SQLITE_BUSY') throw storeError(path, error)
+      if (databaseErrorKindOf(error) !== 'busy') throw storeError(path, error)
       throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
     }
   }

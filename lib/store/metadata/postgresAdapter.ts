@@ -36,7 +36,7 @@ export async function connectPostgres(url: string): Promise<SqlDriverAdapter & {
       return await work()
     } catch (thrown) {
       const error = errorOf(thrown)
-      if (/CANTOPEN|READONLY/.test(error.sqliteCodeName)) void dispose()
+      if (error.databaseErrorKind === 'unavailable' || error.databaseErrorKind === 'read-only') void dispose()
       throw error
     }
   }

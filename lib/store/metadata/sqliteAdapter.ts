@@ -8,8 +8,9 @@ import {
   type SqlQueryable,
 } from '@prisma/driver-adapter-utils'
 import type { Cell, Database } from '../sql/engine/database'
+import { databaseErrorKindOf } from '../sql/engine/databaseError'
 import { openForReading } from '../sql/engine/openDatabase'
-import { openSqlite, sqliteCodeOf } from '../sql/engine/sqlite'
+import { openSqlite } from '../sql/engine/sqlite'
 
 const lockRetryMs = 10
 
@@ -45,7 +46,7 @@ function begin(db: Database, mayRetry: boolean): boolean {
     db.exec('PRAGMA synchronous = FULL; BEGIN IMMEDIATE')
     return true
   } catch (error) {
-    if (mayRetry && sqliteCodeOf(error) === 'SQLITE_BUSY') return false
+    if (mayRetry && databaseErrorKindOf(error) === 'busy') return false
     throw error
   }
 }

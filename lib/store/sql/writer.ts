@@ -23,11 +23,11 @@ import { createPulseWriter } from './clusters/pulses'
 import { createResourceCursorTable } from './clusters/resourceCursors'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
+import { databaseErrorKindOf } from './engine/databaseError'
 import { madeAnew } from './engine/madeAnew'
 import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
 import { refuseWithoutLocks } from './engine/postgresql/heldLocks'
-import { sqliteCodeOf } from './engine/sqlite'
 import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
 import { createMemberWriter } from './samples/memberWriter'
@@ -132,7 +132,7 @@ export function createWriter(db: Database, path: string, clock: Clock): RecordWr
       summaries.forgetAll()
       samples.forgetAll()
       chain.forget()
-      if (sqliteCodeOf(error) === 'SQLITE_CONSTRAINT') continueBehindAll(db)
+      if (databaseErrorKindOf(error) === 'constraint') continueBehindAll(db)
       throw storeError(path, withoutSql(error))
     }
   }
@@ -358,6 +358,6 @@ function continueBehindAll(db: Database): void {
 
 /** A constraint violation means that a row already exists. That is a bug in etcdscope, never a user error. */
 function withoutSql(error: unknown): unknown {
-  if (!(error instanceof Error) || sqliteCodeOf(error) !== 'SQLITE_CONSTRAINT') return error
+  if (!(error instanceof Error) || databaseErrorKindOf(error) !== 'constraint') return error
   return new ScopeError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })
 }

@@ -1,5 +1,5 @@
 import { ScopeError } from '../../core/errors'
-import { sqliteCodeOf } from '../sql/engine/sqlite'
+import { databaseErrorKindOf } from '../sql/engine/databaseError'
 
 /** Messages between a store's proxy and its thread. Values use V8's serializer, which keeps Buffers and copies only their bytes. */
 
@@ -60,7 +60,7 @@ type Failure = Pick<Error, 'name' | 'message'> & Readonly<Record<string, unknown
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) }
   const { name, message, stack, code, subject, detail } = error as ScopeError
-  return { name, message, stack, code, subject, detail, sqliteCodeName: sqliteCodeOf(error) }
+  return { name, message, stack, code, subject, detail, databaseErrorKind: databaseErrorKindOf(error) }
 }
 
 export function errorOf(failure: Failure): Error {

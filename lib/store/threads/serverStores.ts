@@ -4,8 +4,8 @@ import type { AccessStore } from '../access'
 import type { AuditStore } from '../audit'
 import { metadataReads } from '../metadata/metadataReader'
 import type { OperatorWriter } from '../operator'
+import { type DatabaseErrorKind, databaseErrorKindOf } from '../sql/engine/databaseError'
 import { isPostgres } from '../sql/engine/postgresql/openPostgres'
-import { sqliteCodeOf } from '../sql/engine/sqlite'
 import type { RecordReader } from '../store'
 import { monitorDatabase } from './databaseMonitor'
 import { type Caller, remoteReader, remoteStore, withThreads } from './remoteStore'
@@ -25,9 +25,9 @@ export interface ServerStores {
 /** PostgreSQL's threads mostly wait for the network. SQLite's are bound by CPU. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
 const prismaReads = new Set<string | null>(metadataReads)
-const outages: Readonly<Record<string, string>> = {
-  SQLITE_BUSY: 'The database is locked by another transaction.',
-  SQLITE_CANTOPEN: 'The database cannot be reached.',
+const outages: Partial<Record<DatabaseErrorKind, string>> = {
+  busy: 'The database is locked by another transaction.',
+  unavailable: 'The database cannot be reached.',
 }
 
 export function openServerStores({ databaseUrl }: { databaseUrl: string }): Promise<ServerStores> {
@@ -72,12 +72,12 @@ export function openServerStores({ databaseUrl }: { databaseUrl: string }): Prom
         .call(target, args)
         // After a failover, each thread's first read fails once while it discards its caches.
         .catch((error) =>
-          target.store === 'reader' && sqliteCodeOf(error) === 'SQLITE_CANTOPEN'
+          target.store === 'reader' && databaseErrorKindOf(error) === 'unavailable'
             ? threads.call(target, args)
             : Promise.reject(error),
         )
         .catch((error) => {
-          const message = outages[sqliteCodeOf(error) ?? '']
+          const message = outages[databaseErrorKindOf(error) ?? 'other']
           throw message === undefined ? error : unavailable(message)
         }),
   }

@@ -1,7 +1,10 @@
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Database } from '@/lib/store/sql/engine/database'
-import { openSqlite, sqliteCodeOf } from '@/lib/store/sql/engine/sqlite'
+import { databaseErrorKindOf } from '@/lib/store/sql/engine/databaseError'
+import { PostgresError } from '@/lib/store/sql/engine/postgresql/postgresError'
+import { openSqlite } from '@/lib/store/sql/engine/sqlite'
+import { errorOf, failureOf } from '@/lib/store/threads/messages'
 import { temporaryFolder } from './recordFixture'
 
 function opened(path = join(temporaryFolder(), 'engine.db'), busyTimeoutMs = 0): Database {
@@ -12,11 +15,11 @@ function opened(path = join(temporaryFolder(), 'engine.db'), busyTimeoutMs = 0):
   return db
 }
 
-function codeOf(work: () => unknown): string | null {
+function kindOf(work: () => unknown): string | null {
   try {
     work()
   } catch (error) {
-    return sqliteCodeOf(error)
+    return databaseErrorKindOf(error)
   }
   throw new Error('nothing was thrown')
 }
@@ -50,21 +53,41 @@ describe('the SQLite engine', () => {
     one.exec('CREATE TABLE row (id INTEGER PRIMARY KEY)')
     const write = (db: Database) => db.prepare('INSERT INTO row VALUES (1)').run()
     one.immediately(() => {
-      expect(codeOf(() => other.immediately(() => write(other)))).toBe('SQLITE_BUSY')
+      expect(kindOf(() => other.immediately(() => write(other)))).toBe('busy')
     })
     expect(
-      codeOf(() =>
+      kindOf(() =>
         one.immediately(() => {
           write(one)
           write(one)
         }),
       ),
-    ).toBe('SQLITE_CONSTRAINT')
+    ).toBe('constraint')
     expect(one.prepare('SELECT count(*) FROM row').get()).toEqual([0])
   })
 
   it('does not create a file in read-only mode', () => {
     const path = join(temporaryFolder(), 'none.db')
-    expect(codeOf(() => openSqlite(path, { readOnly: true, busyTimeoutMs: 0 }))).toBe('SQLITE_CANTOPEN')
+    expect(kindOf(() => openSqlite(path, { readOnly: true, busyTimeoutMs: 0 }))).toBe('unavailable')
+  })
+})
+
+describe('databaseErrorKindOf', () => {
+  const postgres = (code: string) => new PostgresError('failed', code, null)
+  const sqlite = (sqliteCodeName: string) => Object.assign(new Error('failed'), { sqliteCodeName })
+
+  it.each([
+    ['a PostgreSQL lock timeout', postgres('55P03'), 'busy'],
+    ['a PostgreSQL unique violation', postgres('23505'), 'constraint'],
+    ['a full PostgreSQL disk', postgres('53100'), 'full'],
+    ['a write to a standby', postgres('25006'), 'read-only'],
+    ['a refused connection', postgres('ECONNREFUSED'), 'unavailable'],
+    ['a PostgreSQL syntax error', postgres('42601'), 'other'],
+    ['a file that is not SQLite', sqlite('SQLITE_NOTADB'), 'corrupt'],
+    ['an SQLite I/O error', sqlite('SQLITE_IOERR'), 'io'],
+    ['an unrelated error', new Error('failed'), null],
+  ])('classifies %s, also after it has crossed threads', (_, error, kind) => {
+    expect(databaseErrorKindOf(error)).toBe(kind)
+    expect(databaseErrorKindOf(errorOf(structuredClone(failureOf(error))))).toBe(kind)
   })
 })

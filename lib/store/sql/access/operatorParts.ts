@@ -2,8 +2,8 @@ import type { Clock } from '@/lib/core/clock'
 import { ScopeError } from '@/lib/core/errors'
 import { createPulseWriter, type PulseWriter } from '../clusters/pulses'
 import type { Database } from '../engine/database'
+import { databaseErrorKindOf } from '../engine/databaseError'
 import { storeError } from '../engine/openDatabase'
-import { sqliteCodeOf } from '../engine/sqlite'
 import { createStatements, type Statements } from '../engine/statements'
 
 /** The dependencies that the SQL writers for alerts, notifications and audit events share. */
@@ -36,5 +36,5 @@ export function operatorParts(db: Database, path: string, clock: Clock): Operato
 }
 
 function isBusy(error: unknown): boolean {
-  return sqliteCodeOf(error) === 'SQLITE_BUSY'
+  return databaseErrorKindOf(error) === 'busy'
 }

@@ -4,9 +4,10 @@ import { dirname, join, resolve } from 'node:path'
 import { shownDatabase } from '@/lib/config/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from './database'
+import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'
 import { type FileSystemType, refuseNetworkFileSystem } from './networkFileSystem'
 import { isPostgres, openPostgres } from './postgresql/openPostgres'
-import { openSqlite, sqliteCodeOf } from './sqlite'
+import { openSqlite } from './sqlite'
 
 /** How long to wait for another process's transaction. Our own transactions are much shorter. */
 const busyTimeoutMs = 10_000
@@ -121,7 +122,7 @@ export function lockTroubleAt(path: string): string | null {
     db.exec('DELETE FROM change WHERE false')
     return null
   } catch (error) {
-    if (sqliteCodeOf(error) !== 'SQLITE_BUSY') throw error
+    if (databaseErrorKindOf(error) !== 'busy') throw error
     return `Another transaction has locked the database ${shownLocation(path)}.`
   } finally {
     db.close()
@@ -143,22 +144,22 @@ export function guarded<T>(path: string, work: () => T): T {
 export function storeError(location: string, error: unknown): unknown {
   const path = shownLocation(location)
   if (error instanceof ScopeError || !(error instanceof Error)) return error
-  const code = sqliteCodeOf(error) ?? ('code' in error ? String(error.code) : '')
-  if (code === 'SQLITE_NOTADB' || code === 'SQLITE_CORRUPT') {
+  const code = databaseErrorKindOf(error) ?? ('code' in error ? String(error.code) : '')
+  if (code === 'corrupt') {
     return new ScopeError(
       'STORE_UNWRITABLE',
       `The database ${path} is corrupt or is not a SQLite file. Restore a backup, or move the file aside to start with an empty database.`,
       { cause: error },
     )
   }
-  if (code === 'SQLITE_FULL' || code === 'ENOSPC' || code === 'EDQUOT') {
+  if (code === 'full' || code === 'ENOSPC' || code === 'EDQUOT') {
     return new ScopeError(
       'STORE_UNWRITABLE',
       `The disk that contains ${path} is full. Free up space or enlarge the volume.`,
       { cause: error },
     )
   }
-  if (refusals.includes(code)) {
+  if (unwritableCodes.includes(code)) {
     return new ScopeError('STORE_UNWRITABLE', `The database ${path} cannot be opened for writing: ${error.message}.`, {
       cause: error,
     })
@@ -166,7 +167,7 @@ export function storeError(location: string, error: unknown): unknown {
   return error
 }
 
-const refusals = [
+const unwritableCodes = [
   'EACCES',
   'EPERM',
   'EROFS',
@@ -174,9 +175,5 @@ const refusals = [
   'EEXIST',
   'ENOENT',
   'EISDIR',
-  'SQLITE_CANTOPEN',
-  'SQLITE_READONLY',
-  'SQLITE_PERM',
-  'SQLITE_AUTH',
-  'SQLITE_IOERR',
+  ...(['unavailable', 'read-only', 'io'] satisfies DatabaseErrorKind[]),
 ]

@@ -120,12 +120,6 @@ function insertSql({ table, columns, update }: Insert, rows: number): string {
   return `INSERT OR FAIL INTO ${table} (${columns.join()}) VALUES ${Array(rows).fill(row).join()} ${conflict}`
 }
 
-/** `SQLITE_BUSY`, `SQLITE_FULL` and so on, without what extends them; null for an error that is not SQLite's. */
-export function sqliteCodeOf(error: unknown): string | null {
-  if (!(error instanceof Error) || !('sqliteCodeName' in error)) return null
-  return typeof error.sqliteCodeName === 'string' ? error.sqliteCodeName : null
-}
-
 /** Matches placeholders. It also matches literals and quoted names, so that their content is skipped. */
 const placeholders = /'[^']*'|"[^"]*"|\?|@\w+/g
 
