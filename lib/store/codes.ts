@@ -3,9 +3,7 @@ import type { AuditCertainty } from './audit'
 import type { ActivityBy, ChangeInput, SampleInput } from './store'
 import type { PodStepRow, RolloutRow, StepStatus, StoredCause, TrackedRole } from './workloadStore'
 
-/**
- * Enum values that are stored as their index in these lists. The indexes are part of the file format, so only append.
- */
+/** Enums are stored as indexes into these lists. The indexes are part of the file format, so only append. */
 export const opCodes = ['create', 'update', 'delete'] as const satisfies readonly ChangeOp[]
 export const significanceCodes = [
   'spec',

@@ -121,9 +121,7 @@ export interface NotifyWriter {
   ): Promise<void>
   /** Deletes the notification state of all channels except these. */
   dropOtherChannels(channelIds: readonly string[]): Promise<void>
-  /**
-   * Deletes a limited number of finished notifications, repeats and silences older than these times. Returns the count.
-   */
+  /** Deletes one batch of finished notifications, repeats and silences older than these times. Returns the count. */
   dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
   close(): Promise<void>
 }

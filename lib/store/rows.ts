@@ -157,8 +157,6 @@ export type ActivityBy = 'resource' | 'namespace' | 'manager' | 'op' | 'key' | '
 
 export interface SeriesPoints {
   readonly labels: Readonly<Record<string, string>>
-  /**
-   * Pairs of bucket start time and value. Buckets without a sample are omitted, and `lib/query` fills them with null.
-   */
+  /** Pairs of bucket start time and value. Empty buckets are omitted, and `lib/query` fills them with null. */
   readonly points: readonly (readonly [number, number])[]
 }

@@ -249,9 +249,7 @@ export interface RecordReader
     range: { from: Uint8Array; to: Uint8Array },
     page: KeyPage,
   ): Promise<KeyAtRow[]>
-  /**
-   * The keys under `prefix`, grouped by their path up to and including the next delimiter. Leaves are listed as keys.
-   */
+  /** The keys under `prefix`, grouped by their path through the next delimiter. Leaves are listed as keys. */
   treeAt(
     cluster: ClusterRef,
     epoch: number,
@@ -291,7 +289,8 @@ export interface RecordReader
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
   ): Promise<{ series: { label: string | null; points: [number, number][] }[]; labels: number }>
-  /** The top writers: the labels with the most written bytes in the range. */ ledger(
+  /** The top writers: the labels with the most written bytes in the range. */
+  ledger(
     cluster: ClusterRef,
     query: { by: Exclude<ActivityBy, 'op' | 'significance'>; fromMs: number; toMs: number; limit: number },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
@@ -378,9 +377,8 @@ export interface RecordReader
   version(): number
   /** Resolves when `version()` differs from `seen`, after `ms` at the latest, or on abort. Waiting is nearly free. */
   nextCommit(seen: number, ms: number, signal: AbortSignal): Promise<void>
-  /** The change counter of each cluster and topic. All share one sequence, so the highest `seq` is a global cursor. */ pulses(): Promise<
-    { cluster: string; topic: StreamTopic; seq: number; cursor: string }[]
-  >
+  /** The change counter of each cluster and topic. All share one sequence, so the highest is a global cursor. */
+  pulses(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
   close(): Promise<void>
 }
 

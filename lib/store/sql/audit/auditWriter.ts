@@ -70,9 +70,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     noteAll(cluster, Number(lastInsertRowid), requests)
   }
 
-  /**
-   * Writes the notable requests and the per-client load. A long-running request is counted once, at its first event.
-   */
+  /** Writes the notable requests and the per-client load. A long-running request counts once, at its first event. */
   function noteAll(cluster: ClusterRef, pageId: number, requests: readonly AuditRequest[]): void {
     const insert = statements.run(
       'INSERT INTO audit_notable (cluster_id, kind, at_ms, page_id, place) VALUES (?, ?, ?, ?, ?)',

@@ -67,8 +67,6 @@ export function whoText({ user, actingAs, agent, from }: AuditRequest): string {
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }
 
-/**
- * Selects the IDs of `authorText` strings that contain the parameter. A slash matches a space, as in `kubectl v1.36`.
- */
+/** Selects the IDs of `authorText` strings that contain the parameter. A slash also matches a space. */
 export const whoHolds = `SELECT id FROM audit_word
   WHERE instr(text, '\n') = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`

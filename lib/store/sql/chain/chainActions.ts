@@ -4,10 +4,7 @@ import type { Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
-/**
- * Builds the bodies of action links from the rows that the actions wrote, so that verification can rebuild them from
- * the same rows.
- */
+/** Action link bodies are built from the stored rows, so that verification can rebuild them from the same rows. */
 
 /** The field order is part of the hashed link body. */
 export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }

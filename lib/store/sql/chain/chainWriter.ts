@@ -52,9 +52,7 @@ export type RowsKind = Extract<LinkKind, 'append' | 'resync' | 'adopted'>
 export type ActionKind = Extract<LinkKind, 'epoch' | 'named' | 'gap' | 'horizon' | 'retention' | 'purge'>
 export type LinkEpoch = Pick<EpochState, 'id' | 'epoch'>
 
-/**
- * After this many changes, a link ends at the next revision boundary. This narrows a finding even without checksums.
- */
+/** After this many changes, a link ends at the next revision boundary. This keeps findings narrow without checksums. */
 const changesALink = 2_000
 
 /** Consecutive links. The first one follows link number `afterSeq`. */

@@ -222,9 +222,7 @@ function kindCovers(kind: LinkKind | undefined): boolean {
   return kind === 'append' || kind === 'resync' || kind === 'adopted' || kind === 'thinned'
 }
 
-/**
- * Checks that the ordinals of watched changes count up from 0 and that times never decrease, even in adopted history.
- */
+/** Checks that ordinals of watched changes count up from 0 and that times never decrease, even in adopted history. */
 function disorderOf(
   before: ChainPosition,
   change: ChainedChange,

@@ -19,9 +19,7 @@ export interface SearchedSpan {
   readonly to: bigint
 }
 
-/**
- * Limits for one statement: the filters that it tests, the bits that it tests in each, and the pages that it returns.
- */
+/** Limits for one statement: the filters tested, the bits tested in each filter, and the pages returned. */
 const filtersAStep = 1_024
 const mostBits = 32
 const pagesAStep = 64

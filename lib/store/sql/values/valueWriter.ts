@@ -41,9 +41,7 @@ export interface ValuePlace {
   readonly keyId: number
   /** A set of similar values: a resource, or a folder of plain keys. */
   readonly group: string
-  /**
-   * A set of sibling keys, such as the Pods of a ReplicaSet or the Events of a Pod. Their first versions are similar.
-   */
+  /** Sibling keys, such as the Pods of a ReplicaSet or the Events of a Pod. Their first versions are similar. */
   readonly family: string
   /** The type of change, in a word or two. Changes of the same type in a group tend to add the same content. */
   readonly turn: string

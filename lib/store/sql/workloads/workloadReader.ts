@@ -272,9 +272,7 @@ export function createWorkloadReader(parts: {
   }
 }
 
-/**
- * The transitions `s` up to `to`, starting with the one in effect at `from`. Binds: key, epoch, to, key, epoch, from.
- */
+/** The transitions `s` from the one in effect at `from` up to `to`. Binds: key, epoch, to, key, epoch, from. */
 const stepsInForce = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
   (SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1), 0)`
 
