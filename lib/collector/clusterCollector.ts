@@ -24,14 +24,13 @@ import { superviseRecording } from './superviseRecording'
 import { createWriteMoments, momentEveryMs } from './writeMoments'
 
 /**
- * One cluster's collection while this process owns it: members, record, and the snapshot that the web reads.
- * Ownership is a lease in the database; whoever holds it writes, everybody else waits in line, so a second start by
- * mistake changes nothing.
+ * Collects one cluster while this process owns it: members, history, and the status snapshot that the web UI reads.
+ * Ownership is a lease in the database. Only the holder writes, so an accidental second instance just stands by.
  */
 
-/** A dead collector's cluster is taken over after this long; the lease is renewed at each moment of writing. */
+/** A dead collector's cluster is taken over after this long. Every periodic write renews the lease. */
 const leaseTtlMs = 8_000
-/** With what is left of the lease, a cluster is without a collector for less than ten seconds. */
+/** Together with the lease TTL, this keeps a takeover under ten seconds. */
 const standbyMs = 1_000
 
 export interface CollectorContext {
@@ -43,11 +42,11 @@ export interface CollectorContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly shares: Shares
-  /** Of this cluster, over every new start of its collection. */
+  /** The cluster's failure log. It outlives restarts of the collection. */
   readonly troubles: Troubles
 }
 
-/** Collects until the signal aborts; resolves when everything of it has stopped and the lease is given back. */
+/** Collects until the signal aborts. Resolves when all tasks have stopped and the lease is released. */
 export async function collectCluster(context: CollectorContext): Promise<void> {
   const { settings, writer, clock, signal, log, shares } = context
   const cluster = await writer.ensureCluster(settings.name, sourceOf(settings), settings.demo)
@@ -125,11 +124,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       return own.abort()
     }
     if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return own.abort()
-    // The next change would show it too, but of a quiet cluster none may come.
+    // Checks for commits lost in a database failover. The next change would reveal them, but may never come.
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return
     const { revision } = await writer.cursor(cluster)
-    // A new epoch begins with nothing.
+    // The cursor of a new epoch is 0.
     if (revision === 0n || revision >= storedRevision) return
     log(
       `${settings.name}: the database lost its latest transactions, reading etcd again from revision ${revision}`,
@@ -167,7 +166,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       durable(progress) {
         status.durable(progress)
         moments.soon()
-        // Events came from there: whatever else it leaves unanswered, it lives.
+        // An endpoint that delivers events is alive, even if it does not respond to polls.
         if (endpoint !== null) members.heard(endpoint)
         deriver.wake()
       },
@@ -220,7 +219,7 @@ function kubernetesOf({ name, kubernetes }: ClusterSettings): KubernetesSettings
   )
 }
 
-/** Numbers and times move with every look at the members; words are news. */
+/** Numbers and timestamps change with every poll, so they are ignored when snapshots are compared. */
 const withoutNumbers = (_name: string, value: unknown) =>
   typeof value === 'number' || (typeof value === 'string' && /^\d[\dTZ:.-]*$/.test(value)) ? null : value
 
@@ -236,7 +235,7 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = make()
       const words = wordsOf(document)
-      // Nothing else moves while a keyspace is read.
+      // During a keyspace read, the progress numbers are the only thing that changes.
       const isNews = words !== written || document.backfill?.keys != null
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), isNews })
       written = words

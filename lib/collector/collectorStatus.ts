@@ -2,10 +2,7 @@ import type { Backfill, CollectorState } from '../contract'
 import { sentenceOf } from '../core/errors'
 import type { WatchItem } from '../etcd'
 
-/**
- * What the collector says of itself: a state in one word, since when, the last error in one sentence, how far the
- * record reaches and how far it lags. Pure bookkeeping, no timers; `nowMs` is passed in.
- */
+/** The collector's own status: its state, last error, stored revision and lag. It uses no timers, only `nowMs`. */
 
 export interface CollectorView {
   readonly state: CollectorState
@@ -13,19 +10,19 @@ export interface CollectorView {
   readonly error: string | null
   readonly endpoint: string | null
   readonly storedRevision: bigint | null
-  /** Age of the oldest revision that is not yet stored; 0 when there is none. Null while that is not known. */
+  /** The age of the oldest revision that is not yet stored. It is 0 if there is none, and null if unknown. */
   readonly lagMs: number | null
-  /** Null while nothing is received. */
+  /** Null while disconnected. */
   readonly eventsPerSecond: number | null
-  /** Only while back-filling. */
+  /** Set only during a backfill. */
   readonly backfill?: Backfill
 }
 
 export interface CollectorStatus {
   failed(error: unknown): void
-  /** The source was reached: how far the record reaches, and the cluster's newest revision. */
+  /** Called after each successful contact with the source. */
   reached(storedRevision: bigint, headRevision: bigint): void
-  /** The keyspace is being read whole. */
+  /** Reports the progress of a full keyspace read. */
   resyncing(keys: Backfill['keys']): void
   heldBack(latency: Backfill['heldBack']): void
   connection(item: Extract<WatchItem, { kind: 'connection' }>): void
@@ -34,9 +31,9 @@ export interface CollectorStatus {
   view(headRevision: bigint | null): CollectorView
 }
 
-/** Window of the shown rate, and how long the lag of the last stored changes is shown. */
+/** The window of the event rate. The lag of the last stored changes is reported for as long. */
 const rateWindowMs = 5_000
-/** A back-fill is called live once the record is this close to the head. */
+/** A backfill counts as live once the stored revision is this close to the head. */
 const liveWithinRevisions = 2n
 const begun: Backfill = { keys: null, heldBack: null }
 
@@ -46,10 +43,10 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
   let error: string | null = null
   let endpoint: string | null = null
   let stored: bigint | null = null
-  /** The newest revision when the source was reached last. */
+  /** The head revision at the last contact with the source. */
   let headThen: bigint | null = null
   let lastLagMs = 0
-  /** When the head was first seen above the record; null while the record is at the head. */
+  /** When the head was first seen ahead of the stored revision, or null while they are equal. */
   let behindSinceMs: number | null = null
   let connected = false
   let backfill = begun
@@ -115,7 +112,7 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
       else behindSinceMs ??= now
       if (state === 'backfilling' && connected && isNear(head ?? headThen)) enter('live')
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
-      // Without a connection nobody says that nothing was written.
+      // Without a connection, a lack of events does not prove that the lag is 0.
       const lagAtHeadMs = !connected || stored === null ? null : windowed.length === 0 ? 0 : lastLagMs
       return {
         state,

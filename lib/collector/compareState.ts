@@ -2,7 +2,7 @@ import { byteText } from '../core/byteText'
 import { type KeyEvent, type MemberConnection, readKeyspace } from '../etcd'
 import type { ClusterRef, KeyAtRow, RecordReader } from '../store'
 
-/** Where the record's state at a revision and etcd's own part ways; null when they are equal. */
+/** The result of comparing recorded state with etcd. `firstDifference` is null if they are equal. */
 export interface StateComparison {
   readonly keys: number
   readonly firstDifference: { readonly key: Uint8Array; readonly reason: string } | null
@@ -11,8 +11,8 @@ export interface StateComparison {
 const keysAPage = 1_000
 
 /**
- * Reads etcd's keyspace at a revision and compares it with the record's: which keys there are, their revisions and
- * versions, and their values; of one that is redacted, whole or in part, its length. Rejects when etcd has compacted the revision.
+ * Compares etcd's keyspace at a revision with the recorded state: keys, revisions, versions and values. For a fully or
+ * partly redacted value, only the length is compared. Rejects if etcd has compacted the revision.
  */
 export async function compareState(
   connection: MemberConnection,

@@ -6,15 +6,15 @@ import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
 
 /**
- * Derives the workloads of clusters that nobody records any more and that an older version recorded or imported without
- * deriving them. Once, at the start; one after the other, under each cluster's lease, so that nobody else does it too.
+ * Derives workloads for clusters that are no longer watched, and that an older version recorded or imported without
+ * them. It runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
  */
 
 const leaseTtlMs = 10_000
 const leaseRenewMs = 3_000
 
 export interface DeriveOthersOptions {
-  /** Those that are recorded here: their own collection derives them. */
+  /** The watched clusters. They are skipped, because their collection derives their workloads. */
   readonly clusters: readonly Pick<ClusterSettings, 'name'>[]
   readonly writer: RecordWriter
   readonly owner: string
@@ -23,7 +23,7 @@ export interface DeriveOthersOptions {
   readonly signal: AbortSignal
 }
 
-/** Resolves when all are derived, or after the signal. One cluster that fails does not disturb the others. */
+/** Resolves when all clusters are done or the signal aborts. A failure in one cluster does not affect the others. */
 export async function deriveOthers(options: DeriveOthersOptions): Promise<void> {
   const own = new Set(options.clusters.map(({ name }) => name))
   const underived = await options.writer.underived()
@@ -40,7 +40,7 @@ export async function deriveOthers(options: DeriveOthersOptions): Promise<void> 
 async function deriveOne(cluster: ClusterRef, { writer, owner, clock, log, signal }: DeriveOthersOptions) {
   const acquire = () => writer.acquire(cluster, owner, leaseTtlMs, clock.nowMs())
   const first = await acquire()
-  // Somebody else's: they derive it.
+  // Another collector holds the lease and derives the workloads.
   if (first === null) return
   let ownership: Ownership = first
   const done = new AbortController()

@@ -6,10 +6,7 @@ import type { Described } from '../kubernetes'
 import type { ChangeInput, ClusterRef, RecordWriter } from '../store'
 import { type Bounds, boundTimes, observedTime } from './writeTimes'
 
-/**
- * Turns etcd's events into the record's changes: redacted, classed, timed. Values of secrets end here; nothing
- * behind this file ever sees them.
- */
+/** Converts etcd events to redacted, classified and timestamped changes. Secret values never get past this step. */
 
 interface Previous {
   readonly value: Uint8Array | null
@@ -18,19 +15,19 @@ interface Previous {
 }
 
 export interface EventTiming extends Bounds {
-  /** Back-filled: the time is a bound, not an observation. */
+  /** The events are backfilled, so their time is a bound and not an observation. */
   readonly catchingUp: boolean
-  /** Our own clock was set a moment ago: what it says now may be wrong. */
+  /** The system clock has just jumped, so the current time may be wrong. */
   readonly isDoubted?: boolean
-  /** Replaces `receivedAtMs` for the revisions that it has. */
+  /** Overrides `receivedAtMs` for the revisions that it contains. */
   readonly revisionTimes?: ReadonlyMap<bigint, number>
-  /** What was written right behind back-filled events: it shows which of their times cannot be true. */
+  /** The events right after a backfilled batch. They reveal which timestamps in the batch are implausible. */
   readonly following?: readonly KeyEvent[]
 }
 
 /**
- * Describes whole revisions in order. Reads the predecessors it needs from the writer, so it must run
- * after the batch before it was passed to the writer, which runs calls in order.
+ * Describes complete revisions in order. Previous values are read from the writer, which runs calls in order, so the
+ * preceding batch must already have been passed to the writer.
  */
 export async function describeEvents(
   told: readonly KeyEvent[],
@@ -76,8 +73,8 @@ export async function describeEvents(
 }
 
 /**
- * etcd lets a transaction delete "from here to the end" and put one of those keys again, and tells both. At no revision
- * could anybody read what the first of them left, so the last one is the change.
+ * Keeps the last event per key and revision. A transaction can delete an open-ended range and put one of its keys
+ * again. etcd reports both events, but the state between them was never readable.
  */
 function onceARevision(events: readonly KeyEvent[]): readonly KeyEvent[] {
   const replaced = new Set<number>()
@@ -128,11 +125,11 @@ export function changeOf(
 
 interface Named {
   readonly event: KeyEvent
-  /** Its key by `byteText`. */
+  /** The key, encoded with `byteText`. */
   readonly id: string
 }
 
-/** Each needs the value that it ends, and one revision may end all of a cluster's. */
+/** Bounds memory: each delete loads its previous value, and one revision can delete every key of a cluster. */
 const deletesAStep = 200
 
 function* stepsOf(events: readonly KeyEvent[]): Generator<Named[]> {
@@ -145,7 +142,7 @@ function* stepsOf(events: readonly KeyEvent[]): Generator<Named[]> {
   if (step.length > 0) yield step
 }
 
-/** Into `previous`, where null says that a key has none. */
+/** Loads previous values into `previous`. Null marks a key without one. */
 async function readPrevious(
   step: readonly Named[],
   previous: Map<string, Previous | null>,

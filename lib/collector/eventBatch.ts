@@ -2,36 +2,36 @@ import type { KeyEvent } from '../etcd'
 
 /** Changes are committed in groups, because each commit costs an fsync that also delays an etcd on the same disk. */
 export const batchLimits = {
-  /** Changes in one transaction; the last revision may go over, since a revision is never split. */
+  /** Changes per transaction. The last revision may exceed the limit, because a revision is never split. */
   changes: 2_000,
   /** Bytes of keys and values in one transaction. */
   bytes: 8 * 1024 * 1024,
-  /** A transaction starts early once this many bytes wait. */
+  /** A transaction starts early once this many bytes are queued. */
   gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },
 } as const
 
 export interface Delivery {
   readonly events: readonly KeyEvent[]
-  /** Everything up to here is delivered with these events. */
+  /** The delivery completes all revisions up to and including this one. */
   readonly through: bigint
   readonly receivedAtMs: number
-  /** When each revision was received, if the delivery joins several that came live. */
+  /** When each revision was received. Set if the delivery combines live revisions. */
   readonly revisionTimes?: ReadonlyMap<bigint, number>
   readonly catchingUp: boolean
-  /** Of a back-fill: the events right behind these; see `withFollowing`. */
+  /** During a backfill, the events right after these. See `withFollowing`. */
   readonly following?: readonly KeyEvent[]
 }
 
-/** The wait after a transaction of this many changes while the watch catches up. */
+/** How long to wait after a transaction with this many changes while the watch is catching up. */
 export const catchUpGatherMs = (changes: number): number => Math.min(40, 8 + changes / 2)
 
 /**
- * So many events behind a transaction are looked at before its times are stored: enough for the clocks of a cluster to
- * outvote one of them. Each is described twice.
+ * The number of later events that are examined before a transaction's times are stored. It is enough for the other
+ * clocks of a cluster to outvote a wrong one. Each of these events is described twice.
  */
 export const followingEvents = 64
 
-/** Cuts a delivery into transactions at revision borders. Only the last piece reaches the delivery's `through`. */
+/** Splits a delivery into transactions at revision boundaries. Only the last one has the delivery's `through`. */
 export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
   const { events } = delivery
   let start = 0
@@ -50,7 +50,7 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
   yield start === 0 ? delivery : { ...delivery, events: events.slice(start) }
 }
 
-/** Joins neighbours of one kind into a transaction. Each live revision keeps the time at which it was received. */
+/** Merges adjacent deliveries that are both live or both backfilled. Each live revision keeps its receive time. */
 export function* joined(deliveries: readonly Delivery[]): Generator<Delivery> {
   /** The last delivery with events supplies the other fields. */
   let last: Delivery | null = null

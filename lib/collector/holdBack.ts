@@ -3,22 +3,22 @@ import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
 
 /**
- * A back-fill asks more of etcd than anything else that etcdscope does, so it pauses while etcd answers slowly.
- * Invariant: it still comes to an end. Pauses are bounded, and there are none while the record falls further behind:
- * a longer history costs etcd more, and compaction would take it.
+ * Pauses a backfill, which is the heaviest load that etcdscope puts on etcd, while etcd responds slowly. The backfill
+ * must still finish. Pauses are therefore bounded, and are skipped while the backlog is not shrinking, because a longer
+ * history costs etcd more and may be compacted.
  */
 
 export type ReadLatency = NonNullable<Backfill['heldBack']>
 
 export interface HoldBack {
-  /** Between two steps of a back-fill; `left`: the revisions that are still to come; null where no more can come. */
+  /** Called between backfill steps. `remaining` is the number of revisions left, or null if the backlog cannot grow. */
   wait(left: bigint | null): Promise<void>
 }
 
 interface HoldBackOptions {
-  /** Of a read that is made now; null where none can be. */
+  /** Measures the latency of a read now. Returns null if no read is possible. */
   readonly measure: () => Promise<ReadLatency | null>
-  /** Why it holds back; null when it no longer does. */
+  /** Receives the latency that causes throttling, or null when throttling ends. */
   readonly tell: (latency: ReadLatency | null) => void
   readonly clock: Clock
   readonly signal: AbortSignal
@@ -28,14 +28,14 @@ interface HoldBackOptions {
 const workMs = 1_000
 const pauseMs = 1_000
 const pausesInARow = 3
-/** From here on etcd itself logs that a request took too long. */
+/** etcd itself logs requests that take longer than this. */
 const slowMs = 100
-/** A cluster that is far away is not slow. */
+/** Latency must also exceed this multiple of the baseline, so that a distant cluster does not count as slow. */
 const timesUsual = 3
 
 export function createHoldBack({ measure, tell, clock, signal, log }: HoldBackOptions): HoldBack {
   let sinceMs: number | null = null
-  /** When it paused last. */
+  /** The remaining revisions at the last pause. */
   let leftThen: bigint | null = null
   let isLogged = false
 

@@ -1,19 +1,19 @@
 import { type Clock, systemClock } from '../core/clock'
 
 /**
- * A bounded hand-over between the watch session and the transaction loop: while one transaction runs, deliveries
- * gather here, and `put` waits once the bound is reached, which pauses the stream. Order is kept; nothing is dropped.
+ * A bounded FIFO queue between the watch session and the transaction loop. Deliveries accumulate while a transaction
+ * runs. At the limit, `put` blocks, which pauses the stream, so nothing is dropped.
  */
 export interface Inbox<T> {
-  /** Resolves once there is room for more. */
+  /** Adds the item, and resolves once there is capacity for more. */
   put(item: T, weight: number): Promise<void>
-  /** No more items; `take` answers what is left, then null. A cause makes `take` reject after the rest. */
+  /** Ends the input. `take` returns the remaining items and then null, or rejects with `cause` if one is given. */
   end(cause?: unknown): void
-  /** Resolves after `ms`, or sooner: once `enough` weight waits, or nothing more will come. */
+  /** Resolves after `ms`, or earlier if the queued weight reaches `enough` or the input ends. */
   gather(ms: number, enough: number): Promise<void>
-  /** Everything that waits, at least one item; null at the end. */
+  /** Waits for at least one item and returns all queued items. Returns null after the end. */
   take(): Promise<T[] | null>
-  /** The taker gave up: what waits is dropped and `put` no longer waits. */
+  /** Called when the consumer gives up. Drops the queued items, and `put` no longer blocks. */
   close(): void
 }
 

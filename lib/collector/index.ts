@@ -28,11 +28,11 @@ const maintainIntervalMs = 60_000
 export interface CollectorOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly writer: RecordWriter
-  /** Keys the fingerprints that stand in place of secret values; kept outside the database. */
+  /** The key for the fingerprints that replace secret values. It is stored outside the database. */
   readonly fingerprintKey: Buffer
   readonly clock: Clock
   readonly log: Log
-  /** Absent: audit events are neither followed nor joined here. */
+  /** If omitted, this collector neither tails audit logs nor attributes changes. */
   readonly audit?: (clusters: readonly ClusterSettings[]) => Pick<AuditOptions, 'store' | 'reader'>
   /** Whether it archives the clusters that leave `clusters`, and erases deleted ones. */
   readonly managesLifecycle?: boolean
@@ -41,11 +41,11 @@ export interface CollectorOptions {
 export interface Collector {
   /** Stops, restarts and starts clusters. A cluster whose settings are the same object is not interrupted. */
   configure(clusters: readonly ClusterSettings[]): void
-  /** Ends every session, writes the last snapshots, gives the leases back. Idempotent. */
+  /** Ends all sessions, writes the final snapshots and releases the leases. Idempotent. */
   stop(): Promise<void>
 }
 
-/** Starts recording every cluster; one that fails does not disturb the others. */
+/** Starts recording all clusters. A failure in one cluster does not affect the others. */
 export function startCollector(options: CollectorOptions): Collector {
   const { writer, clock, log } = options
   const abort = new AbortController()
@@ -53,7 +53,9 @@ export function startCollector(options: CollectorOptions): Collector {
   const owner = ownerName()
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
-  /** By name. A cluster's new collection waits for its old one, because both would hold the same lease. */
+  /**
+   * The latest collection per cluster name. A new one waits for the old one, because both would hold the same lease.
+   */
   const newest = new Map<string, Promise<unknown>>()
 
   const upkeep = new Troubles(log)
@@ -102,7 +104,7 @@ export function startCollector(options: CollectorOptions): Collector {
 
   function start(settings: ClusterSettings, listed: Promise<void> | undefined): void {
     const stop = new AbortController()
-    // Each cluster waits on it several times over: Node would warn of a leak.
+    // A cluster adds many listeners to this signal, which Node would report as a leak.
     setMaxListeners(0, stop.signal)
     const stopped = Promise.all([newest.get(settings.name), listed]).then(() => collect(settings, stop))
     running.set(settings, stop)

@@ -1,8 +1,8 @@
 import type { SessionItem } from './recorder'
 
 /**
- * A watch session that ends at a revision, whatever the member writes afterwards: a restored etcd lets leases expire
- * and deletes their keys, which the cluster that the snapshot is of may never have done.
+ * Ends a watch session at revision `last`. An etcd that was restored from a snapshot expires leases and deletes their
+ * keys, and those later writes may never have happened in the original cluster.
  */
 export async function* itemsThrough(items: AsyncIterable<SessionItem>, last: bigint): AsyncGenerator<SessionItem> {
   for await (const item of items) {

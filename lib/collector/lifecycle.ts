@@ -8,13 +8,13 @@ import type { ClusterLifecycleWriter, ClusterList } from '../store'
 export interface Lifecycle {
   /** Never rejects. A failure is retried by `run`. */
   apply(list: ClusterList): Promise<void>
-  /** Resolves after the signal. */
+  /** Resolves when the signal aborts. */
   run(): Promise<void>
 }
 
 const listRetryMs = 1_000
 const eraseEveryMs = 5_000
-/** Recording goes first between two steps of erasing. */
+/** The pause between two erase steps, which gives recording priority. */
 const pauseMs = 20
 
 export function clusterListOf(clusters: readonly { readonly name: string }[]): ClusterList {

@@ -2,17 +2,16 @@ import type { KeyEvent } from '../etcd'
 import type { LastChange, RecordWriter } from '../store'
 
 /**
- * What proves that a cluster has another past than the recorded one: it was restored from a backup, or runs on a copy
- * of its data, and has written over revisions that the record holds. Its id, head and term may all look as before, so
- * only stored changes tell.
+ * Detects that a cluster's history differs from the recorded one, because it was restored from a backup or runs on a
+ * copy of its data and has reused recorded revisions. Its ID, head and term may all look unchanged.
  *
- * Proof is a recorded change that the cluster's own past excludes. Keys that were written or deleted since prove
- * nothing, nor does a change that the record lacks: watches of some versions of etcd have lost events.
+ * The only evidence is a recorded change that the cluster's own history rules out. Later writes and deletes prove
+ * nothing. Neither does a change that was not recorded, because watches in some etcd versions lose events.
  */
 
 /**
- * Compares a recorded change with what its key was in the cluster at that very revision, undefined when it did not
- * exist. Answers the contradiction in words, or null.
+ * Compares a recorded change with the key in the cluster at the same revision. `found` is undefined if the key did not
+ * exist. Returns a description of the contradiction, or null.
  */
 export function contradictionThen(recorded: LastChange, found: KeyEvent | undefined): string | null {
   const key = shownKey(recorded.key)
@@ -27,7 +26,7 @@ export function contradictionThen(recorded: LastChange, found: KeyEvent | undefi
   return isSameValue(recorded, found) ? null : `${held} and holds another value now`
 }
 
-/** Of what is redacted only the length can be compared: the rules and the key of redaction may have changed since. */
+/** Redacted values are compared only by length, because the redaction rules and key may have changed. */
 function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyEvent): boolean {
   if (value === null || fingerprint !== null) return valueBytes === found.value.byteLength
   return Buffer.compare(value, found.value) === 0
@@ -36,8 +35,8 @@ function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyE
 export interface Contradiction {
   readonly reason: string
   /**
-   * The cluster changed a key at this revision and the record knows nothing of it: a contradiction only if the record
-   * holds another change there, since it may have been an event that etcd lost. Null: a contradiction in any case.
+   * The revision of an unrecorded change to the key. etcd may have lost the event, so it is a contradiction only if a
+   * different change is recorded at that revision. Null if the contradiction is unconditional.
    */
   readonly ifRecordedAt: bigint | null
 }
@@ -45,8 +44,8 @@ export interface Contradiction {
 type LiveKey = Awaited<ReturnType<RecordWriter['liveKeys']>>[number]
 
 /**
- * Compares a key as the cluster has it at some later revision with the same key as the record knows it, undefined when
- * it does not live there. `through`: the record holds everything up to here.
+ * Compares a key that was read at a later revision with its recorded state. `known` is undefined if the key is not live
+ * in the recorded history, which is complete up to `through`.
  */
 export function contradictionLater(found: KeyEvent, known: LiveKey | undefined, through: bigint): Contradiction | null {
   const key = shownKey(found.key)
@@ -70,7 +69,7 @@ export function contradictionLater(found: KeyEvent, known: LiveKey | undefined, 
   return unheard(found.createRevision === known.createRevision ? found.modRevision : found.createRevision)
 }
 
-/** Keys are bytes; in a sentence they are one line of text. */
+/** Formats key bytes as one line of text for a message. */
 function shownKey(key: Uint8Array): string {
   const text = Buffer.from(key)
     .toString('utf8')

@@ -3,38 +3,37 @@ import type { SessionItem } from './recorder'
 import type { KeyspacePage } from './resync'
 
 /**
- * Where changes come from. `superviseRecording` does with every source what is the same for all: it tries again, opens
- * epochs, declares gaps and writes. A source only reaches its cluster and says what it finds there, so a new one is a
- * folder beside `etcd/` and `apiserver/` with one implementation of this interface.
+ * A source of changes. It only connects to its cluster and reports what it finds. `superviseRecording` handles retries,
+ * epochs, gaps and writes for all sources. To add one, implement this interface next to `etcd/` and `apiserver/`.
  */
 export interface RecordSource {
-  /** Reaches the cluster before anything is watched. Rejects with the reason when it cannot be read. */
+  /** Connects to the cluster before a watch starts. Rejects with the cause if the cluster cannot be read. */
   contact(signal: AbortSignal): Promise<SourceContact>
 }
 
-/** The cluster as it was found at one moment, and the ways to go on from there. */
+/** The state of the cluster at the time of contact, and the operations that resume recording from there. */
 export interface SourceContact {
-  /** Hex; null when the cluster does not tell who it is. */
+  /** The hex cluster ID, or null if the cluster does not report one. */
   readonly clusterId: string | null
   readonly headRevision: bigint
   /**
-   * The keyspace that must be read whole because changes behind the cursor can no longer be had, at the first sight of
-   * an epoch, after a compaction, or where no watch brings them; null when the watch has them all.
+   * Returns the keyspace to read in full if changes after the cursor are unavailable: at the start of an epoch, after a
+   * compaction, or if no watch delivers them. Returns null if the watch can deliver all of them.
    */
   missed(cursor: Cursor): Promise<WholeState | null>
   /**
-   * All that happens after the cursor. It ends with `restored`, and a reason for people, when the cluster's past is not
-   * the recorded one: that begins a new epoch. It ends otherwise when changes were missed: the next contact says which.
+   * Yields everything after the cursor. It ends with `restored` and a reason if the cluster's history differs from the
+   * recorded one, which starts a new epoch. It also ends if changes were missed. The next contact determines which.
    */
   watch(cursor: Cursor, signal: AbortSignal): AsyncIterable<SessionItem>
 }
 
-/** The keyspace at one revision, read behind a gap. */
+/** The keyspace at one revision, read after a gap. */
 export interface WholeState {
   readonly revision: bigint
   readonly pages: AsyncIterable<KeyspacePage>
-  /** Why the changes before it are not recorded. */
+  /** Why the changes before `revision` are not recorded. */
   readonly gapReason: string
-  /** Called once all of it is stored. */
+  /** Called after all pages are stored. */
   readonly onStored?: () => Promise<void>
 }

@@ -10,8 +10,8 @@ import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
 
 /**
- * Carries one watch session into the record: deliveries become transactions in order, each moving changes and cursor
- * together. Invariant: what `onDurable` reports is on disk.
+ * Stores one watch session. Deliveries become ordered transactions, each of which commits changes together with the
+ * cursor. `onDurable` reports only what is on disk. See lib/collector/README.md.
  */
 
 export interface RecorderContext {
@@ -21,37 +21,37 @@ export interface RecorderContext {
   readonly ownership: () => Ownership
   readonly onDurable: (progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }) => void
   readonly onConnection: (item: Extract<WatchItem, { kind: 'connection' }>) => void
-  /** A late change or a gap is on disk. */
+  /** Called after a late change or a gap is stored. */
   readonly onMended?: () => void
-  /** Awaited behind each transaction. */
+  /** Awaited after each transaction. */
   readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
   readonly commitIntervalMs?: number | undefined
   readonly isTimeDoubted?: () => boolean
-  /** Of an archive: everything in it was written by then. */
+  /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
 }
 
-/** What only streams tell that are not one etcd's: changes below what is stored, and holes in between. */
+/** Items that only merged API server streams produce: changes below the cursor, gaps and callbacks. */
 export type AsideItem =
   | Extract<WatchItem, { kind: 'late' }>
   | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
-  /** Called when everything before it is on disk. */
+  /** `run` is called once all earlier items are stored. */
   | { readonly kind: 'after'; readonly run: () => Promise<void> }
 
 export type SessionItem = WatchItem | AsideItem
 
-/** Why a session ended by itself; null when the signal ended it. */
+/** Why a session ended. Null if the signal ended it. */
 export type SessionEnd = Extract<WatchItem, { kind: 'missing' | 'compacted' | 'restored' }> | null
 
-/** What the times of earlier changes say about those that follow. */
+/** The state that timestamping carries from one batch to the next. */
 type Told = Required<Pick<EventTiming, 'lastAtMs' | 'tellsTimes'>>
 
-/** Room for what arrives during one transaction; beyond it the stream is paused. */
+/** The capacity for events that arrive during one transaction. The stream is paused when it is full. */
 const inboxLimitBytes = 2 * batchLimits.bytes
 
-/** Records until the session ends. Rejects when the session or the store fails for good. */
+/** Records until the session ends. Rejects if the session or the store fails permanently. */
 export async function recordSession(
   openSession: (signal: AbortSignal) => AsyncIterable<SessionItem>,
   signal: AbortSignal,
@@ -98,7 +98,7 @@ export async function recordSession(
             through = transaction.through
             written += transaction.events.length
             catchingUp = transaction.catchingUp
-            // However much of one cluster waits, the others and the members have their turn.
+            // Yields to the event loop, so that a large backlog does not starve other clusters and the member polls.
             await new Promise(setImmediate)
             await context.pace?.(transaction)
           }
@@ -115,7 +115,7 @@ export async function recordSession(
       } else await inbox.gather(commitIntervalMs - (performance.now() - startedMs), gatherBytes.live)
     }
   } finally {
-    // A failing store must also end the session, or its pump would wait for room forever.
+    // A store failure must also end the session, or the pump would block on the full inbox forever.
     own.abort()
     inbox.close()
     await Promise.allSettled([pump, appending])
@@ -125,7 +125,7 @@ export async function recordSession(
 
 type Other = Exclude<SessionItem, { kind: 'events' | 'progress' }>
 
-/** A late change takes its own place below the cursor: see `appendResync`, which leaves alone what is there. */
+/** A late change is inserted below the cursor by `appendResync`, which does not modify existing changes. */
 async function takeAside(
   item: AsideItem,
   through: bigint,
@@ -147,7 +147,7 @@ async function takeAside(
   context.onMended?.()
 }
 
-/** Deliveries in order, neighbours joined; a progress is a delivery without events. */
+/** Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. */
 function* deliveriesOf(items: readonly (FollowedItem | AsideItem)[]): Generator<Delivery | Other> {
   const waiting: Delivery[] = []
   for (const item of items) {
@@ -164,11 +164,13 @@ function* deliveriesOf(items: readonly (FollowedItem | AsideItem)[]): Generator<
   yield* joined(waiting)
 }
 
-/** How far the record reaches. */
+/** The cursor position before a batch. */
 interface Reached {
   readonly epoch: number
   readonly through: bigint
 }
+
+type QueuedBatch = { told: Told; stored: Promise<void> }
 
 /** Resolves when the batch is queued for the store. If the batch before it fails, `after` makes this one fail too. */
 async function write(
@@ -176,11 +178,11 @@ async function write(
   told: Told,
   { epoch, through: after }: Reached,
   context: RecorderContext,
-): Promise<{ told: Told; stored: Promise<void> }> {
+): Promise<QueuedBatch> {
   const { writer, cluster } = context
   const { through, catchingUp } = delivery
   const facts = { 'etcdscope.cluster': cluster.name, 'etcdscope.events': delivery.events.length }
-  return traced('record batch', { facts }, async () => {
+  return traced('record batch', { facts }, async (): Promise<QueuedBatch> => {
     const timing = {
       ...delivery,
       ...told,

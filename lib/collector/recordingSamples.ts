@@ -1,7 +1,7 @@
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
 
-/** How the recording itself is doing, as samples: rules ask for it at any moment of the past. */
+/** Converts the recording status to samples, so that rules can query it for any past time. */
 export function recordingSamples({ state, lagMs }: CollectorView): SampleInput[] {
   const gauge = (metric: string, value: number): SampleInput => {
     return { metric, labels: {}, kind: 'gauge', value, spanMs: 0 }

@@ -7,18 +7,18 @@ import { contradictionLater } from './pastEvidence'
 import { believableMs } from './writeTimes'
 
 /**
- * What happens at the edge of a gap: the keyspace is read at one pinned revision and the difference to the record is
- * stored. Keys that changed unseen appear at their own mod_revision, keys that vanished as deletes at the pinned
- * revision. Afterwards every state from the pinned revision on is exact; what lies inside the gap is declared lost.
+ * Recovers from a gap by reading the keyspace at one pinned revision and storing its difference from the recorded
+ * state. Changed keys are stored at their mod_revision, and missing keys as deletes at the pinned revision. State is
+ * exact from the pinned revision on. Changes inside the gap are lost. See lib/collector/README.md.
  */
 
 export interface KeyspacePage {
   readonly kvs: readonly KeyEvent[]
-  /** Where it begins, when that is not behind the page before: what lies between was not read. */
+  /** The start of the page, if it does not follow the previous page directly. The keys in between were not read. */
   readonly fromKey?: Uint8Array
-  /** Keys at and after this page's first, where the source tells. */
+  /** The number of keys from the start of this page on, if the source reports it. */
   readonly count?: bigint
-  /** The first key behind this page; null on the last one. */
+  /** The first key after this page. Null on the last page. */
   readonly nextKey: Uint8Array | null
 }
 
@@ -28,7 +28,7 @@ export interface ResyncContext {
   readonly cluster: ClusterRef
   readonly ownership: Ownership
   readonly nowMs: () => number
-  /** Of an archive: everything in it was written by then. */
+  /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
 }
 
@@ -37,9 +37,9 @@ const EMPTY = new Uint8Array(0)
 const maxPreviousOfDeleted = 200
 
 /**
- * Stores the keyspace as it is at `pinned` and moves the cursor there, declaring `cursor.revision + 1 … pinned` a gap
- * with the reason given. Safe to run again after a cut at any point. Stops when a page proves that this is not the past
- * that the record holds, and answers how; otherwise null.
+ * Stores the keyspace at `pinned`, moves the cursor there, and records `cursor.revision + 1 … pinned` as a gap. It can
+ * be rerun after an interruption at any point. If a page contradicts the recorded history, it stops and returns the
+ * reason. Otherwise it returns null.
  */
 export async function resync(
   pages: AsyncIterable<KeyspacePage>,
@@ -61,7 +61,7 @@ export async function resync(
     fromKey = page.nextKey
   }
 
-  // A single revision is whole in the difference that it made.
+  // If only one revision was missed, the difference contains all of it, so there is no gap.
   const isWhole = pinned === cursor.revision + 1n
   const gap = {
     fromRevision: cursor.revision + 1n,
@@ -115,7 +115,7 @@ async function pageChanges(
   )
   const previousByKey = new Map(previous.map((p) => [byteText(p.key), p]))
   const nowMs = context.nowMs()
-  // Within this page: the store counts on from what earlier pages had of a revision.
+  // Ordinals are relative to this page. The store offsets them by what earlier pages stored for the revision.
   const ordinals = new Map<bigint, number>()
 
   const describe = (event: KeyEvent, before: KeyVersion | undefined) => {
@@ -133,7 +133,7 @@ async function pageChanges(
     ordinals.set(event.modRevision, ordinal + 1)
     return changeOf(event, described, {
       ordinal,
-      // Pages come in the order of keys: finishResync finds the times in the order of revisions.
+      // Pages are in key order, so `finishResync` later makes the times consistent with revision order.
       atMs: believableMs(described.written, Math.min(nowMs, context.notAfterMs ?? nowMs)) ?? 0,
       atSource: 'bound',
       origin: 'resync',

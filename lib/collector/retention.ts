@@ -8,20 +8,20 @@ import type { ClusterRef, Ownership, RecordWriter } from '../store'
 import { classes, cutoffsOf, isReplacedByFile } from '../store/retention'
 
 /**
- * Runs retention beside the recording, in the process that alone writes the record: at the start, each hour, and soon
- * after a policy was set on the screen. Every step is short and followed by a longer pause, so that what comes in goes
- * first. A policy in the configuration file replaces the one from Settings.
+ * Runs retention in the collector, which is the only writer of history: at startup, hourly, and soon after a policy
+ * changes in the UI. Each step is short and followed by a longer pause, so that recording has priority. A policy in the
+ * configuration file replaces the one from Settings.
  */
 
 const runIntervalMs = 3_600_000
-/** How soon a policy set on the screen is seen. */
+/** How often to check for policies that were changed in the UI. */
 const lookIntervalMs = 5_000
 const pauseMs = 60
 const leaseTtlMs = 10_000
 const leaseRenewMs = 3_000
-/** The newest hour never goes for the size: people are looking at it. */
+/** The size limit never removes the last hour, because users are viewing it. */
 const keptForSizeMs = 3_600_000
-/** Of the time that a class reaches back, this share goes before the size is looked at again. */
+/** The fraction of a retention class's time range that is removed before the size is checked again. */
 const shareForSize = 1 / 8
 
 export interface RetentionOptions {
@@ -39,7 +39,7 @@ interface Due {
   readonly policy: RetentionPolicy
 }
 
-/** Resolves after the signal. One cluster that fails does not disturb the others. */
+/** Resolves when the signal aborts. A failure in one cluster does not affect the others. */
 export async function superviseRetention(options: RetentionOptions): Promise<void> {
   const { clock, signal, log } = options
   const troubles = new Troubles(log)
@@ -62,7 +62,7 @@ export async function superviseRetention(options: RetentionOptions): Promise<voi
   }
 }
 
-/** Clusters with a policy that removes something. */
+/** Returns the clusters whose policy sets at least one limit. */
 async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]> {
   const configured = new Map(clusters.map((settings) => [settings.name, settings]))
   const due: Due[] = []
@@ -76,7 +76,7 @@ async function policiesOf({ clusters, writer }: RetentionOptions): Promise<Due[]
   return due.filter(({ policy }) => Object.values(policy).some((limit) => limit !== null))
 }
 
-/** False when another collector has the cluster. */
+/** Returns false if another collector holds the cluster's lease. */
 async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
   const { writer, clock, owner, signal, log } = options
   const { cluster, policy } = due
@@ -132,7 +132,10 @@ async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
   }
 }
 
-/** The oldest of the least important class goes, a share at a time, until the size fits; a sentence when it cannot. */
+/**
+ * Removes the oldest changes of the least important class, in steps, until the size fits. Returns a message if it
+ * cannot.
+ */
 async function shrink(
   { cluster, policy }: Due,
   retain: (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,

@@ -3,20 +3,20 @@ import type { Troubles } from '../core/troubles'
 import type { ClusterList, RecordWriter } from '../store'
 
 /**
- * How many clusters this collector should record where several share a database: as many as the others. Who has fewer
- * takes those that are free, who has more gives some back. A collector alone takes all.
+ * Divides the clusters evenly among the collectors that share a database. A collector below its share takes free
+ * clusters, and one above its share releases some. A single collector takes all of them.
  */
 export interface Shares {
   /** Calls `acquire` if this collector is below its share, and counts the cluster unless the result is null. */
   take<Lease>(cluster: string, acquire: () => Promise<Lease | null>): Promise<Lease | null>
-  /** True once for each cluster above the share: it is given back then. */
+  /** Returns true once for each cluster above the share. The caller must then release that cluster. */
   gives(cluster: string): boolean
   ended(cluster: string): void
-  /** Says that this collector lives, until the signal aborts. */
+  /** Writes this collector's heartbeat until the signal aborts. */
   keepPresent(signal: AbortSignal): Promise<void>
 }
 
-/** A collector that says nothing for so long is not counted: before its leases end, so that others may take them at once. */
+/** A heartbeat expires before the collector's leases do, so that the others can take its clusters immediately. */
 const presentTtlMs = 5_500
 const presentEveryMs = 1_500
 

@@ -15,10 +15,9 @@ import type { RecordSource, SourceContact, WholeState } from './recordSource'
 import { type KeyspacePage, resync } from './resync'
 
 /**
- * Keeps one cluster's record going for as long as the signal allows, whatever its source: first sight, back-fill, live,
- * and after every interruption the way back, each with its entry in the record (gap, re-sync, epoch). It never gives
- * up: a permanent error is shown in the cluster's state and tried again, since the operator may mend it on the other
- * side.
+ * Records one cluster from any source until the signal aborts: the initial read, backfill, live watch, and recovery
+ * with a gap, resync or new epoch. It never gives up. A permanent error is shown in the cluster's status and retried,
+ * because the operator may fix it on the server. See lib/collector/README.md.
  */
 export interface RecordingContext {
   readonly cluster: ClusterRef
@@ -30,29 +29,29 @@ export interface RecordingContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly troubles: Troubles
-  /** What the source delivers. Absent or null: the whole cluster. */
+  /** The keys that the source delivers. If absent or null, it delivers the whole cluster. */
   readonly scope?: RecordingScope | null
   readonly commitIntervalMs?: number | undefined
-  /** Without them a back-fill never holds back. */
+  /** If omitted, a backfill is never throttled. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
-  /** Something is on disk that no watch brought in its order: a keyspace read whole, a late change, a gap. */
+  /** Called after a write that did not come from the ordered watch: a resync, a late change or a gap. */
   readonly onMended?: () => void
-  /** Record up to this revision and no further, then return; without it, for as long as the signal allows. */
+  /** If set, recording returns after this revision. Otherwise it continues until the signal aborts. */
   readonly lastRevision?: bigint
-  /** Of an archive: everything in it was written by then. */
+  /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
 }
 
-/** The part of a cluster's collection that fails when nothing can be recorded. */
+/** The failure log message for recording errors. */
 export const notRecorded = 'recording failed'
 
-/** Before the next try when a person must mend something. */
+/** The retry delay for errors that an operator has to fix. */
 const permanentRetryMs = 5_000
 
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, troubles, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
-  /** Compaction took a revision while it was read: the next try has no time to lose. */
+  /** The revision was compacted during the read, so the next attempt is not throttled. */
   let isOvertaken = false
   while (!signal.aborted) {
     try {
@@ -61,7 +60,7 @@ export async function superviseRecording(source: RecordSource, context: Recordin
       const { epoch, revision } = await recordOnce(source, before, own, () => backoff.reset())
       isOvertaken = false
       if (lastRevision !== undefined && revision >= lastRevision) return
-      // A source that sends us around in a circle must not be asked without a pause.
+      // Backs off after an attempt without progress, to avoid a busy loop.
       if (epoch === before.epoch && revision === before.revision) await clock.sleep(backoff.next(), signal)
     } catch (error) {
       if (signal.aborted) return
@@ -75,13 +74,13 @@ export async function superviseRecording(source: RecordSource, context: Recordin
   }
 }
 
-/** How long the other side asks to be left alone. */
+/** Returns the retry delay that the server requested, or 0. */
 function askedDelayMs(error: unknown): number {
   const asked = error instanceof ScopeError ? error.detail?.retryAfterMs : undefined
   return typeof asked === 'number' ? asked : 0
 }
 
-/** One step of the record: a keyspace read whole, or a session to its end. Answers where the record stands then. */
+/** Runs one resync or one watch session, and returns the resulting cursor. */
 async function recordOnce(
   source: RecordSource,
   known: Cursor,
@@ -112,7 +111,7 @@ async function withPresentScope(cursor: Cursor, context: RecordingContext): Prom
   return writer.changeScope(cluster, context.ownership(), { scope, reason, atMs: clock.nowMs() })
 }
 
-/** The epoch to go on in: a new one when another cluster answers. */
+/** Returns the cursor to continue from. A different cluster ID starts a new epoch. */
 async function presentEpoch({ clusterId }: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
   const { writer, cluster } = context
   if (clusterId === null || cursor.etcdClusterId === clusterId) return cursor
@@ -152,7 +151,7 @@ async function session(
         status.durable(progress)
       },
       onConnection(item) {
-        // With changes to come, only their being stored proves that it is over.
+        // If there are changes to catch up on, the failure is only resolved once they are stored.
         if (item.state === 'open' && contact.headRevision <= cursor.revision) troubles.over(notRecorded)
         status.connection(item)
       },
@@ -166,7 +165,7 @@ async function openEpoch(etcdClusterId: string, reason: string, context: Recordi
   return writer.openEpoch(cluster, context.ownership(), { etcdClusterId, reason, atMs: clock.nowMs() })
 }
 
-/** Answers what proves that the keyspace is not of the recorded past; then it is not stored. */
+/** Stores a keyspace snapshot. Stops and returns the reason if it contradicts the recorded history. */
 async function storeWhole(state: WholeState, cursor: Cursor, context: RecordingContext): Promise<string | null> {
   const { clock, log, cluster } = context
   if (cursor.revision > 0n) {
@@ -180,7 +179,7 @@ async function storeWhole(state: WholeState, cursor: Cursor, context: RecordingC
   return otherPast
 }
 
-/** Says that the keyspace is being read once it is: a source that refuses to be read is not back-filling. */
+/** Throttles the pages and reports progress. A source that denies the read is never reported as backfilling. */
 async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
   const holdBack = holdBackOf(context)
   let read = 0

@@ -3,11 +3,11 @@ import type { KeyEvent, WatchItem } from '../etcd'
 import { followingEvents } from './eventBatch'
 
 /**
- * Gives each delivery of a back-fill the events that come right behind it: a wrong time shows only by what was written
- * later, and a stored time is never taken back. Order is kept and nothing is dropped; live events are not delayed.
+ * Attaches the next few events to each backfill delivery. Only later writes reveal a wrong timestamp, and a stored time
+ * is never corrected. Order is preserved, nothing is dropped, and live events are not delayed.
  */
 
-/** A member sends the next batch of a back-fill sooner than this, so behind a longer silence nothing follows. */
+/** How long to wait for the next batch. During a backfill, a member sends it sooner than this. */
 const silenceMs = 500
 
 type Events = Extract<WatchItem, { kind: 'events' }>
@@ -43,7 +43,7 @@ async function eventsSoon(
   const over = new AbortController()
   const events = next.then(
     ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, followingEvents) : []),
-    // The caller meets the error itself, behind what was delivered before it.
+    // The caller gets the error from the iterator, after the events that preceded it.
     () => [],
   )
   try {

@@ -1,21 +1,21 @@
 import type { Clock } from '../core/clock'
 
 /**
- * When the small things are written that nobody waits for: all together, every two seconds, or sooner with something that
- * could not wait. Writes that begin together share a commit, which is most of what they cost.
+ * Runs small background writes together, every two seconds or earlier along with an urgent write. Writes that start
+ * together share a commit, which is most of their cost.
  */
 
-/** Readers take five seconds of silence for trouble. */
+/** Readers assume a failure after five seconds without a write. */
 export const momentEveryMs = 2_000
-/** Of a cluster where much moves. */
+/** The minimum interval for a busy cluster. */
 const soonMs = 1_000
 
 export interface WriteMoments {
-  /** Something is being written now. */
+  /** Runs the writers now, because another write is starting. */
   now(): void
-  /** Something moved: a moment comes at once, when the last one was a second ago. */
+  /** Runs the writers now, unless they ran less than a second ago. */
   soon(): void
-  /** Runs all writers at each moment; resolves after the signal, when the last of them has ended. */
+  /** Runs the writers periodically. Resolves when the signal has aborted and the last writer has finished. */
   run(signal: AbortSignal): Promise<void>
 }
 
@@ -31,7 +31,7 @@ export function createWriteMoments(clock: Clock, writers: readonly (() => Promis
       const wake = () => nap.abort()
       signal.addEventListener('abort', wake)
       while (!signal.aborted) {
-        // What is announced while they write has a moment of its own.
+        // A request that arrives during the writes triggers another run.
         nap = new AbortController()
         lastMs = clock.nowMs()
         await Promise.all(writers.map((write) => write()))

@@ -2,9 +2,9 @@ import { timesInOrder } from '../core/timesInOrder'
 import type { Described } from '../kubernetes'
 
 /**
- * The time of each change. etcd keeps none, so there are two kinds: *observed*, when a live event reached us, and
- * *bound*, for back-filled revisions: the newest time that the objects written up to there tell, where they do not
- * contradict each other. Invariant: times never decrease, and none lies after the moment at which we received it.
+ * Assigns a time to each change, because etcd stores none. An *observed* time is when a live event arrived. A *bound*
+ * time, for backfilled revisions, is the newest consistent timestamp in the objects written up to that revision. Times
+ * never decrease, and are never later than the time at which the event was received.
  */
 
 export interface TimedChange {
@@ -14,26 +14,28 @@ export interface TimedChange {
 
 export interface Bounds {
   readonly receivedAtMs: number
-  /** Of the newest stored change. */
+  /** The time of the newest stored change. */
   readonly lastAtMs: number | null
-  /** Everything was written by then, if the source's word is right: the age of a snapshot's file. */
+  /** The source's claim of the latest possible write time, such as the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
-  /** Objects of this keyspace tell times as a rule: a change that tells none is dated by the one before it. */
+  /**
+   * Objects in this keyspace normally contain timestamps. A change without one gets the time of the previous change.
+   */
   readonly tellsTimes?: boolean
-  /** The time of what tells none and follows nothing; absent: when we received it. */
+  /** The time for a change without a timestamp or a predecessor. Defaults to the receive time. */
   readonly untoldMs?: number | undefined
 }
 
-/** Clocks that a time service keeps differ by less. */
+/** Synchronized clocks differ by less than this. */
 const skewMs = 60_000
-/** A stamp of the apiserver on a write of its own outweighs what nodes and earlier writes say. */
+/** A timestamp that the API server set for this write outweighs timestamps from nodes and earlier writes. */
 const weights = { stamped: 4, told: 1 } as const
-/** A clock may go back by so little without a word: the change was observed all the same. */
+/** A change still counts as observed if the clock went back by no more than this. */
 const unnoticedMs = 1_000
 
 /**
- * The time of live events: when they came in, never before the last stored change. Where a clock that was ahead has
- * dated that one, or while our own is in doubt, theirs is a bound.
+ * Returns the receive time of a live event, but never a time before the last stored change. The result is a bound if
+ * that change was dated by a clock that was ahead, or if the system clock is currently unreliable.
  */
 export function observedTime(
   receivedAtMs: number,
@@ -44,19 +46,18 @@ export function observedTime(
   return { atMs, atSource: isDoubted || atMs - receivedAtMs > unnoticedMs ? 'bound' : 'observed' }
 }
 
-/** What an object says of its time, unless that lies ahead of `latestMs`: then it says nothing. */
+/** Returns the object's own timestamp. Returns null if it has none, or if it is implausibly far after `latestMs`. */
 export function believableMs(written: Described['written'], latestMs: number): number | null {
   if (written === null || written.ms <= 0 || written.ms > latestMs + skewMs) return null
   return Math.min(written.ms, latestMs)
 }
 
 /**
- * Times for back-filled events, one an entry. In a keyspace whose values never tell a time, it is when we received them:
- * "written before then".
+ * Returns one time per backfilled event. Without timestamps in the keyspace, it is the receive time, an upper bound.
  */
 export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): number[] {
   const latestMs = latest(changes, bounds)
-  // All events of one revision were written in the same instant: the heaviest claim among theirs speaks for it.
+  // All events of a revision were written at once, so the timestamp with the highest weight applies to all.
   const claims: ({ ms: number; weight: number } | null)[] = []
   let revision: bigint | null = null
   for (const change of changes) {
@@ -81,7 +82,7 @@ export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): num
   })
 }
 
-/** A file's age is believed unless most of what it holds says that it was written later. */
+/** Trusts `notAfterMs` unless most of the objects' timestamps are later. */
 function latest(changes: readonly TimedChange[], { receivedAtMs, notAfterMs }: Bounds): number {
   if (notAfterMs === undefined || notAfterMs >= receivedAtMs) return receivedAtMs
   const told = changes.flatMap(({ written }) => (written === null ? [] : [written.ms]))

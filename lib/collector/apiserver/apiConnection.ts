@@ -1,23 +1,23 @@
 import { type ApiClient, type ApiLimits, type ApiResource, discover, headOf, resourceName } from '../../apiserver'
 import { ScopeError } from '../../core/errors'
 
-/** What an apiserver says of itself when a session begins, and which of its resources can be recorded. */
+/** The resources that an API server serves when a session starts, and which of them can be recorded. */
 export interface ApiInventory {
-  /** Those whose revisions are of one etcd and that may be listed. */
+  /** Resources that can be listed and are stored in the same etcd as `reference`. */
   readonly readable: readonly ApiResource[]
-  /** The others, each with the reason in a few words. */
+  /** The resources that cannot be recorded, each with a short reason. */
   readonly unread: ReadonlyMap<string, string>
-  /** All that discovery names, readable or not. */
+  /** All discovered resources, readable or not. */
   readonly served: ReadonlyMap<string, ApiResource>
-  /** Groups whose discovery failed: that they lack a resource means nothing. */
+  /** Groups whose discovery failed. Their resources may exist although they are missing from `served`. */
   readonly unknownGroups: ReadonlySet<string>
-  /** The newest revision when this was read; no readable resource is ahead of it. */
+  /** The head revision when the inventory was taken. No readable resource is ahead of it. */
   readonly head: bigint
-  /** What the newest revision is read from. */
+  /** The resource that is listed to read the head revision. */
   readonly reference: ApiResource
 }
 
-/** The cluster's own number, read as one id: the uid of its kube-system namespace. Null when it may not be read. */
+/** Derives a cluster ID from the UID of the kube-system namespace. Returns null if that cannot be read. */
 export async function clusterIdOf(client: ApiClient, signal: AbortSignal): Promise<string | null> {
   try {
     const { metadata } = await client.json('/api/v1/namespaces/kube-system', {}, signal)
@@ -30,7 +30,7 @@ export async function clusterIdOf(client: ApiClient, signal: AbortSignal): Promi
   }
 }
 
-/** `1.36.2`, as Kubernetes calls its own versions; null when it is not told. */
+/** Returns the Kubernetes version, such as `1.36.2`, or null if the server does not report it. */
 export async function versionOf(client: ApiClient, signal: AbortSignal): Promise<string | null> {
   try {
     const { gitVersion } = await client.json('/version', {}, signal)
@@ -42,11 +42,10 @@ export async function versionOf(client: ApiClient, signal: AbortSignal): Promise
 }
 
 /**
- * Looks for everything that can be recorded. `skip`: names that were looked at before and need no second look.
+ * Finds the resources that can be recorded. The names in `skip` were checked earlier and are assumed readable.
  *
- * Revisions of two etcds cannot be put in one order, and aggregated apiservers and clusters that keep their Events
- * apart have another one. The newest revision of a resource tells: within one etcd it lies between two readings of a
- * reference, one before and one after.
+ * Revisions of different etcd clusters cannot be ordered, and aggregated APIs or Events may use a separate etcd. A
+ * resource is in the same etcd if its head revision is between two reads of the reference, one before and one after.
  */
 export async function takeInventory(
   client: ApiClient,
@@ -64,9 +63,9 @@ export async function takeInventory(
   const head = await headOf(client, reference, signal)
   const readable: ApiResource[] = resources.filter((resource) => skip.has(resourceName(resource)))
   const unread = new Map<string, string>()
-  for (const { resource, answer } of answers) {
-    if (typeof answer === 'string') unread.set(resourceName(resource), answer)
-    else if (answer >= before && answer <= head) readable.push(resource)
+  for (const { resource, result } of answers) {
+    if (typeof result === 'string') unread.set(resourceName(resource), result)
+    else if (result >= before && result <= head) readable.push(resource)
     else unread.set(resourceName(resource), 'stored in a different etcd')
   }
   const served = new Map(resources.map((resource) => [resourceName(resource), resource]))
@@ -75,14 +74,14 @@ export async function takeInventory(
 
 async function look(client: ApiClient, resource: ApiResource, signal: AbortSignal) {
   try {
-    return { resource, answer: await headOf(client, resource, signal) }
+    return { resource, result: await headOf(client, resource, signal) }
   } catch (error) {
     if (signal.aborted || !(error instanceof ScopeError) || error.code === 'UNAUTHENTICATED') throw error
-    return { resource, answer: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
+    return { resource, result: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
   }
 }
 
-/** Of the core group, so that it is no aggregated one; namespaces are few and nearly always readable. */
+/** Prefers the core group, which is never aggregated. Namespaces come first: they are few and usually readable. */
 async function findReference(
   client: ApiClient,
   recorded: readonly ApiResource[],
@@ -116,7 +115,7 @@ function isRefusal(error: unknown): boolean {
   return error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
 }
 
-/** Runs `work` over all items, at most `width` at once; the first failure is the whole's. */
+/** Runs `work` on all items, at most `concurrency` at a time. Rejects with the first failure. */
 async function inTurns<T, R>(items: readonly T[], width: number, work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = new Array(items.length)
   let next = 0

@@ -2,13 +2,13 @@ import { type ApiClient, type ApiLimits, type ApiResource, keyTail, listResource
 import { ScopeError } from '../../core/errors'
 import type { KeyspacePage } from '../resync'
 
-/** A resource and where its keys lie. */
+/** A resource and the prefix of its etcd keys. */
 export interface KeyRange {
   readonly keyPrefix: string
   readonly resource: ApiResource
 }
 
-/** The ranges' objects as they are at one revision, as etcd's own keyspace would be read, range after range. */
+/** Lists each range at the pinned revision, and yields its objects as pages of an etcd keyspace. */
 export async function* apiPages(
   ranges: readonly KeyRange[],
   pinned: bigint,
@@ -31,7 +31,7 @@ export async function* apiPages(
         .sort((a, b) => Buffer.compare(a.key, b.key))
       const [first] = kvs
       if (first !== undefined && Buffer.compare(first.key, fromKey) < 0) {
-        // A key that stands in another page than its own would read as deleted.
+        // A key in the wrong page would be recorded as deleted.
         throw new ScopeError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
       }
       const last = kvs.at(-1)?.key
@@ -42,7 +42,7 @@ export async function* apiPages(
   }
 }
 
-/** The first key behind all that begin with the prefix, which ends in a slash. */
+/** Returns the first key after all keys with this prefix. The prefix must end in a slash. */
 export function prefixEnd(prefix: string): Buffer {
   return Buffer.from(`${prefix.slice(0, -1)}0`)
 }

@@ -35,13 +35,13 @@ export interface ApiSourceOptions {
   readonly limits?: ApiLimits
 }
 
-/** What all of this source's work shares: one set of credentials, one set of limits. */
+/** The options, with the client and the limits that all requests of this source share. */
 interface Shared extends ApiSourceOptions {
   readonly client: ApiClient
   readonly limits: ApiLimits
 }
 
-/** Records a cluster through its apiserver, where etcd cannot be reached: its resources, in the order of revisions. */
+/** Records a cluster through its API server, in revision order. It is used when etcd is not reachable. */
 export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view } = options
   const client = createApiClient({ settings: kubernetes, clock, limits })
@@ -58,7 +58,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
       return {
         clusterId,
         headRevision: head,
-        // What is missed later, each resource's stream finds and declares itself.
+        // Later gaps are detected and reported by the stream of each resource.
         async missed(cursor) {
           if (cursor.revision > 0n) return null
           const { resumesAfter } = cursor
@@ -70,8 +70,8 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
             gapReason: earlierScope,
           }
         },
-        // Not recognised: a restore under the same namespace uid whose head has passed the cursor. An apiserver serves
-        // past revisions for minutes only, and its objects are mostly rewritten by then.
+        // A restore goes undetected if the namespace UID is unchanged and the head has passed the cursor. An API server
+        // serves past revisions for only a few minutes, and most objects have been rewritten by then.
         async *watch(cursor, until) {
           if (head >= cursor.revision) yield* watch(shared, inventory, cursor, until)
           else {
@@ -85,12 +85,12 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   }
 }
 
-/** Recorded resources that are no longer served: the ends of their objects were not seen. */
+/** Returns the recorded resources that are no longer served. The deletion of their objects was not observed. */
 function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }: ApiInventory): readonly string[] {
   return [...saved.keys()].filter((name) => !served.has(name) && !unknownGroups.has(groupOf(name)))
 }
 
-/** First sight: everything as it is at one revision; what was before is not in the record. */
+/** Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. */
 function wholeState(shared: Shared, { readable, head }: ApiInventory, cursor: Cursor, signal: AbortSignal): WholeState {
   const { writer, cluster, client, limits, settings } = shared
   const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
@@ -105,7 +105,7 @@ function wholeState(shared: Shared, { readable, head }: ApiInventory, cursor: Cu
   }
 }
 
-/** A resource's stream, from where the record has it; one that it does not have begins with a list. */
+/** Creates the stream of a resource at its saved cursor. Without a saved cursor, the stream starts with a list. */
 async function streamOf(
   { writer, cluster, settings }: Shared,
   resource: ApiResource,
@@ -130,7 +130,7 @@ async function* watch(
   const saved = await writer.resourceCursors(cluster, cursor.epoch)
   const streams: ObjectStream[] = []
   for (const [name, resource] of inventory.served) {
-    // One that was recorded and cannot be read now is tried on, from where it stands.
+    // A recorded resource that is now unreadable keeps being retried from its cursor.
     if (inventory.unread.has(name) && !saved.has(name)) continue
     streams.push(await streamOf(shared, resource, saved, cursor.epoch))
   }
@@ -138,7 +138,7 @@ async function* watch(
   for (const name of vanished(saved, inventory)) {
     gone.push(await streamOf(shared, resourceNamed(name), saved, cursor.epoch))
   }
-  // Of a group that discovery does not tell of at the moment: they go on from where they stand when it does.
+  // Cursors of resources whose group discovery is failing. They resume when discovery recovers.
   const parked = new Map(
     [...saved].filter(([name]) => !inventory.served.has(name) && inventory.unknownGroups.has(groupOf(name))),
   )
@@ -187,7 +187,7 @@ function tellUnread({ log, cluster, view }: Shared, { unread }: ApiInventory): v
   if (words !== null) log(`${cluster.name}: ${words}`)
 }
 
-/** One sentence; null when everything is recorded. */
+/** Returns a message that lists the unreadable resources, or null if there are none. */
 function unreadWords(unread: ReadonlyMap<string, string>): string | null {
   if (unread.size === 0) return null
   const shown = [...unread].slice(0, 4).map(([name, reason]) => `${name} (${reason})`)
@@ -199,7 +199,7 @@ function prefixOf({ kubernetesPrefixes }: ClusterSettings, resource: Pick<ApiRes
   return storagePrefix(kubernetesPrefixes[0] ?? '/registry', resource)
 }
 
-/** What is watched of a resource: all of it, each included namespace, or nothing. */
+/** Maps a resource to what is watched: the whole resource, one part per included namespace, or nothing. */
 function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResource[] {
   const { scope = null } = settings
   const namespaces = scope?.namespaces ?? []
@@ -218,7 +218,7 @@ function partsOf(name: string): Pick<ApiResource, 'plural' | 'group' | 'namespac
   return { plural, group, namespace }
 }
 
-/** Of one that is no longer served only the name is left. */
+/** Builds a placeholder for a resource that is no longer served, of which only the name is known. */
 function resourceNamed(name: string): ApiResource {
   return { ...partsOf(name), version: '', kind: '', namespaced: false, shortNames: [] }
 }

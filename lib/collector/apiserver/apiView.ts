@@ -1,15 +1,15 @@
 import { maxBigInt } from '../../core/int64'
 import type { MembersView, MemberWatch } from '../members'
 
-/** In the place of the members' watch: an apiserver shows none, so members and leader are unknown and stay so. */
+/** Replaces the member watch for API server sources. An API server exposes no members, so they stay unknown. */
 export interface ApiView extends MemberWatch {
-  /** What answers now, with its newest revision, which is lower than before when it was set back or is another. */
+  /** Sets the identity and head revision. The revision decreases if the cluster was restored or replaced. */
   identified(cluster: {
     readonly clusterId: string | null
     readonly version: string | null
     readonly revision: bigint
   }): void
-  /** A revision that was heard of: the newest known one never falls by it. */
+  /** Advances the head revision. It never decreases it. */
   reached(revision: bigint): void
   trouble(sentence: string | null): void
 }

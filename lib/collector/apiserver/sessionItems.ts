@@ -3,7 +3,7 @@ import type { ScopeError } from '../../core/errors'
 import type { SessionItem } from '../recorder'
 import type { ApiView } from './apiView'
 
-/** The apiserver's stream in the words of a recording session. */
+/** Converts the items of an API server watch to the items of a recording session. */
 export async function* sessionItems(
   items: AsyncIterable<SourceItem>,
   on: {

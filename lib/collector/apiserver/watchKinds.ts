@@ -6,10 +6,6 @@ import { Troubles } from '../../core/troubles'
 import { recordedResource } from '../../kubernetes'
 import type { ClusterRef, Ownership, RecordWriter } from '../../store'
 
-/**
- * Asks an apiserver for the names of its kinds and keeps them beside the record, whichever source that has. Without
- * it nothing is missing but names, so a failure is told once and tried again with the next look.
- */
 export interface KindsContext {
   readonly kubernetes: KubernetesSettings
   readonly cluster: ClusterRef
@@ -21,6 +17,10 @@ export interface KindsContext {
   readonly limits?: ApiLimits
 }
 
+/**
+ * Periodically stores the API server's resource kinds, whichever source records the history. Only the names of kinds
+ * depend on this, so a failure is logged once and retried at the next discovery.
+ */
 export async function watchKinds(context: KindsContext): Promise<void> {
   const { clock, signal, limits = apiLimits, cluster } = context
   const client = createApiClient({ settings: context.kubernetes, clock, limits })

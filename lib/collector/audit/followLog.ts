@@ -10,25 +10,25 @@ import type { Clock } from '../../core/clock'
 import type { AuditRequest } from '../../store'
 
 /**
- * Reads an apiserver's audit log as it grows, through its rotations. After a start it begins with the file as it is, and
- * with those that were rotated away since: what is stored already is not stored again.
+ * Tails an API server's audit log across rotations. It starts with the files that were rotated since the last stored
+ * request, and then reads the current file. Requests that are already stored are not stored again.
  */
 export interface FollowOptions {
   readonly file: string
-  /** The newest request that is stored; null: none. */
+  /** The time of the newest stored request, or null if there is none. */
   readonly sinceMs: number | null
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** Resolves when they are stored. */
+  /** Resolves when the requests are stored. */
   readonly onRequests: (requests: readonly AuditRequest[]) => Promise<void>
-  /** A line was skipped because it is too long or has too many values. */
+  /** Called when a line is skipped because it is too long or has too many values. */
   readonly onSkipped?: (() => void) | undefined
 }
 
 const lookMs = 1_000
 const bytesAtOnce = 4 * 1024 * 1024
 
-/** Rejects when the file cannot be read; resolves after the signal. */
+/** Resolves when the signal aborts. Rejects if the file cannot be read. */
 export async function followLog({ file, sinceMs, clock, signal, onRequests, onSkipped }: FollowOptions): Promise<void> {
   for (const old of await rotatedSince(file, sinceMs)) await readRotated(old, { signal, onRequests, onSkipped })
   while (!signal.aborted) {
@@ -36,7 +36,7 @@ export async function followLog({ file, sinceMs, clock, signal, onRequests, onSk
       signal,
       onRequests,
       onSkipped,
-      // Renamed or replaced: what is left of it is read, and then the new one.
+      // If the file was renamed or replaced, the rest of it is read before the new file is opened.
       async isOver(inode) {
         await clock.sleep(lookMs, signal)
         return (await stat(file).catch(() => null))?.ino !== inode
@@ -64,7 +64,7 @@ async function readRotated(
 }
 
 interface ReadOptions extends Pick<FollowOptions, 'signal' | 'onRequests' | 'onSkipped'> {
-  /** Asked at the end of the file. */
+  /** Called at the end of the file. Returns true if the file was rotated. */
   readonly isOver: (inode: number) => Promise<boolean>
 }
 
@@ -79,7 +79,7 @@ async function readOn(file: string, { signal, onRequests, onSkipped, isOver }: R
       const requests = lines.take(bytes).flatMap(requestsIn)
       if (requests.length > 0) await onRequests(requests)
       if (bytes.byteLength > 0) continue
-      // Once more after the end was seen: it may have been written to until it was renamed.
+      // Returns only after one more read, because the file may have been written to until it was renamed.
       if (over) return
       over = await isOver(ino)
       if ((await handle.stat()).size < at) {
@@ -133,7 +133,7 @@ function requestsIn(line: string): AuditRequest[] {
   return isJson(event) ? [...eventsIn(event)].flatMap((one) => requestOf(one) ?? []) : []
 }
 
-/** `audit-2026-12-17T19-27-14.674.log` or `.log.gz` next to `audit.log`, oldest first. */
+/** Returns rotated files such as `audit-2026-12-17T19-27-14.674.log` or `.log.gz` for `audit.log`, oldest first. */
 async function rotatedSince(file: string, sinceMs: number | null): Promise<string[]> {
   if (sinceMs === null) return []
   const { dir, name, ext } = path.parse(file)

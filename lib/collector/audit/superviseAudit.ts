@@ -21,12 +21,12 @@ const attributeEveryMs = 3_000
 /** On a busy cluster, attribution runs less often instead of using more than about a tenth of a core. */
 const restFactor = 9
 const maxRestMs = 30_000
-/** A backlog, such as an import, is worked off in slices of this length with equally long pauses. */
+/** A backlog, such as an import, is processed in slices of this length with equally long pauses. */
 const budgetMs = 1_000
 const dropEveryMs = 3_600_000
 const retryMs = 10_000
 
-/** Resolves after the signal. */
+/** Resolves when the signal aborts. */
 export async function superviseAudit(options: AuditOptions): Promise<void> {
   const troublesOf = (name: string) => new Troubles((message, level) => options.log(`${name}: ${message}`, level))
   await Promise.all([

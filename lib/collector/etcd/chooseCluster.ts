@@ -1,7 +1,7 @@
 /** An etcd cluster that served a linearizable read at one of the known endpoints, so it has a quorum. */
 export interface Candidate {
   readonly clusterId: string
-  /** How many configured endpoints lead to it. */
+  /** The number of configured endpoints that belong to it. */
   readonly endpoints: number
   /** 0 when unknown, as behind a gRPC proxy. */
   readonly voters: number
@@ -12,13 +12,16 @@ export interface Candidate {
 /** The recorded cluster as it was last known. `endpoints` counts all configured endpoints. */
 type Recorded = Pick<Candidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
 
-/** The ID of the cluster to record. A new ID starts a new epoch, which a stray member must never cause (ADR 0019). */
+/**
+ * Returns the ID of the cluster to record. A new ID starts an epoch, which a stray member must never cause (ADR 0019).
+ */
 export function chooseCluster(recorded: Recorded, candidates: readonly Candidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)
   const replaces = ({ endpoints, voters, isRestored }: Candidate): boolean => {
     if (recorded.clusterId === null) return true
     const hasMostEndpoints = endpoints * 2 > recorded.endpoints
-    // If both run, switch only when the recorded one is the stray. It may have been the only one up at first contact.
+    // If both are up, switch only if the recorded cluster is the stray. It may have been the only one up at first
+    // contact.
     if (current !== undefined) return hasMostEndpoints && current.endpoints > 0 && voters > current.voters
     if (isRestored) return true
     if (recorded.voters > 0 && voters > 0) return voters * 2 > recorded.voters

@@ -31,7 +31,7 @@ export interface EtcdSourceOptions extends Pick<Others, 'newestRevision' | 'hasD
   readonly writer: Pick<RecordWriter, 'cursor' | 'lastChanged' | 'newest'>
   /** Without it, only the configured endpoints are used. */
   readonly membership?: Membership
-  /** The newest revision that most members have reached; null while it is unknown. */
+  /** Returns the newest revision that a majority of members has reached, or null if it is unknown. */
   readonly headRevision: () => bigint | null
   readonly clock: Clock
 }
@@ -43,11 +43,11 @@ interface Reach extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
   readonly endpoints: readonly string[]
 }
 
-/** Records etcd itself: reads and watches of the keyspace, with no more rights than reading it takes. */
+/** Records etcd directly, with range reads and watches. It needs only read permission. See lib/collector/README.md. */
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
-  /** Up to here the watch leaves revisions out, wherever it is opened. */
+  /** Watches on every endpoint omit revisions up to `through`. */
   let leftOut: { readonly epoch: number; readonly through: bigint } | null = null
-  /** Where the watch was last. What it found there is gone on with: another member may have diverged from it. */
+  /** The last watched endpoint. It is preferred, because another member may have diverged from its history. */
   let last: string | null = null
   const { membership = new Membership(options.settings.endpoints) } = options
   return {
@@ -86,7 +86,7 @@ export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   }
 }
 
-/** What was compacted before it was recorded, or else what the watch left out, or what it would cost etcd too much to tell. */
+/** Returns a keyspace snapshot if revisions were compacted, omitted by the watch, or too large to backfill. */
 async function missedAfter(
   recorded: bigint,
   skipped: { readonly through: bigint; readonly reason: string },
@@ -124,7 +124,7 @@ async function* pagesAt(revision: bigint, options: Reach): AsyncGenerator<Keyspa
   }
 }
 
-/** Between two looks whether what was delivered is on disk. */
+/** How often to check whether delivered revisions have been stored. */
 const storedLookMs = 20
 
 async function* watch(
@@ -134,7 +134,7 @@ async function* watch(
 ): AsyncGenerator<WatchItem> {
   const { settings, cluster, writer, headRevision, newestRevision, hasDiverged, clock, membership } = options
   const [first] = options.endpoints
-  // The first write of an etcd is revision 2, so an empty one is recorded whole.
+  // The first write to etcd has revision 2, so the history of an empty cluster is already complete.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
   const left = new AbortController()
   yield* watchReadable({
@@ -156,7 +156,7 @@ async function* watch(
         return await otherPast(connection, header, { through, epoch: cursor.epoch }, options)
       } catch (error) {
         if (!(error instanceof RevisionCompactedError)) throw error
-        // Revisions behind it may be gone as well: the next contact finds out what was missed.
+        // Later revisions may be compacted too. The next contact determines what was missed.
         left.abort()
         return null
       }

@@ -2,13 +2,13 @@ import { type MemberConnection, type ResponseHeader, RevisionCompactedError } fr
 import type { ClusterRef, LastChange, RecordWriter } from '../../store'
 import { contradictionThen } from '../pastEvidence'
 
-/** Of the keys that changed last, so many that live and as many deleted ones are looked up at each connection. */
+/** Each connection checks this many recently changed live keys, and as many deleted keys. */
 const comparedKeys = 4
 
 /**
- * Why the member's past is not the recorded one, or null while nothing proves that. The keys that changed last are read
- * as they were at the revision of that change: within one past they never differ. Rejects with RevisionCompactedError
- * when etcd no longer has the record's newest revision.
+ * Returns why the member's history differs from the recorded one, or null if there is no evidence of that. It reads the
+ * most recently changed keys at the revision of their change, which is immutable within one history. Rejects with
+ * RevisionCompactedError if etcd has compacted the newest recorded revision.
  */
 export async function otherPast(
   connection: MemberConnection,
@@ -25,7 +25,9 @@ export async function otherPast(
   return found.find((reason) => reason !== null) ?? null
 }
 
-/** The key at the revision of its newest change; where that is compacted, at the end of the record, where it still holds. */
+/**
+ * Reads the key at the revision of its last change. If that is compacted, reads it at `through`, where it is the same.
+ */
 async function keyThen(connection: MemberConnection, { key, revision }: LastChange, through: bigint) {
   const at = async (asked: bigint) =>
     (await connection.range({ key, rangeEnd: new Uint8Array(0), revision: asked })).kvs[0]

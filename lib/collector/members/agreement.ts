@@ -1,12 +1,12 @@
 import type { Member, Restriction } from '../../contract'
 import type { RevisionDifference } from './revisionCheck'
 
-/** Whether each member holds what the majority holds, of everything that was compared: revisions, and hashes where allowed. */
+/** Whether a member's data matches the majority, by revision and, where permitted, by hash. */
 
 export interface Agreement {
-  /** Null while nothing was compared. */
+  /** Null until something has been compared. */
   readonly agrees: boolean | null
-  /** One sentence, without a full stop, on what sets it apart; null while nothing does. */
+  /** Describes the difference, without a final period. Null if there is none. */
   readonly difference: string | null
 }
 
@@ -25,7 +25,7 @@ export function agreementOf(
   const own = differences.filter(({ ahead, behind }) => ahead === id || behind === id)
   const compared = members.filter((member) => revisions.has(member.id)).length
   const [first] = own
-  // Who differs from one only is still with the majority, where there is one.
+  // A member has diverged only if the members that agree with it are not a majority.
   if (first !== undefined && (compared - own.length) * 2 <= compared) {
     return { agrees: false, difference: revisionWords(first, id, members) }
   }
@@ -48,7 +48,7 @@ function revisionWords(
   return `After the same raft entries it is at revision ${own}, and ${nameOf(other)} at ${otherRevision}`
 }
 
-/** What of it this user is not allowed to see, each with the command that would show it. */
+/** Lists the checks that this user lacks permission for, each with the command that grants it. */
 export function comparisonRestrictions(
   hashesDenied: boolean,
   alarmsDenied: boolean,

@@ -6,10 +6,9 @@ import type { ScrapedPoint } from './memberTransport'
 export type MemberAlarm = ClusterSnapshot['alarms'][number]
 
 /**
- * The alarms that members report, read from the remarks in Status. Not asked with Alarm(GET): etcd passes even that
- * question through raft as a log entry on every member, and etcdscope writes nothing to what it watches.
- * A remark is the text form of etcd's AlarmMember: `memberID:9372538179322589801 alarm:NOSPACE `. An id of 0 is left
- * out of it: `alarm:CORRUPT `.
+ * Parses alarms from the `errors` of a Status response. Alarm(GET) is avoided, because etcd appends it to the Raft log,
+ * and etcdscope never writes to a watched cluster. Each entry is the text form of etcd's AlarmMember:
+ * `memberID:9372538179322589801 alarm:NOSPACE `. An ID of 0 is omitted: `alarm:CORRUPT `.
  */
 export function alarmsOf(remarks: readonly string[]): MemberAlarm[] {
   return eachOnce(
@@ -23,8 +22,8 @@ export function alarmsOf(remarks: readonly string[]): MemberAlarm[] {
 }
 
 /**
- * The same from the metric that etcd has since 3.6, for a user who may not ask for Status. Each member counts from its
- * own start on: one that says nothing may have an older alarm.
+ * Parses alarms from the metric that etcd 3.6 added, for users who cannot call Status. The metric covers only alarms
+ * raised since the member started, so older alarms may be missing.
  */
 export function scrapedAlarms(series: readonly ScrapedPoint[]): MemberAlarm[] {
   const raised = series.filter(({ value, labels }) => value > 0 && /^[0-9a-f]{1,16}$/.test(labels.server_id ?? ''))
@@ -39,7 +38,7 @@ function typeOf(name: string | undefined): MemberAlarm['type'] {
 
 export interface ClusterAlarms {
   readonly alarms: readonly MemberAlarm[]
-  /** False while there may be others: every member knows all alarms, and none has said them. */
+  /** False if the list may be incomplete. Every member knows all alarms, so one Status response makes it true. */
   readonly alarmsKnown: boolean
 }
 
@@ -58,13 +57,13 @@ export function eachOnce(alarms: readonly MemberAlarm[]): MemberAlarm[] {
 }
 
 export interface NamedAlarm extends MemberAlarm {
-  /** Of its member, as it was called last; null for the whole cluster. */
+  /** The member's last known name, or null for a cluster-wide alarm. */
   readonly name: string | null
 }
 
 /**
- * Every alarm that was raised since the start, so that its end is told too. One of a member that was removed stays until
- * somebody disarms it, and etcd refuses writes until then: it keeps the name by which people knew that member.
+ * Remembers every alarm raised since startup, so that its end can be reported. The alarm of a removed member blocks
+ * writes until it is disarmed, so it keeps the name that the member had.
  */
 export class AlarmMemory {
   readonly #names = new Map<string, string>()

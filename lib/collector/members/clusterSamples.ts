@@ -5,14 +5,11 @@ import type { ClusterAlarms, NamedAlarm } from './alarms'
 import type { KnownMember } from './knownMembers'
 import { sortedLabels } from './scrape'
 
-/**
- * What is known of the cluster beside each member's own numbers, as samples, so that rules can ask for it at any moment
- * of the past: alarms, and whether the members have the same data.
- */
+/** Converts alarms and data consistency to samples, so that rules can query them for any past time. */
 
 const alarmTypes = ['NOSPACE', 'CORRUPT'] as const
 
-/** What is not known has no sample, and is never a 0. */
+/** An unknown value produces no sample, never a 0. */
 export function clusterSamples(
   members: readonly KnownMember[],
   compared: Compared,

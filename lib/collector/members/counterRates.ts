@@ -3,12 +3,12 @@ import { histogramDelta, histogramWentBack } from './histogramDeltas'
 import type { Scrape, ScrapedSeries } from './scrape'
 
 /**
- * Previous scrape × present scrape → samples. Counters and histograms become increases over the time between the
- * two, within one process life; gauges pass as they are. Invariant: an increase is never negative and never invented:
- * over a restart, an unknown start or too long a pause there is no sample, and the next scrape measures from here.
+ * Converts two consecutive scrapes to samples. Counters and histograms become increases, and gauges pass through. An
+ * increase is never negative or estimated. After a restart, an unknown start or a long pause there is no sample, and
+ * the current scrape becomes the new baseline.
  */
 
-/** An increase over a longer pause would be drawn as if it had happened at its end; it is left out instead. */
+/** An increase over a longer interval is dropped, because a chart would show all of it at the interval's end. */
 export const maxSpanMs = 5 * 60_000
 
 export function samplesBetween(previous: Scrape | null, present: Scrape): SampleInput[] {
@@ -22,7 +22,7 @@ export function samplesBetween(previous: Scrape | null, present: Scrape): Sample
   return samples
 }
 
-/** One process life: the start time holds, and no counter went back. */
+/** True if both scrapes are from one process: the start time is unchanged, and no counter decreased. */
 export function sameLife(previous: Scrape, present: Scrape): boolean {
   if (previous.processStart !== present.processStart) return false
   for (const [key, now] of present.series) {
@@ -40,8 +40,8 @@ function gauge(series: ScrapedSeries): SampleInput | null {
 
 function increase(key: string, series: ScrapedSeries, base: Scrape, spanMs: number): SampleInput | null {
   const before = base.series.get(key)
-  // A child of a labelled counter is born at 0 when it is first used: in a known life its first value is an increase.
-  // Without a start time the life is not known well enough to say so.
+  // A labelled counter starts at 0 on first use, so its first value is an increase. That is only safe to assume if the
+  // start time proves that the process has not restarted.
   if (before === undefined && (base.processStart === null || series.zeroIsUnset === true)) return null
   if (before !== undefined && before.kind !== series.kind) return null
   const { metric, labels, kind } = series

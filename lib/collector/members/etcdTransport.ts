@@ -16,16 +16,16 @@ import type { HeaderAnswer, MemberSource, MemberTransport, StatusAnswer } from '
 import { vitalFamilies } from './vitals'
 import { sparseFamilies, wantedFamilies } from './wantedMetrics'
 
-/** The member watch's transport on lib/etcd. */
+/** Implements `MemberTransport` with lib/etcd. */
 
-/** A HashKV walks the whole keyspace on the member: seconds on a large one. */
+/** HashKV scans the member's entire keyspace, which takes seconds on a large one. */
 const hashDeadlineMs = 60_000
 const memberListDeadlineMs = 2_000
-/** A scrape answers within milliseconds; one that does not is over before the next is due. */
+/** A scrape normally takes milliseconds. A slow one must end before the next is due. */
 const scrapeDeadlineMs = 3_000
-/** With these the member has answered: its connection is as good as before. */
+/** These errors are responses from the member, so the connection still works. */
 const refusals: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
-/** What a member says of itself beside what is kept as series. */
+/** The families that are stored as series, and those that are read as vitals. */
 const scraped: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
 
 export function etcdTransport(settings: ClusterSettings, clock: Clock): MemberTransport {
@@ -58,7 +58,7 @@ class EtcdSource implements MemberSource {
   }
 
   async header(deadlineMs: number): Promise<HeaderAnswer> {
-    // A gRPC proxy answers such reads from its cache, long after etcd is gone, unless they ask for the newest this way.
+    // A gRPC proxy serves serializable reads from its cache long after etcd is gone. Revision -1 bypasses the cache.
     const fresh = { serializable: true, revision: -1n }
     return await this.#answeredAlone(
       async (connection) => (await connection.range({ ...probeOf(connection), ...fresh }, { deadlineMs })).header,
@@ -88,9 +88,8 @@ class EtcdSource implements MemberSource {
     try {
       return await ask(connection)
     } catch (error) {
-      // No other member takes part in the answer, so it is the connection that failed, unless the member refused. A
-      // new one tries at once, where the old one would wait out its growing back-off: a member that is back is seen
-      // with the next question.
+      // These calls involve no other member, so any error except a denial means that the connection failed. It is
+      // replaced, because a new one connects without backoff and finds a recovered member at the next request.
       if (error instanceof ScopeError && refusals.has(error.code)) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()
@@ -104,7 +103,7 @@ class EtcdSource implements MemberSource {
   }
 }
 
-/** Status names the quota from 3.6.0 on, but rightly only from 3.6.6 on. */
+/** Status reports the quota since 3.6.0, but the value is wrong before 3.6.6. */
 const quotaIsRight = (version: string) => hasFix(version, ['3.6.6'])
 
 function statusAnswer(response: StatusResponse): StatusAnswer {

@@ -5,9 +5,9 @@ import { RevisionCompactedError } from '../../etcd'
 import type { HashAnswer } from './memberTransport'
 
 /**
- * Whether the members hold the same keyspace. HashKV is comparable only at an equal revision and an equal compact
- * revision; 3.4 and 3.5 do not say which revision they hashed, so it is pinned by the question. A difference is
- * believed only when a second round at a newer revision shows it again: members compact at different moments.
+ * Checks that the members have the same keyspace. HashKV results are comparable only if both the revision and the
+ * compact revision are equal. etcd 3.4 and 3.5 do not report the hashed revision, so the request pins it. Members
+ * compact at different times, so a difference counts only if a second round at a newer revision confirms it.
  */
 
 export type MemberHash = NonNullable<Member['hash']>
@@ -21,11 +21,11 @@ export interface HashTarget {
 export interface HashRound {
   readonly hashes: ReadonlyMap<string, MemberHash>
   readonly compactRevision: bigint | null
-  /** What went wrong, by member id. */
+  /** Errors by member ID. */
   readonly failures: ReadonlyMap<string, unknown>
-  /** This user may not ask for hashes. */
+  /** The user lacks permission for HashKV. */
   readonly denied: boolean
-  /** A revision that was compacted already: only a newer one can be hashed. */
+  /** A revision that turned out to be compacted. Only a newer one can be hashed. */
   readonly compactedAt: bigint | null
 }
 
@@ -36,15 +36,15 @@ export interface RevisionHash {
 }
 
 /**
- * The newest revision that all members have which are not behind the compaction: what such a member still has, the
- * others have no more. Null when there is none.
+ * Returns the newest revision that all members have, or null if there is none. Members behind the compact revision are
+ * ignored, because the others have already discarded their revisions.
  */
 export function pinnedRevision(revisions: readonly bigint[], compactRevision: bigint): bigint | null {
   const held = revisions.filter((revision) => revision > 0n && revision >= compactRevision)
   return held.length === 0 ? null : held.reduce(minBigInt)
 }
 
-/** Pure: who agrees with the majority of those that can be compared with it; null where nothing can. */
+/** Marks whether each hash matches the majority of comparable hashes. `agrees` is null if none is comparable. */
 export function compareHashes(answers: readonly RevisionHash[]): Map<string, MemberHash> {
   const groupOf = (a: RevisionHash) => `${a.revision}/${a.answer.compactRevision}`
   return new Map(
@@ -56,7 +56,7 @@ export function compareHashes(answers: readonly RevisionHash[]): Map<string, Mem
         own.memberId,
         {
           revision: own.revision.toString(),
-          // etcd says -1 before the first compaction; no revision is below 1.
+          // etcd reports -1 before the first compaction.
           compactRevision: maxBigInt(0n, own.answer.compactRevision).toString(),
           value: own.answer.hash.toString(16).padStart(8, '0'),
           agrees,
@@ -66,7 +66,7 @@ export function compareHashes(answers: readonly RevisionHash[]): Map<string, Mem
   )
 }
 
-/** `compactRevision` as far as it is known. */
+/** Hashes all targets at one revision. `compactRevision` is the highest known compact revision. */
 export async function hashRound(
   targets: readonly HashTarget[],
   compactRevision: bigint,
@@ -82,12 +82,12 @@ export async function hashRound(
     const asked = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
     const round = await askHashes(asked, pinned ?? 0n, signal)
     if (round.compactedAt === null) return { ...round, compactedAt }
-    // It was compacted since, or right there: etcd before 3.4.27 and 3.5.10 gives no hash at the compact revision.
+    // The revision is compacted, or is the compact revision, which etcd before 3.4.27 and 3.5.10 cannot hash.
     compactedAt = round.compactedAt
   }
 }
 
-/** Asks one member after the other: hashing costs each of them a walk over its keyspace. */
+/** Queries one member at a time, because each has to scan its keyspace. */
 async function askHashes(targets: readonly HashTarget[], revision: bigint, signal: AbortSignal): Promise<HashRound> {
   const failures = new Map<string, unknown>()
   const answers: RevisionHash[] = []
@@ -114,7 +114,7 @@ export function disagrees(round: HashRound): boolean {
   return [...round.hashes.values()].some((hash) => hash.agrees === false)
 }
 
-/** Answers that could not be set side by side although there are several: a compaction ran in between. */
+/** True if there are several hashes but none are comparable, because a compaction ran between the requests. */
 export function incomparable(round: HashRound): boolean {
   return round.hashes.size > 1 && [...round.hashes.values()].every((hash) => hash.agrees === null)
 }

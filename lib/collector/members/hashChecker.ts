@@ -11,15 +11,15 @@ import {
   pinnedRevision,
 } from './hashCheck'
 
-/** Compares the members' hashes every so often, and remembers what each said last. */
+/** Periodically compares the members' hashes, and keeps the latest hash of each. */
 
 /** The first check comes soon after the start, when the members are known. */
 const firstCheckMs = 10_000
-/** A difference is looked at again this much later before it is believed. */
+/** A difference is checked again after this delay before it is reported. */
 const confirmMs = 2_000
-/** After a refusal for want of rights: etcd counts each as a failed call, and only a person can change it. */
+/** The retry delay after a denial. etcd counts each one as a failed call, and only an operator can fix it. */
 const deniedAgainMs = 6 * 3_600_000
-/** How often a write is looked for while nothing can be hashed before the next one. */
+/** How often to check for a new write while no revision can be hashed. */
 const nextWriteMs = 5_000
 
 export class HashChecker {
@@ -30,7 +30,7 @@ export class HashChecker {
   #compactRevision: bigint | null = null
   #denied = false
 
-  /** Without learners: they give no hash. */
+  /** `targets` must exclude learners, which do not serve HashKV. */
   constructor(targets: () => readonly HashTarget[], clock: Clock, log: Log) {
     this.#targets = targets
     this.#clock = clock
@@ -41,12 +41,12 @@ export class HashChecker {
     return this.#hashes
   }
 
-  /** This user may not ask for hashes, which takes the role root in every version of etcd. */
+  /** The user lacks the root role, which HashKV requires in every etcd version. */
   get denied(): boolean {
     return this.#denied
   }
 
-  /** Highest compact revision that a member named. */
+  /** The highest compact revision that a member has reported. */
   get compactRevision(): bigint | null {
     return this.#compactRevision
   }
@@ -65,7 +65,7 @@ export class HashChecker {
     }
   }
 
-  /** Answers the revision at which no hash is to be had any more, if that is why there is none. */
+  /** Returns the compacted revision if compaction prevented all hashes, and null otherwise. */
   async #check(signal: AbortSignal): Promise<bigint | null> {
     try {
       const round = await this.#confirmed(signal)
@@ -78,7 +78,7 @@ export class HashChecker {
     }
   }
 
-  /** Until every member that counts has written past that revision. */
+  /** Waits until a revision after `since` can be hashed, for at most `maxWaitMs`. */
   async #written(since: bigint, atMostMs: number, signal: AbortSignal): Promise<void> {
     for (let waitedMs = 0; waitedMs < atMostMs && !signal.aborted; waitedMs += nextWriteMs) {
       await this.#clock.sleep(nextWriteMs, signal)
@@ -108,7 +108,7 @@ export class HashChecker {
     for (const [id, error] of round.failures) this.#log(`failed to get the hash of member ${id}: ${sentenceOf(error)}`)
     const compacted = round.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
-    // A member that did not answer this time keeps what it said, with the revision at which it said it.
+    // A member that did not respond keeps its previous hash and revision.
     const present = new Set(this.#targets().map((t) => t.memberId))
     const kept = [...this.#hashes].filter(([id]) => present.has(id))
     this.#hashes = new Map([...kept, ...round.hashes])

@@ -2,8 +2,8 @@ import type { SampleInput } from '../../store'
 import type { ScrapedHistogram, ScrapedSeries } from './scrape'
 
 /**
- * Two cumulative histograms of one process life → what was observed between them, bucket by bucket. A quantile is
- * later computed from these increases, never from the totals since the member's start.
+ * Returns the observations per bucket between two cumulative histograms of the same process. Quantiles are later
+ * computed from these increases, never from the totals since the member started.
  */
 export function histogramDelta(previous: ScrapedHistogram | null, present: ScrapedHistogram): SampleInput['histogram'] {
   const before = previous ?? emptyLike(present)
@@ -15,7 +15,7 @@ export function histogramDelta(previous: ScrapedHistogram | null, present: Scrap
   for (const [i, cumulative] of present.cumulative.entries()) {
     const upToHere = cumulative - (before.cumulative[i] ?? 0)
     const inBucket = upToHere - below
-    // A bucket that shrank, or one below its lower neighbour, is no histogram of this life: nothing is claimed.
+    // A negative count means that the histograms are inconsistent or from different processes.
     if (!(inBucket >= 0) || !Number.isFinite(inBucket)) return undefined
     counts.push(inBucket)
     below = upToHere
@@ -23,7 +23,7 @@ export function histogramDelta(previous: ScrapedHistogram | null, present: Scrap
   return { bounds: present.bounds, counts, sum }
 }
 
-/** True when any bucket counts less than it did: only a new process does that. */
+/** True if any bucket count decreased, which only happens after a restart. */
 export function histogramWentBack(previous: ScrapedSeries, present: ScrapedSeries): boolean {
   const before = previous.histogram
   const now = present.histogram

@@ -3,20 +3,20 @@ import { normalUrl, revisionOfMost } from '../../etcd'
 import type { ListedMember, StatusAnswer } from './memberTransport'
 import type { RouteAnswer } from './statusRound'
 
-/** A member after one round: what the member list says of it, and its own answer or why there is none. */
+/** A member after one poll: its member list entry, with its status or the reason why there is none. */
 export interface KnownMember extends ListedMember {
   readonly sight: Sight
-  /** Its newest answer; null once it counts as silent, or when it never gave one. */
+  /** The latest status. Null if the member is down or has never responded. */
   readonly status: StatusAnswer | null
   readonly latencyMs: number | null
-  /** Endpoint that answered. */
+  /** The endpoint that responded. */
   readonly endpoint: string | null
-  /** When the question went out that it answered at this look; null without an answer. */
+  /** When the request behind this poll's response was sent. Null without a response. */
   readonly askedMs: number | null
   readonly error: string | null
   /** Whether it has a leader, according to itself or its peers. Null without evidence. */
   readonly healthy: boolean | null
-  /** When it last responded, if `healthy` rests on that response and a newer request is still open. */
+  /** When it last responded. Set if `healthy` is based on that response and a newer request is still pending. */
   readonly evidenceMs?: number
   /** Another cluster responds at its address. */
   readonly isForeign?: boolean
@@ -27,37 +27,37 @@ export function healthFields({ healthy, sight, isLearner, latencyMs }: KnownMemb
   return { healthy: healthy === true, observed: healthy !== null && sight !== 'unobserved', isLearner, latencyMs }
 }
 
-/** The newest revision that most members have reached; null while none has told. Learners have no say where voters have. */
+/** Returns the newest revision that a majority has reached, or null. Learners count only if no voter has a status. */
 export function headOf(members: readonly KnownMember[]): bigint | null {
   const told = members.filter(({ status }) => status !== null)
   const voters = told.filter(({ isLearner }) => !isLearner)
   return revisionOfMost((voters.length > 0 ? voters : told).flatMap(({ status }) => status?.revision ?? []))
 }
 
-/** What one look says of a member. Only `silent` is down; `memberSights.ts` decides. */
+/** A member's liveness in one poll, as decided by `LivenessTracker`. Only `silent` means down. */
 export type Sight =
   | 'answered'
-  /** Other signs of it arrive, while Status waits: it lives. */
+  /** Status is pending, but metrics or watch events show that the member is alive. */
   | 'busy'
-  /** No answer yet, and too early to say why. */
+  /** There is no response yet, and it is too early to call the member down. */
   | 'awaited'
   | 'silent'
-  /** Nothing answers for it alone from here. */
+  /** No reachable endpoint leads to this member exclusively. */
   | 'unobserved'
 
 export interface Census {
   readonly clusterId: string | null
   readonly members: readonly KnownMember[]
   readonly foreign: readonly ForeignEndpoint[]
-  /** One sentence about endpoints that fit no member; null when there are none. */
+  /** An error about endpoints that match no member, or null. */
   readonly error: string | null
 }
 
-/** A member with the answer that this round has for it, or the route that should have given one. */
+/** A listed member with its response in this poll, or with the route that failed to respond. */
 export interface CountedMember {
   readonly listed: ListedMember
   readonly answer: RouteAnswer | null
-  /** Its own address, which gave none; null where it has none that could. */
+  /** The result of its own endpoint if that did not respond. Null if it responded or has no such endpoint. */
   readonly silent: RouteAnswer | null
   readonly error: string | null
 }
@@ -68,7 +68,7 @@ export interface Count {
   readonly error: string | null
 }
 
-/** Joins a round's answers with the member list. Answers of another cluster are left out, and said. Pure. */
+/** Matches a poll's results to the member list. Responses from another cluster are excluded and reported. */
 export function countMembers(
   answers: readonly RouteAnswer[],
   listed: readonly ListedMember[],
@@ -80,7 +80,8 @@ export function countMembers(
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
   const answering = new Set(own.map((a) => a.status?.memberId))
-  // Endpoints that never answered, under names that no member advertises: as many as there are silent members are theirs.
+  // Some endpoints have never responded and are not advertised by any member. They are attributed to the unresponsive
+  // members if there are at least as many of them.
   const strangers = own.filter((a) => a.configured && a.status === null && a.memberId === null && !a.shared)
   const silent = all.filter((m) => !answering.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const stranger = strangers.length >= silent.length ? (strangers[0] ?? null) : null
@@ -105,8 +106,8 @@ function withAnswer(
 }
 
 /**
- * The endpoint that is its own and gives no answer. An address that the member advertises and that never answered from
- * here may be meant for another network, so it is not counted.
+ * Finds the member's own unresponsive endpoint. An advertised address that has never responded does not count, because
+ * it may be meant for another network.
  */
 function ownRoute(member: ListedMember, answers: readonly RouteAnswer[]): RouteAnswer | null {
   const urls = new Set(member.clientUrls.map(normalUrl))
@@ -138,7 +139,7 @@ function rejectForeign(answer: RouteAnswer, clusterId: string | null): RouteAnsw
   return { ...answer, status: null, latencyMs: null, silence: 'foreign', error }
 }
 
-/** Configured endpoints that fail and are no member's: nobody else would mention them. */
+/** Returns the error of a failing configured endpoint that no member's error already covers. */
 function strangerSentence(answers: readonly RouteAnswer[], members: readonly CountedMember[]): string | null {
   const explained = new Set(members.map((m) => m.error))
   const failed = answers.filter((a) => a.configured && a.status === null && a.silence !== 'awaited')
@@ -149,7 +150,7 @@ function uniqueById(members: readonly ListedMember[]): ListedMember[] {
   return [...new Map(members.map((m) => [m.id, m])).values()]
 }
 
-/** The value that most name; the first of equals. */
+/** Returns the most frequent value. In a tie, the first one wins. */
 function mostNamed(values: readonly string[]): string | null {
   const counts = new Map<string, number>()
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)

@@ -12,17 +12,17 @@ import { holdOf, type MemberLook, type NamedLeader, names, newestNamed } from '.
  * time is an upper bound, from the last proof that the old leader led, and excludes time when the collector was stalled.
  */
 
-/** A look: the members asked at the same time. */
+/** The result of polling all members at the same time. */
 export interface Look {
-  /** When the questions went out: what the answers say was true at or after this. */
+  /** When the requests were sent. The responses describe a state at or after this time. */
   readonly startedMs: number
-  /** When the answers were in. */
+  /** When the responses had arrived. */
   readonly atMs: number
   readonly members: readonly MemberLook[]
   /** A linearizable read succeeded promptly (true) or stalled (false). Null if it was not tried or was rejected at once. */
   readonly readPrompt: boolean | null
   readonly revision: bigint | null
-  /** For how long we stood still ourselves since the last look. */
+  /** How long the collector was stalled since the previous poll. */
   readonly unobservedMs: number
   /** How the connection to the last known leader ended, if it has. */
   readonly disconnect: Disconnect | null
@@ -31,31 +31,31 @@ export interface Look {
 export interface LeaderState {
   readonly leader: NamedLeader
   readonly name: string
-  /** When it was first seen as leader; null when it led already at the first look. */
+  /** When it was first seen as leader. Null if it was already the leader at the first poll. */
   readonly sinceMs: number | null
-  /** Last moment at which it is known to have led. */
+  /** The last time at which it is known to have been the leader. */
   readonly heldMs: number
-  /** Last look of any kind. */
+  /** The time of the last poll. */
   readonly lookedMs: number
   /** Start of the last poll, if its linearizable read succeeded. */
   readonly readMs: number | null
-  /** For how long we stood still since `heldMs`. */
+  /** How long the collector was stalled since `lastLedMs`. */
   readonly unobservedMs: number
   /** Loaded from the database and not yet seen to lead by this process. */
   readonly isResumed: boolean
   readonly symptoms: Symptoms
-  /** It, or its successor, leads at the last look. */
+  /** This leader or its successor was leading at the last poll. */
   readonly holds: boolean
-  /** Seen to lead after it, until that has settled. */
+  /** The next leader, until the change is confirmed. */
   readonly successor: Successor | null
 }
 
 interface Successor {
   readonly leader: NamedLeader
-  /** The first look that saw it. */
+  /** The time of the first poll that saw it. */
   readonly atMs: number
   readonly revision: bigint | null
-  /** Nobody had looked for so long before that nothing is known of the time between. */
+  /** Polling was paused before that poll, so nothing is known about the time in between. */
   readonly afterPause: boolean
   /** The read of that poll stalled. */
   readonly stalled: boolean
@@ -67,15 +67,15 @@ export interface Derivation {
   readonly memberStates: readonly MemberStateInput[]
 }
 
-/** Followers go on naming a dead leader until their election time-out; etcd advises at most 10 s for it. */
+/** Followers keep reporting a dead leader until their election timeout. etcd recommends at most 10 s for it. */
 export const namedLagMs = 10_000
-/** Leaderless time claimed at most over a pause of the observation; the pause itself is drawn as unobserved. */
+/** The maximum leaderless time that is reported across a polling pause. The pause itself is shown as unobserved. */
 export const unobservedLeaderlessMs = 60_000
 
-/** A successor that no second look confirms is judged by then: the old leader may stay silent, and hold nothing up. */
+/** An unconfirmed successor is accepted after this long, so that a silent old leader cannot block the change. */
 const settledAfterMs = 5_000
 
-/** State of a collector that starts again: the last recorded leader, so that a change meanwhile is seen. */
+/** Creates the state after a restart from the last recorded leader, so that a change in the meantime is detected. */
 export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenMs: number }): LeaderState {
   return {
     leader: { term: newest.term, memberId: newest.memberId },
@@ -92,7 +92,7 @@ export function resumeLeader(newest: { term: bigint; memberId: string; lastSeenM
   }
 }
 
-/** Who leads at the last look: the successor as soon as it is seen. Null while nobody does. */
+/** Returns the leader at the last poll, including an unconfirmed successor. Null if there is no leader. */
 export function leadingNow(
   state: LeaderState | null,
 ): { readonly leader: NamedLeader; readonly sinceMs: number | null } | null {
@@ -101,10 +101,10 @@ export function leadingNow(
   return successor === null ? state : { leader: successor.leader, sinceMs: successor.atMs }
 }
 
-/** `pausedAfterMs`: looks further apart are two observations; what lay between is unknown, not leaderless. */
+/** If polls are more than `pausedAfterMs` apart, the time between them counts as unobserved, not as leaderless. */
 export function deriveLeader(known: LeaderState | null, look: Look, pausedAfterMs: number): Derivation {
   const unobservedMs = (known?.unobservedMs ?? 0) + look.unobservedMs
-  // Nobody was seen, and nobody is known to be away.
+  // No member responded, and none is known to be down.
   if (look.members.every((m) => m.reachable === null)) {
     return { state: known && { ...known, unobservedMs }, changes: [], memberStates: [] }
   }
@@ -117,7 +117,7 @@ export function deriveLeader(known: LeaderState | null, look: Look, pausedAfterM
   }
   if (previous === null) {
     if (named === null) return done(null)
-    // Two leaders of one term: one of them leads the next, which is not told yet.
+    // If two leaders are reported for one term, one of them leads a newer term that is not reported yet.
     const isSettled = look.members.every((m) => m.term !== named.term || m.leader === null || names(m, named))
     return isSettled ? done(observe(enter(named, look, null), look)) : { state: null, changes: [], memberStates: [] }
   }
@@ -130,7 +130,7 @@ export function deriveLeader(known: LeaderState | null, look: Look, pausedAfterM
   return done(observe(enter(successor.leader, look, successor.atMs), look), [change])
 }
 
-/** Who is seen to lead after the known leader, at this look or since an earlier one. */
+/** Returns the successor of the known leader that this poll or an earlier one has seen. */
 function successorOf(
   { leader, successor, lookedMs }: LeaderState,
   named: NamedLeader | null,
@@ -142,7 +142,7 @@ function successorOf(
     (named.term > leader.term || (named.term === leader.term && named.memberId !== leader.memberId)) &&
     (successor === null || named.term >= successor.leader.term)
   if (!isNewer) {
-    // A new leader of the known term is the sign of a new term, which then shows soon.
+    // A different leader in the same term indicates a new term, which should be reported soon.
     const isStale = successor?.leader.term === leader.term && look.atMs - successor.atMs > settledAfterMs
     return isStale ? null : successor
   }
@@ -164,8 +164,8 @@ function hasSettled(
 }
 
 /**
- * Terms only grow, unless the cluster was restored from a backup: then a majority of all voters names a leader of an
- * older term, which an elected leader's cluster cannot do. What was known is of another life.
+ * Detects a restore from a backup, which invalidates the known state. Terms never decrease otherwise, so a majority of
+ * voters cannot report the leader of an older term.
  */
 function rolledBack(known: NamedLeader, named: NamedLeader, look: Look): boolean {
   if (named.term >= known.term) return false
@@ -220,7 +220,7 @@ function observe(state: LeaderState, look: Look): LeaderState {
   }
 }
 
-/** At its own term it leads no more: it was restarted, had to step down, or hands over. */
+/** True if the leader stopped leading within its term, because it restarted, stepped down or is handing over. */
 const letGo = (itself: MemberLook, { term }: NamedLeader) =>
   itself.reachable === true && itself.term === term && !itself.hasLeader
 
@@ -257,7 +257,7 @@ function changeOf(previous: LeaderState, next: Successor, look: Look): LeaderCha
   }
 }
 
-/** Null while nothing, or nothing settled, is known of the member. */
+/** Returns null if the member's state is unknown or not yet settled. */
 function laneOf(member: MemberLook, leader: NamedLeader | null): MemberStateInput | null {
   const { memberId, name, term } = member
   const state = (state: MemberStateInput['state']) => ({ memberId, name, state, term })
@@ -267,7 +267,7 @@ function laneOf(member: MemberLook, leader: NamedLeader | null): MemberStateInpu
   if (member.isLearner) return state('learner')
   if (member.leader !== memberId) return state('follower')
   if (leader === null || names(member, leader)) return state('leader')
-  // It leads a term that it does not tell yet, or one that is over and has not heard.
+  // It claims to lead either a term that it does not report yet, or an old term whose end it has not noticed.
   return term === leader.term ? null : state('no-leader')
 }
 

@@ -19,7 +19,7 @@ export interface Symptoms {
   readonly sinceMs: number | null
   /** Start of the last poll that showed no successor. */
   readonly untilMs: number
-  /** A linearizable read stalled while members still named the leader. */
+  /** A linearizable read stalled while members still reported the leader. */
   readonly stalled: boolean
   /** The leader did not respond to a poll. */
   readonly missed: boolean

@@ -1,17 +1,17 @@
-/** What one look at all members says about the leader. Pure; the sequence of looks is `leaderDerivation.ts`'s. */
+/** One member's view of the leader in one poll. `leaderDerivation.ts` interprets the sequence of polls. */
 
 export interface MemberLook {
   readonly memberId: string
   readonly name: string
   readonly isLearner: boolean
-  /** False: it is down. Null: nothing is known of it at this look. In both cases the fields below are null. */
+  /** False if the member is down, and null if this poll has no information. `term` and `leader` are then null. */
   readonly reachable: boolean | null
   readonly term: bigint | null
-  /** Hex id of the leader that it names; null when it knows none, or does not say which. */
+  /** The hex ID of the leader that it reports. Null if it has none or does not identify it. */
   readonly leader: string | null
-  /** It leads or follows somebody, named or not. */
+  /** It is the leader or follows one, even if `leader` is null. */
   readonly hasLeader: boolean
-  /** When the question went out that it answers; the look's start where it is left out. */
+  /** When the request was sent. Defaults to the start of the poll. */
   readonly askedMs?: number
 }
 
@@ -21,12 +21,12 @@ export interface NamedLeader {
 }
 
 /**
- * The newest elected leader that anybody names: a member learns a leader's name only from that leader, and a term
- * has at most one, so a single answer at the highest term is conclusive. A higher term without a leader is not: a
- * partitioned member without pre-vote counts terms up alone.
+ * Returns the leader of the highest term that any member reports. One response is conclusive, because a term has at
+ * most one leader, and members learn its ID only from that leader. A higher term without a leader is ignored, because a
+ * partitioned member without pre-vote increments its term on its own.
  *
- * etcd tells the leader at once and the term with the next entry that is applied. Who is named at a term that had
- * another leader therefore leads a newer one; `known` is that other.
+ * etcd reports a new leader at once, but the new term only with the next applied entry. A leader that is reported for
+ * the term of `known` and differs from `known` therefore leads a newer term.
  */
 export function newestNamed(members: readonly MemberLook[], known: NamedLeader | null): NamedLeader | null {
   let newest: NamedLeader | null = null
@@ -39,20 +39,20 @@ export function newestNamed(members: readonly MemberLook[], known: NamedLeader |
 }
 
 export type Hold =
-  /** The leader itself says so, and no majority of those who answer contradicts. */
+  /** The leader reports itself, and no majority of the responding voters contradicts it. */
   | 'confirmed'
-  /** The leader does not answer us, but a majority of those who do names it: true until their election time-out. */
+  /** The leader does not respond, but most responding voters report it. They do so until their election timeout. */
   | 'named'
-  /** Nobody leads, or whoever claims to is contradicted. */
+  /** There is no leader, or the other members contradict its claim. */
   | 'lost'
-  /** Nobody answers. */
+  /** No member responds. */
   | 'unseen'
 
-/** Whether `leader` leads at this look. */
+/** Determines whether `leader` is leading in this poll. */
 export function holdOf(leader: NamedLeader, members: readonly MemberLook[]): Hold {
   const answering = members.filter((m) => m.reachable === true)
   if (answering.length === 0) return 'unseen'
-  // Who follows somebody and does not say whom contradicts nobody.
+  // A follower that does not identify its leader is not counted.
   const voters = answering.filter((m) => !m.isLearner && (m.leader !== null || !m.hasLeader))
   const naming = voters.filter((m) => names(m, leader)).length
   const itself = answering.find((m) => m.memberId === leader.memberId)

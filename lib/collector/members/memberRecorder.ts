@@ -2,12 +2,12 @@ import type { Troubles } from '../../core/troubles'
 import type { ClusterRef, LeaderChangeInput, MemberStateInput, RecordWriter } from '../../store'
 
 /**
- * Writes looks and leader changes behind the poller's back, in order: a store that is slow for a second must not
- * delay the next look, or the delay itself would be measured as leaderless time. Leader changes are kept until they
- * are stored; looks beyond the bound are dropped, oldest first, and leave an honest hole in the lanes.
+ * Writes member states and leader changes in order, in the background. A slow database must not delay the next poll,
+ * because the delay would be measured as leaderless time. Leader changes are kept until they are stored. If too many
+ * polls are queued, the oldest are dropped, which leaves a gap in the member timeline.
  */
 
-/** While nothing moves, lanes grow this often by themselves. */
+/** How often unchanged states are written, which extends their intervals. */
 const growEveryMs = 2_000
 const looksLimit = 120
 const changesLimit = 1_000
@@ -24,7 +24,7 @@ export class MemberRecorder {
   readonly #troubles: Troubles
   readonly #looks: Look[] = []
   readonly #changes: LeaderChangeInput[] = []
-  /** The last look that was taken to be written, and one after it that said the same. */
+  /** The last poll that was queued, and the latest later poll with the same states. */
   #taken = { states: '', atMs: Number.NEGATIVE_INFINITY }
   #same: Look | null = null
   #writing: Promise<void> | null = null
@@ -48,7 +48,7 @@ export class MemberRecorder {
     this.#start()
   }
 
-  /** Lanes reach up to the last look; resolves when that is stored, or the store has refused it. */
+  /** Extends the stored states to the last poll. Resolves when the write has succeeded or failed. */
   grow(): Promise<void> {
     if (this.#same !== null) {
       this.#taken = { ...this.#taken, atMs: this.#same.atMs }
@@ -58,7 +58,7 @@ export class MemberRecorder {
     return this.#start()
   }
 
-  /** Resolves when what was taken is stored, or the store has refused it once more. */
+  /** Resolves when the queue is stored, or one more attempt has failed. */
   async settle(): Promise<void> {
     await this.grow()
     await this.#start()
@@ -71,7 +71,7 @@ export class MemberRecorder {
       this.#same = look
       return
     }
-    // What ends now lasted until the look before.
+    // The previous states lasted until the preceding poll.
     if (this.#same !== null && states !== this.#taken.states) this.#push(this.#same)
     this.#same = null
     this.#taken = { states, atMs: look.atMs }
@@ -80,7 +80,7 @@ export class MemberRecorder {
 
   #push(look: Look): void {
     this.#looks.push(look)
-    // The first may be on its way to the store: the one behind it goes.
+    // The first entry may be in the middle of a write, so the second is dropped.
     if (this.#looks.length > looksLimit) this.#looks.splice(1, 1)
   }
 
@@ -91,7 +91,7 @@ export class MemberRecorder {
     return this.#writing
   }
 
-  /** What is refused is tried again with the next look. */
+  /** A failed write is retried at the next poll. */
   #drain(): Promise<void> {
     return this.#troubles.during('failed to store member states', async () => {
       for (let change = this.#changes[0]; change !== undefined; change = this.#changes[0]) {

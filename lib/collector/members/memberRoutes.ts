@@ -2,12 +2,11 @@ import { mayContact, normalUrl } from '../../etcd'
 import type { ListedMember, MemberSource, MemberTransport, StatusAnswer } from './memberTransport'
 
 /**
- * Which endpoints are asked, each over its own connection. The configured ones always: they are known to be meant
- * for this side of the network. What members advertise may not be reachable from here, so it is asked only for
- * members that no configured endpoint answers for.
+ * Decides which endpoints are polled, each over its own connection. Configured endpoints are always polled. Advertised
+ * URLs may be unreachable from this network, so they are polled only for members without a configured endpoint.
  */
 
-/** A question to one member; `outcome` null while it is open. Times in which we stood still are told by `ownTime.ts`. */
+/** A Status request to one member. `outcome` is null while it is pending. `StallDetector` counts the stalls. */
 export interface Ask {
   readonly startedMs: number
   readonly awakeMs: number
@@ -15,7 +14,7 @@ export interface Ask {
   readonly settled: Promise<void>
   readonly done: AbortSignal
   outcome: { readonly status: StatusAnswer; readonly latencyMs: number } | { readonly error: unknown } | null
-  /** A look has used the answer. */
+  /** A poll has used the response. */
   isRead: boolean
 }
 
@@ -23,31 +22,31 @@ export interface Route {
   readonly endpoint: string
   readonly configured: boolean
   readonly source: MemberSource
-  /** Member that answered last on this endpoint; null before the first answer. */
+  /** The member that last responded at this endpoint. Null before the first response. */
   memberId: string | null
   /** The last response came from another cluster. A wiped member can keep its member ID, so the ID does not show this. */
   isForeign: boolean
-  /** Everybody who answered here, with the time of the last answer: several behind a load balancer or a proxy. */
+  /** The last response time per member ID. A load balancer or proxy has several entries. */
   readonly answeredMs: Map<string, number>
-  /** Why it failed last, in one sentence; null while it answers. */
+  /** The last error message. Null while the endpoint responds. */
   explanation: string | null
-  /** The newest question; it stays open for longer than a look, so that a late answer still counts. */
+  /** The latest request. It can outlive its poll, so that a late response still counts. */
   ask: Ask | null
-  /** What the last answers took, newest last: what to expect of the next one. */
+  /** Recent latencies, newest last. They predict the next one. */
   readonly latenciesMs: number[]
-  /** When Status was refused to this user, in time awake; null while it is answered. */
+  /** When Status was denied to this user, in awake time. Null while it is permitted. */
   refusedAtMs: number | null
-  /** Questions in a row without an answer. */
+  /** The number of consecutive failed requests. */
   failures: number
-  /** Not asked again before, in time awake. */
+  /** The endpoint is not polled before this awake time. */
   restsUntilMs: number
 }
 
-/** Advertised URLs tried of one member. */
+/** The maximum number of advertised URLs that are tried per member. */
 const advertisedUrlsLimit = 3
-/** Members whose advertised URLs are tried: etcd's own limits are far below. */
+/** The maximum number of members whose advertised URLs are tried. Real clusters are much smaller. */
 const advertisedMembersLimit = 32
-/** A member that answered on an address within this time may still be behind it. */
+/** A member that responded at an address within this time may still be one of its backends. */
 const behindForMs = 600_000
 
 export class MemberRoutes {
@@ -60,11 +59,11 @@ export class MemberRoutes {
     this.#configured = [...new Set(endpoints.map(normalUrl))].map((endpoint) => this.#open(endpoint, true))
   }
 
-  /** Everything that the next round asks; `answered` are the members for which a configured endpoint speaks alone. */
+  /** Returns the routes for the next poll. `covered` lists the members that have a dedicated configured endpoint. */
   asked(listed: readonly ListedMember[], answered: ReadonlySet<string>): readonly Route[] {
     const members = new Set(listed.map((m) => m.id))
     for (const { answeredMs } of members.size === 0 ? [] : this.#all()) {
-      // A member that was replaced was not one of several behind its address.
+      // Forgets replaced members, so that their address does not look like a load balancer.
       for (const id of answeredMs.keys()) if (!members.has(id)) answeredMs.delete(id)
     }
     const configured = new Set(this.#configured.map((r) => r.endpoint))
@@ -86,12 +85,12 @@ export class MemberRoutes {
     return this.#all()
   }
 
-  /** The connection that last answered for the member, a configured one first. */
+  /** Returns the route on which the member last responded. Configured routes are preferred. */
   of(memberId: string): Route | null {
     return this.#all().find((r) => r.memberId === memberId && !r.isForeign) ?? null
   }
 
-  /** Who is behind an endpoint; null when that is not one member alone. */
+  /** Returns the ID of the member at an endpoint, or null unless there is exactly one. */
   behind(endpoint: string): string | null {
     const route = this.#all().find((r) => r.endpoint === normalUrl(endpoint))
     return route?.answeredMs.size === 1 && !route.isForeign ? route.memberId : null
@@ -124,7 +123,7 @@ export class MemberRoutes {
   }
 }
 
-/** The members behind an address: one, unless something stands in between that chooses. */
+/** Returns the members that recently responded at an address. A load balancer or proxy has more than one. */
 export function membersBehind(route: Pick<Route, 'answeredMs'>, nowMs: number): readonly string[] {
   return [...route.answeredMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < behindForMs ? [id] : []))
 }

@@ -5,9 +5,9 @@ import type { IndexLook } from './revisionCheck'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
 import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
 
-/** The parsed text of one member → the series that are kept, with the labels that they are kept under. */
+/** Selects and relabels the series to store from one member's parsed metrics. */
 
-/** Series of one member. A three-member etcd 3.6 has some 200; one with extensive metrics and auth some 500. */
+/** A member of a three-member etcd 3.6 has about 200 series, or 500 with extensive metrics and authentication. */
 export const seriesPerMemberLimit = 1_000
 
 export interface ScrapedMember {
@@ -16,22 +16,22 @@ export interface ScrapedMember {
 }
 
 export interface MemberScrape extends Scrape {
-  /** Series left out because the member had more than the limit. */
+  /** The number of series that were dropped because of the limit. */
   readonly overLimit: number
-  /** Negative where the member has none. */
+  /** Negative if the quota is disabled. */
   readonly quotaBytes: number | null
   readonly compactRevision: bigint | null
-  /** Null while it knows no leader, or has applied nothing since its start. */
+  /** Null if the member has no leader, or has applied nothing since it started. */
   readonly indexLook: IndexLook | null
   readonly alarms: readonly MemberAlarm[]
 }
 
-/** The member whose process wrote the text; null before 3.4, which does not say. */
+/** Returns the ID of the member that served the metrics. Null before etcd 3.4, which does not expose it. */
 export function writtenBy(families: readonly ScrapedFamily[]): string | null {
   return familyNamed(families, serverIdMetric)?.series[0]?.labels.server_id ?? null
 }
 
-/** When the process that wrote the text started, seconds since 1970; null where the platform does not tell. */
+/** Returns the process start time in Unix seconds, or null if the platform does not expose it. */
 function processStartOf(families: readonly ScrapedFamily[]): number | null {
   return singleValue(families, processStartMetric)
 }
@@ -88,7 +88,7 @@ function keep(
   member: ScrapedMember,
   names: ReadonlyMap<string, string>,
 ): ScrapedSeries | null {
-  // Left out at 0 they count from 0 when they are first used, which is what they did.
+  // A sparse series is omitted while it is 0. No increase is lost, because a new series counts from 0.
   if (wanted.sparse === true && point.value === 0) return null
   if (wanted.kind === 'histogram' && point.histogram === undefined) return null
   return {
@@ -101,7 +101,7 @@ function keep(
   }
 }
 
-/** Peers are written as hex ids: they are kept under their names, in lower case as all labels are. */
+/** etcd labels peers with hex IDs. They are stored by name, with lower-case label names like all other labels. */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
 function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {

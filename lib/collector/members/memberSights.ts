@@ -5,9 +5,9 @@ import type { Timing } from './statusRound'
 import type { VitalSigns, Vitals } from './vitals'
 
 /**
- * From one look to the next: which members are down, and which only gave no answer this time. A member is down when it
- * missed more than one look, its question came to an end or took longer than any answer should, nothing else of it
- * arrived meanwhile, and we were awake for all of that. Everything else is unknown, and stays as it was last seen.
+ * Distinguishes members that are down from members that only missed a poll. A member is down if it missed more than one
+ * poll, its request failed or is overdue, it showed no other activity, and the collector did not stall meanwhile. In
+ * all other cases the member keeps its last known state.
  */
 
 interface Memory {
@@ -19,22 +19,22 @@ interface Memory {
 }
 
 interface Silence {
-  /** Its first look, or the last sign of life since. */
+  /** The time of the first missed poll, or of the last activity since then. */
   sinceMs: number
   looks: number
   isDown: boolean
 }
 
-/** Looks without an answer before a member is down. */
+/** The number of missed polls after which a member is down. */
 const missesBeforeDown = 2
-/** Behind a load balancer each member answers now and then: what it said holds for so long. */
+/** How long a response stays valid. Behind a load balancer, each member responds only occasionally. */
 const rememberedMs = 60_000
-/** But no longer than this when nobody answers at all: then the balancer is gone, or the cluster. */
+/** The shorter validity that applies if no member responds at all, because the balancer or the cluster is gone. */
 const rememberedAloneMs = 10_000
 
 export interface JudgedMembers {
   readonly members: readonly KnownMember[]
-  /** Members that count as down from this look on, with the first look that they missed. */
+  /** Members that are down as of this poll, with the time of their first missed poll. */
   readonly fallen: readonly { readonly member: KnownMember; readonly sinceMs: number }[]
 }
 
@@ -43,9 +43,9 @@ export class MemberSights {
   readonly #vitals: VitalSigns
   readonly #answers = new Map<string, Memory>()
   readonly #silences = new Map<string, Silence>()
-  /** Other signs of life than answers to us: writes that arrive from there. */
+  /** When watch events last arrived from each member. */
   readonly #heardMs = new Map<string, number>()
-  /** When anybody answered last. */
+  /** When any member last responded. */
   #answeredAwakeMs = Number.NEGATIVE_INFINITY
   #standstills: number
 
@@ -71,9 +71,9 @@ export class MemberSights {
     this.#heardMs.clear()
   }
 
-  /** `readOk`: a linearizable read goes through, so that a majority is there, whoever it is. */
+  /** `readOk` is true if a linearizable read succeeded, which proves a quorum. */
   judge(count: Count, startedMs: number, readOk: boolean | null): JudgedMembers {
-    // What was missed while we stood still was not missed by them.
+    // Polls that were missed while the collector was stalled do not count against a member.
     const standstills = this.#timing.standstills()
     if (standstills !== this.#standstills) {
       for (const [id, { isDown }] of this.#silences) if (!isDown) this.#silences.delete(id)
@@ -133,7 +133,7 @@ export class MemberSights {
   #sightOf({ listed, silent }: CountedMember, startedMs: number): Sight {
     const { id } = listed
     if (hasNotStarted(listed)) return 'silent'
-    // Nobody here asks it alone, but the others know whether it is there.
+    // The member cannot be polled directly, but its peers know whether it is connected.
     if (silent === null && this.seenByPeers(id) !== false) {
       this.#silences.delete(id)
       return this.#remembered(id, 'awaited') === null ? 'unobserved' : 'awaited'
@@ -147,7 +147,7 @@ export class MemberSights {
     }
     const heardMs = this.#lastSign(id)
     if (silent !== null && heardMs > silence.sinceMs) {
-      Object.assign(silence, { sinceMs: heardMs, looks: 0, isDown: false })
+      Object.assign(silence, { sinceMs: heardMs, looks: 0, isDown: false } satisfies Silence)
       return 'busy'
     }
     silence.looks++
@@ -182,7 +182,7 @@ export class MemberSights {
   }
 }
 
-/** What it said last, with the role that it has now. */
+/** Returns the last status, updated with the role from the member's metrics. */
 function withRole(status: StatusAnswer, { isLeader, hasLeader, isLearner }: Vitals): StatusAnswer {
   const followed = hasLeader && status.leader !== status.memberId ? status.leader : null
   return { ...status, leader: isLeader ? status.memberId : followed, hasLeader, isLearner }

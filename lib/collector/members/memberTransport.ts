@@ -2,11 +2,11 @@ import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
 import type { ConnectionEnd } from '../../etcd/connectionEnd'
 
 /**
- * What the member watch needs of etcd, and no more: `etcdTransport.ts` makes it of lib/etcd, tests make it of nothing.
- * Ids are lower-case hex.
+ * The etcd operations that the member watch needs. `etcdTransport.ts` implements them, and tests use fakes. IDs are
+ * lower-case hex.
  */
 
-/** What the header of every answer tells, so that anybody who may read a key knows it. */
+/** The fields of a response header, which are available to any user who can read a key. */
 export interface HeaderAnswer {
   readonly clusterId: string
   readonly memberId: string
@@ -14,23 +14,23 @@ export interface HeaderAnswer {
   readonly raftTerm: bigint
 }
 
-/** Null is what the member did not tell this user. */
+/** A null field was not disclosed to this user. */
 export interface StatusAnswer extends HeaderAnswer {
   readonly version: string | null
   readonly raftIndex: bigint | null
-  /** 0 on servers before 3.4, which do not tell. */
+  /** 0 before etcd 3.4, which does not report it. */
   readonly raftAppliedIndex: bigint | null
-  /** Null while the member knows no leader, or does not say which. */
+  /** Null if the member has no leader or does not identify it. */
   readonly leader: string | null
-  /** It leads or follows somebody. */
+  /** The member is the leader or follows one. */
   readonly hasLeader: boolean | null
-  /** Where it does not tell, the member list does. */
+  /** If null, the member list has the value. */
   readonly isLearner: boolean | null
   readonly dbSizeBytes: number | null
   readonly dbSizeInUseBytes: number | null
-  /** Only where the server tells it rightly: 3.6.6 and later. */
+  /** Set only from etcd 3.6.6 on, which reports it correctly. */
   readonly quotaBytes: number | null
-  /** etcd's own remarks: `etcdserver: no leader`, and each raised alarm. */
+  /** etcd's own error strings: `etcdserver: no leader`, and one per active alarm. */
   readonly errors: readonly string[] | null
 }
 
@@ -42,11 +42,11 @@ export interface HashAnswer {
   readonly compactRevision: bigint
 }
 
-/** A connection to one member of its own, so that one that hangs delays no other. */
+/** A dedicated connection to one member, so that a hanging member does not delay the others. */
 export interface MemberSource {
-  /** Rejects with PERMISSION_DENIED where only root may ask. */
+  /** Rejects with PERMISSION_DENIED if Status requires the root role. */
   status(deadlineMs: number): Promise<StatusAnswer>
-  /** Of a read that the member answers alone. */
+  /** Returns the header of a serializable read, which involves no other member. */
   header(deadlineMs: number): Promise<HeaderAnswer>
   /** Empty if a different cluster responds. */
   memberList(clusterId: string): Promise<readonly ListedMember[]>
@@ -55,7 +55,7 @@ export interface MemberSource {
   close(): void
 }
 
-/** One family of a scrape's text, as lib/etcd parses it; the type that the text claims is not asked. */
+/** A metric family as lib/etcd parses it. The declared type is ignored. */
 export type ScrapedFamily = Pick<MetricFamily, 'name' | 'series'>
 export type ScrapedPoint = MetricSeries
 
@@ -64,6 +64,6 @@ export interface MemberTransport {
   /** Holds an idle connection and reports how it ended. */
   connectionEnd?(endpoint: string, signal: AbortSignal): Promise<ConnectionEnd>
   scrape(baseUrl: string, signal: AbortSignal): Promise<readonly ScrapedFamily[]>
-  /** Of the server at a client URL, asked without a user; null when it does not say. */
+  /** Reads the server version at a client URL without authentication. Null if it is not reported. */
   version(baseUrl: string, signal: AbortSignal): Promise<string | null>
 }

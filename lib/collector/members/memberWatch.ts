@@ -33,23 +33,21 @@ import { standstillSample, statusSamples } from './statusSamples'
 import { VitalSigns } from './vitals'
 
 /**
- * Watches the members of one cluster: looks each second, scrapes, compares hashes, and writes what it sees. Three
- * loops that never throw: what fails becomes a member's or the cluster's error sentence, and the next round tries
- * again.
+ * Polls, scrapes and compares the members of one cluster, and stores the results. The loops never throw. A failure
+ * becomes the error message of a member or of the cluster, and the next cycle retries.
  */
 
-/** While nobody leads, looks follow this quickly: the leaderless time is what everybody wants to know. */
+/** The poll interval while there is no leader. It is short so that the leaderless time is measured precisely. */
 const leaderlessLookMs = 150
-/** But not for ever: after that a cluster without a leader is looked at like any other. */
+/** After this many fast polls, a leaderless cluster is polled at the normal interval again. */
 const leaderlessQuickLooks = 150
-/** The read waits for its deadline while there is no quorum, and would slow the quick looks down. */
+/** Without a quorum a read blocks until its deadline, so only some fast polls include one. */
 const quickLooksPerRead = 6
-/** Looks further apart than this many intervals are separate observations. */
+/** Polls that are more than this many intervals apart leave an unobserved period. */
 const pausedAfterIntervals = 5
 const pausedAfterMinMs = 5_000
-/** A read that takes longer is slow enough. */
+/** The deadline for a latency measurement. A longer read is known to be slow. */
 const timedReadMs = 2_000
-/** The part that fails when a look does. */
 const notLooked = 'failed to poll the members'
 
 export interface MemberWatchOptions {
@@ -58,11 +56,11 @@ export interface MemberWatchOptions {
   readonly writer: Pick<RecordWriter, 'observeMembers' | 'recordLeaderChange' | 'newestLeader' | 'writeSamples'>
   readonly clock: Clock
   readonly log: Log
-  /** The cluster's; by default its own. */
+  /** The cluster's failure log. Defaults to a new one. */
   readonly troubles?: Troubles
   readonly membership?: Membership
   readonly onView: (view: MembersView) => void
-  /** Samples are being stored: what else waits may be written with them. */
+  /** Called when samples are stored, so that other pending writes can share the commit. */
   readonly onWrite?: () => void
   /** Replaced in tests. */
   readonly transport?: MemberTransport
@@ -70,21 +68,21 @@ export interface MemberWatchOptions {
 }
 
 export interface MemberWatch {
-  /** Null before the first look. */
+  /** Null before the first poll. */
   view(): MembersView | null
-  /** The newest revision that most members have reached. */
+  /** The newest revision that a majority of members has reached. */
   headRevision(): bigint | null
-  /** The newest that any of them reports. */
+  /** The newest revision that any member reports. */
   newestRevision(): bigint | null
-  /** True while the one member behind that endpoint holds other data than most. */
+  /** True if the endpoint belongs to a single member whose data differs from the majority. */
   hasDiverged(endpoint: string): boolean
-  /** Of a linearizable read that is made now; null while none has been answered. */
+  /** Measures a linearizable read now. Returns null until a read has succeeded. */
   readLatency(): Promise<ReadLatency | null>
-  /** A write arrived from that endpoint: whoever is there is not down. */
+  /** Notes that watch events arrived from the endpoint, so its member is not down. */
   heard(endpoint: string): void
-  /** Stores that the members are still as they were; resolves when that is done. */
+  /** Extends the stored member states to the last poll. */
   grow(): Promise<void>
-  /** Idempotent; resolves when every loop has ended and what was seen is stored. */
+  /** Resolves when all loops have ended and their results are stored. Idempotent. */
   stop(): Promise<void>
 }
 
@@ -226,7 +224,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
           ...restrictionsOf(result, vitals),
           ...comparisonRestrictions(hashChecker.denied, isRefused(result) && !alarms.alarmsKnown, settings.auth?.user),
         ]),
-        // The scraper has logged it.
+        // The scraper logs this restriction itself.
         ...metricsRestriction(scraper.misplaced),
       ],
     })
@@ -247,10 +245,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return { hashes: hashChecker.hashes, differences, revisions }
   }
 
-  /** What each look tells, beside what scrapes do. */
+  /** Returns the samples that come from a poll, as opposed to a scrape. */
   function samplesOf({ census, read }: PollResult): SampleInput[] {
     const { members, foreign } = census
-    // Nobody was seen, and nobody is known to be away: this look measured nothing.
+    // No member responded and none is known to be down, so this poll measured nothing.
     if (foreign.length === 0 && members.every(({ sight }) => sight === 'awaited' || sight === 'unobserved')) return []
     const alarms = clusterAlarms(members, scraper.alarms)
     return [
@@ -260,9 +258,9 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     ]
   }
 
-  /** Kept as a sample, so that the hole in the lanes has its reason. */
+  /** Stores a stall as a sample, which explains the gap in the member timeline. */
   async function stoodStill({ fromMs, toMs }: Standstill): Promise<void> {
-    // Shorter ones leave no hole, and come often on a machine with much to do.
+    // Shorter stalls leave no gap, and are common on a busy machine.
     if (toMs - fromMs >= pausedAfterMinMs) {
       const seconds = Math.round((toMs - fromMs) / 1_000)
       log(`etcdscope stalled for ${seconds} s (paused, suspended or short of CPU) and did not poll the members`, 'warn')
@@ -303,7 +301,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     const read = await readThrough(route, timedReadMs, timing)
     if (read === null) return null
     if (read.ok) quickestReadMs = Math.min(quickestReadMs, read.latencyMs)
-    // While this process worked on something else the answer may have waited for it.
+    // Subtracts the time in which the event loop was busy, because the response may have been waiting for it.
     const latencyMs = Math.round(read.latencyMs - performance.eventLoopUtilization(before).active)
     return Number.isFinite(quickestReadMs) ? { latencyMs, usualMs: Math.ceil(quickestReadMs) } : null
   }
@@ -311,7 +309,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   function hashTargets(): HashTarget[] {
     return (latest?.census.members ?? []).flatMap(({ id, status, isLearner }) => {
       const route = routes.of(id)
-      // Learners answer no such question.
+      // Learners do not serve HashKV.
       if (status === null || isLearner || route === null) return []
       return [
         { memberId: id, revision: status.revision, hashKv: (pinned, until) => route.source.hashKv(pinned, until) },
@@ -371,7 +369,7 @@ function newer(a: bigint | null, b: bigint | null): bigint | null {
   return a > b ? a : b
 }
 
-/** Addresses of one cluster are most often set up alike: the first sentence says what to do about all. */
+/** Shows only the first error, because the addresses of a cluster are usually configured alike. */
 function metricsRestriction([first, ...more]: readonly string[]): Restriction[] {
   if (first === undefined) return []
   const others = more.length === 0 ? '' : `. The same applies to ${more.length} more`
@@ -389,7 +387,7 @@ function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {
 
 const isRefused = ({ refusing }: PollResult) => refusing.length > 0
 
-/** What this user, or this place in the network, does not see of the members. */
+/** Lists the member information that is unavailable to this user or from this network. */
 function restrictionsOf({ refusing, census }: PollResult, vitals: VitalSigns): Restriction[] {
   const found: Restriction[] = []
   if (refusing.some(({ id }) => vitals.of(id) === null)) {

@@ -6,28 +6,28 @@ import type { ClusterAlarms } from './alarms'
 import { type Census, headOf, healthFields, type KnownMember } from './knownMembers'
 import { type LeaderState, leadingNow } from './leaderDerivation'
 
-/** What is known of a cluster's members now. Unknown is null, never a guess. */
+/** The current state of a cluster's members. Unknown values are null, never estimated. */
 export interface MembersView extends ClusterAlarms {
-  /** As the members report it; another than the epoch's means a restore or replacement. */
+  /** The ID that the members report. If it differs from the epoch's, the cluster was restored or replaced. */
   readonly clusterId: string | null
-  /** Lowest server version of those that answer. */
+  /** The lowest version among the responding members. */
   readonly version: string | null
-  /** Null while nobody leads; `sinceMs` null when it led already at our first look. */
+  /** Null if there is no leader. `sinceMs` is null if it was already the leader at the first poll. */
   readonly leader: { readonly memberId: string; readonly name: string; readonly sinceMs: number | null } | null
   readonly raftTerm: bigint | null
-  /** What most members have reached. */
+  /** The newest revision that a majority of members has reached. */
   readonly revision: bigint | null
   readonly compactRevision: bigint | null
-  /** A linearizable read goes through; null before the first was tried. */
+  /** Whether linearizable reads succeed. Null before the first attempt. */
   readonly healthy: boolean | null
   readonly members: readonly Member[]
   readonly foreign: readonly ForeignEndpoint[]
-  /** What this cluster does not let us see, each named once. */
+  /** Information that this cluster does not expose to the collector, without duplicates. */
   readonly restrictions: readonly Restriction[]
   readonly error: string | null
 }
 
-/** What only other questions than Status can tell, by member id. */
+/** Data that does not come from Status, by member ID. */
 export interface MemberExtras {
   readonly seenMs: ReadonlyMap<string, number>
   readonly quotaBytes: ReadonlyMap<string, number>
@@ -58,11 +58,11 @@ export function membersView(input: ViewInput): MembersView {
       name: census.members.find((m) => m.id === leading.leader.memberId)?.name ?? '',
       sinceMs: leading.sinceMs,
     },
-    // A member that is cut off counts terms up alone: the leader's term is the cluster's while there is one.
+    // The leader's term is preferred, because a partitioned member increments its term on its own.
     raftTerm: leading?.leader.term ?? (terms.length > 0 ? terms.reduce(maxBigInt) : null),
     revision: headOf(census.members),
     compactRevision: input.compactRevision,
-    // The last read came through while somebody was there.
+    // The last successful read is outdated once no member responds.
     healthy: healthy === true && statuses.length === 0 ? false : healthy,
     members: census.members.map((member) => ({
       ...memberOf(member, leading, input.extras),
@@ -99,7 +99,7 @@ function memberOf(
     revision: status?.revision.toString() ?? null,
     dbSizeBytes: status?.dbSizeBytes ?? null,
     dbSizeInUseBytes: status?.dbSizeInUseBytes ?? null,
-    // etcd says a negative one where it is switched off.
+    // etcd reports a negative quota if it is disabled.
     quotaBytes: quotaBytes !== null && quotaBytes > 0 ? quotaBytes : null,
     noQuota: quotaBytes !== null && quotaBytes < 0,
     hash: extras.compared.hashes.get(member.id) ?? null,
@@ -118,7 +118,7 @@ function clusterError({ census, healthy, leader, readError }: ViewInput, answeri
   return census.error
 }
 
-/** By number, not by letter: 3.10 is above 3.9. */
+/** Compares numerically, so 3.10 is higher than 3.9. */
 function lowestVersion(versions: readonly string[]): string | null {
   return [...versions].filter((v) => v !== '').sort(compareVersions)[0] ?? null
 }

@@ -8,13 +8,13 @@ import type { MemberTransport, ScrapedFamily } from './memberTransport'
 import type { IndexLook } from './revisionCheck'
 import type { Scrape } from './scrape'
 
-/** Scrapes every member at once and turns each against its previous scrape into samples. */
+/** Scrapes all members concurrently, and computes samples from each member's previous and current scrape. */
 
-/** Looks at a member's raft index and revision that are worth a comparison: two facts come of three. */
+/** The number of index readings needed for a revision comparison. Three readings give two consecutive pairs. */
 const looksTogether = 3
 
 export interface ScrapeTarget extends ScrapedMember {
-  /** Base URL where the member answered last; null while it does not. */
+  /** The base URL at which the member last responded. Null while it does not respond. */
   readonly endpoint: string | null
 }
 
@@ -24,16 +24,16 @@ export class MetricsScraper {
   readonly #nowMs: () => number
   readonly #log: Log
   readonly #previous = new Map<string, Scrape>()
-  /** Troubles that are said already, so that each is said once until it is over. */
+  /** Subjects whose problem was logged. Each is logged once until it is resolved. */
   readonly #said = new Set<string>()
-  /** Addresses that serve no metrics as the settings have it, and why. */
+  /** Addresses that serve no metrics with the current configuration, and the reason for each. */
   readonly #misplaced = new Map<string, string>()
   readonly #quotaBytes = new Map<string, number>()
   readonly #alarms = new Map<string, readonly MemberAlarm[]>()
   readonly #looks = new Map<string, readonly IndexLook[]>()
   #compactRevision: bigint | null = null
 
-  /** `metricsUrls` empty: the members' client URLs. */
+  /** If `metricsUrls` is empty, the members' client URLs are scraped. */
   constructor(
     transport: Pick<MemberTransport, 'scrape'>,
     metricsUrls: readonly string[],
@@ -46,22 +46,22 @@ export class MetricsScraper {
     this.#log = log
   }
 
-  /** By member id, from `etcd_server_quota_backend_bytes`: negative where there is no quota. */
+  /** `etcd_server_quota_backend_bytes` by member ID. It is negative if the quota is disabled. */
   get quotaBytes(): ReadonlyMap<string, number> {
     return this.#quotaBytes
   }
 
-  /** A sentence for each address where metrics are looked for in vain until the settings name another. */
+  /** One message for each address that cannot be scraped until the configuration changes. */
   get misplaced(): readonly string[] {
     return [...this.#misplaced.values()]
   }
 
-  /** Raised since the members started, as far as they tell. */
+  /** The active alarms that the members' metrics report. Alarms from before a member's start are missing. */
   get alarms(): readonly MemberAlarm[] {
     return eachOnce([...this.#alarms.values()].flat())
   }
 
-  /** What was scraped of the member's revisions since it was asked for last; empty while that is too little. */
+  /** Returns and clears the member's index readings. Returns none until there are enough. */
   takeLooks(memberId: string): readonly IndexLook[] {
     const looks = this.#looks.get(memberId) ?? []
     if (looks.length < looksTogether) return []
@@ -73,7 +73,7 @@ export class MetricsScraper {
     return this.#compactRevision
   }
 
-  /** Another cluster: nothing of the old one's holds. */
+  /** Resets all state, because a different cluster now responds. */
   forget(): void {
     this.#compactRevision = null
     this.#forget([])
@@ -124,7 +124,7 @@ export class MetricsScraper {
     if (scrape.quotaBytes !== null) this.#quotaBytes.set(member.id, scrape.quotaBytes)
     this.#alarms.set(member.id, scrape.alarms)
     const previous = this.#previous.get(member.id) ?? null
-    // Looks at two lives of a process do not follow each other.
+    // Readings from before a restart cannot be paired with later ones.
     const before = previous?.processStart === scrape.processStart ? (this.#looks.get(member.id) ?? []) : []
     this.#looks.set(member.id, scrape.indexLook === null ? [] : [...before, scrape.indexLook].slice(-looksTogether))
     this.#previous.set(member.id, scrape)
@@ -139,7 +139,7 @@ export class MetricsScraper {
     this.#log(`${subject} ${what}`)
   }
 
-  /** Members that left the cluster take their state along. */
+  /** Drops the state of members that are not in `members`. */
   #forget(members: readonly ScrapeTarget[]): void {
     const present = new Set(members.map((m) => m.id))
     for (const map of [this.#previous, this.#quotaBytes, this.#alarms, this.#looks]) {

@@ -1,12 +1,12 @@
 import type { Clock } from '../../core/clock'
 
 /**
- * Whether we ourselves were awake. A process that is paused, swapped out, suspended or out of CPU hears no answer, so
- * its silence says nothing about the members. A timer of our own tells: while we stand still it fires late.
+ * Detects stalls of this process with a timer that fires late. A process that is paused, swapped out, suspended or
+ * short of CPU receives no responses, so missed polls during a stall are no evidence about the members.
  */
 
 const beatMs = 500
-/** A busy machine delays timers by some hundred milliseconds; later than this, we stood still. */
+/** A timer that is this late indicates a stall. A busy machine delays timers by a few hundred milliseconds. */
 export const standstillMs = 1_000
 
 export interface Standstill {
@@ -26,22 +26,22 @@ export class OwnTime {
     this.#beatenMs = clock.nowMs()
   }
 
-  /** Milliseconds for which we have been awake: a standstill of any length adds one beat. */
+  /** The time for which the process has been running. A stall of any length adds only one tick. */
   awakeMs(): number {
     return this.#beats * beatMs
   }
 
-  /** How often we stood still so far, the one that is just ending included. */
+  /** The number of stalls so far, including one that is just ending. */
   standstills(): number {
     return this.#standstills + (this.#isLate() ? 1 : 0)
   }
 
-  /** For how long we stood still so far, together. */
+  /** The total duration of all stalls so far. */
   stoodStillMs(): number {
     return this.#stoodStillMs + (this.#isLate() ? Math.max(0, this.#clock.nowMs() - this.#beatenMs) : 0)
   }
 
-  /** Beats until the signal aborts. A clock that was set looks like a standstill: what it measured is worth as little. */
+  /** Ticks until the signal aborts. A clock jump counts as a stall, because it also invalidates measurements. */
   async run(signal: AbortSignal, onStandstill: (standstill: Standstill) => void): Promise<void> {
     this.#beatenMs = this.#clock.nowMs()
     while (!signal.aborted) {

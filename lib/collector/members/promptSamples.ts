@@ -1,6 +1,6 @@
 import type { SampleInput } from '../../store'
 
-/** Samples that tell of trouble: whether a member answers, alarms, agreement, what the quorum still takes. */
+/** The metrics that indicate failures: member liveness, alarms, data consistency and quorum. */
 const prompt: ReadonlySet<string> = new Set([
   'up',
   'etcdscope_alarm',
@@ -13,8 +13,8 @@ const prompt: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Looks are closer together than scrapes: trouble and its end are stored with the look that saw them, and not with
- * the next scrape. Answers whether these samples say so.
+ * Returns a function that reports whether the health samples changed since its last call. Polls are more frequent than
+ * scrapes, so a failure or recovery is stored with the poll that saw it instead of with the next scrape.
  */
 export function createPromptness(): (samples: readonly SampleInput[]) => boolean {
   let told: string | null = null

@@ -2,36 +2,35 @@ import { maxBigInt } from '../../core/int64'
 import type { StatusAnswer } from './memberTransport'
 
 /**
- * Whether members that applied the same raft entries are at the same revision: a difference means that their data has
- * diverged, and nobody needs root to see it.
+ * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
+ * has diverged, and the check does not need the root role.
  *
- * Answers are never set side by side by their times, since writes go on between any two of them. Each pair of answers
- * that follow each other gives two facts about one member that hold whenever they were read:
- * its revision of the first answer was reached by the entries that the second one names as committed; and at the
- * entries that the first names as applied, it was at no higher revision than the second says. Two members contradict
- * each other when one has applied all that brought the other to a revision, and is still below it.
+ * Readings are never compared by time, because writes continue between them. Two consecutive readings of one member
+ * give two bounds. The first revision was produced by entries up to the second committed index. At the first applied
+ * index, the revision was at most the second revision. Two members conflict if one has applied all the entries that
+ * took the other to a revision, but is still below that revision.
  */
 
 export interface IndexLook {
   readonly revision: bigint
-  /** 0 where it is not known. */
+  /** 0 if unknown. */
   readonly appliedIndex: bigint
   readonly committedIndex: bigint
 }
 
-/** The looks at each member, oldest first. */
+/** The readings of each member, oldest first. */
 export type IndexLooks = ReadonlyMap<string, readonly IndexLook[]>
 
 export interface RevisionDifference {
   readonly ahead: string
   readonly behind: string
-  /** Entries that both had applied. */
+  /** The Raft index that both members had applied. */
   readonly index: bigint
   readonly aheadRevision: bigint
   readonly behindRevision: bigint
 }
 
-/** Every pair of members that contradict each other, once. */
+/** Returns each pair of conflicting members once. */
 export function revisionDifferences(looks: IndexLooks): RevisionDifference[] {
   const ids = [...looks.keys()]
   return ids.flatMap((ahead) =>
@@ -60,7 +59,7 @@ function successive(looks: readonly IndexLook[] = []): [IndexLook, IndexLook][] 
   })
 }
 
-/** Both stood still at the same place: for now nothing tells them apart. */
+/** True if both members were idle at the same applied index and revision, so they currently agree. */
 export function standTogether(a: readonly IndexLook[] = [], b: readonly IndexLook[] = []): boolean {
   const places = new Set([...a, ...b].map((look) => `${look.appliedIndex} ${look.revision}`))
   return a.length > 1 && b.length > 1 && places.size === 1
@@ -68,16 +67,16 @@ export function standTogether(a: readonly IndexLook[] = [], b: readonly IndexLoo
 
 export interface RevisionTarget {
   readonly memberId: string
-  /** Null while it does not answer or this user may not ask; then `scraped` tells what its metrics said. */
+  /** Null if the member does not respond or Status is denied. `scraped` is used instead. */
   readonly status: (() => Promise<StatusAnswer>) | null
-  /** Looks that were not handed out before. */
+  /** Returns the readings from metrics that have not been returned before. */
   scraped(): readonly IndexLook[]
 }
 
-/** Answers asked of each member in a row: the closer they follow each other, the smaller a difference is found. */
+/** Consecutive Status requests per member. The closer together they are, the smaller the detectable difference. */
 const answersInRow = 4
 
-/** Asks all members step by step, so that a near one has not finished when a distant one begins. */
+/** Queries all members in lockstep, so that a nearby member does not finish before a distant one starts. */
 export async function lookAtRevisions(targets: readonly RevisionTarget[], signal: AbortSignal): Promise<IndexLooks> {
   const looks = new Map<string, IndexLook[]>()
   let asked = targets.filter(({ status }) => status !== null)
@@ -86,7 +85,8 @@ export async function lookAtRevisions(targets: readonly RevisionTarget[], signal
     const answering = await Promise.all(
       asked.map(async ({ memberId, status }) => {
         const answer = await status?.().catch(() => null)
-        // Without a leader it may have loaded more than it knows to be committed. One address may serve several members.
+        // Without a leader, a member may have loaded more than it knows to be committed. One address may serve several
+        // members.
         if (answer == null || answer.leader === null || answer.memberId !== memberId) return false
         const { revision, raftAppliedIndex: appliedIndex, raftIndex: committedIndex } = answer
         looks.get(memberId)?.push({ revision, appliedIndex: appliedIndex ?? 0n, committedIndex: committedIndex ?? 0n })

@@ -10,14 +10,14 @@ import {
   standTogether,
 } from './revisionCheck'
 
-/** Compares the members' revisions all the time, and remembers who differs from whom. */
+/** Continuously compares the members' revisions, and remembers which pairs differ. */
 
 const roundMs = 10_000
-/** A difference is looked at again this much later before it is believed. */
+/** A difference is checked again after this delay before it is reported. */
 const confirmMs = 2_000
-/** One that shows no more is forgotten after this time: under many writes a small one shows in some rounds only. */
+/** How long a confirmed difference is kept. Under heavy writes, a small one is detected only in some rounds. */
 const keepMs = 10 * 60_000
-/** The same for one that was seen once. */
+/** How long a difference that was seen only once is kept. */
 const doubtMs = 60_000
 
 interface Seen {
@@ -30,7 +30,7 @@ export class RevisionChecker {
   readonly #targets: () => readonly RevisionTarget[]
   readonly #clock: Clock
   readonly #log: Log
-  /** By the two members' ids. */
+  /** Keyed by the IDs of the two members. */
   readonly #seen = new Map<string, Seen>()
   #compared: ReadonlySet<string> = new Set()
 
@@ -40,7 +40,7 @@ export class RevisionChecker {
     this.#log = log
   }
 
-  /** Those that were seen in two rounds. */
+  /** The differences that were seen in at least two rounds. */
   get differences(): readonly RevisionDifference[] {
     return [...this.#seen.values()].filter(({ rounds }) => rounds > 1).map(({ difference }) => difference)
   }
@@ -56,7 +56,7 @@ export class RevisionChecker {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    // A single member has nobody to differ from.
+    // A single member has nothing to be compared with.
     const isAlone = () => this.#targets().length === 1
     while (!signal.aborted) {
       const doubted = [...this.#seen.values()].some(({ rounds }) => rounds === 1)
@@ -72,7 +72,7 @@ export class RevisionChecker {
     }
   }
 
-  /** One round, with an entry for every member; without looks for those that did not answer. */
+  /** Applies one round. `readings` has an entry for every member, which is empty if the member did not respond. */
   take(looks: IndexLooks): void {
     const atMs = this.#clock.nowMs()
     this.#compared = new Set(

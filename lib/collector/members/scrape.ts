@@ -1,6 +1,6 @@
 /**
- * One scrape of one member, reduced to the series that are kept: labels complete, counters and histograms still
- * cumulative, as the process counts them. {@link samplesBetween} turns two of them into samples.
+ * One scrape of one member, reduced to the stored series. Labels are complete, and counters and histograms are still
+ * cumulative. {@link samplesBetween} converts two scrapes to samples.
  */
 
 export interface ScrapedHistogram {
@@ -14,20 +14,20 @@ export interface ScrapedHistogram {
 export interface ScrapedSeries {
   readonly metric: string
   readonly kind: 'gauge' | 'counter' | 'histogram'
-  /** Sorted by name, `member` and `member_id` among them. */
+  /** Sorted by name. Includes `member` and `member_id`. */
   readonly labels: Readonly<Record<string, string>>
-  /** Gauge: its value. Counter: total so far. Histogram: observations so far. */
+  /** The value of a gauge, the total of a counter, or the observation count of a histogram. */
   readonly value: number
   readonly histogram?: ScrapedHistogram
-  /** An index that is set, not counted: 0 means "not set yet" after a start, so nothing is measured from there. */
+  /** The series is an index that is 0 until it is first set after a start. No increase is computed from 0. */
   readonly zeroIsUnset?: boolean
 }
 
 export interface Scrape {
   readonly atMs: number
-  /** `process_start_time_seconds`: one value per process life; null where the platform does not tell. */
+  /** `process_start_time_seconds`, which identifies the process. Null if the platform does not expose it. */
   readonly processStart: number | null
-  /** By {@link seriesKey}. */
+  /** Keyed by {@link seriesKey}. */
   readonly series: ReadonlyMap<string, ScrapedSeries>
 }
 

@@ -22,12 +22,12 @@ import {
 import { UnprivilegedStatus } from './unprivilegedStatus'
 import type { VitalSigns } from './vitals'
 
-/** One look after the other at all members: asks, joins with the member list, derives the leader. */
+/** Polls the status of all members, matches it to the member list, and derives the leader. */
 
-/** A leader that stalls answers reads late before it is voted out; healthy ones take milliseconds. */
+/** A slower read suggests a stalled leader that is about to be replaced. Healthy reads take milliseconds. */
 const promptReadMs = 500
 const listIntervalMs = 2_000
-/** Members that are late are asked for another sign of life this often. */
+/** How often the metrics of unresponsive members are scraped, to check whether they are alive. */
 const signIntervalMs = 900
 const silentSignIntervalMs = 10_000
 
@@ -35,11 +35,11 @@ export interface PollResult {
   readonly census: Census
   readonly leader: LeaderState | null
   readonly read: ReadOutcome | null
-  /** What each member's lane shows from when on, in the order of time. */
+  /** Member states with the time from which they apply, in chronological order. */
   readonly lanes: readonly { readonly states: readonly MemberStateInput[]; readonly atMs: number }[]
   readonly changes: readonly LeaderChangeInput[]
   readonly atMs: number
-  /** Members that do not answer Status to this user. */
+  /** Members that deny Status to this user. */
   readonly refusing: readonly KnownMember[]
 }
 
@@ -50,7 +50,7 @@ export interface PollerOptions {
   readonly leaderConnection?: LeaderConnection
   readonly vitals: VitalSigns
   readonly timing: Timing
-  /** How long a member may take to answer; null: by what it took lately. */
+  /** The response timeout. If null, it is derived from recent latencies. */
   readonly answerMs: number | null
   readonly pausedAfterMs: number
   readonly resumed: LeaderState | null
@@ -65,10 +65,10 @@ export class StatusPoller {
   readonly #removed = new Set<string>()
   #clusterId: string | null = null
   #listed: readonly ListedMember[] = []
-  /** Where no list is to be had: everybody who answered. */
+  /** All members that have responded. They replace the member list if that is unavailable. */
   readonly #met = new Map<string, ListedMember>()
   #listedMs = Number.NEGATIVE_INFINITY
-  /** Members for which a configured endpoint speaks, and for nobody else. */
+  /** Members that have a dedicated configured endpoint. */
   #answeredAlone: ReadonlySet<string> = new Set()
   #leader: LeaderState | null
   #read: ReadOutcome | null = null
@@ -86,13 +86,13 @@ export class StatusPoller {
     this.#listed = options.membership?.members ?? []
   }
 
-  /** Something else than an answer arrived from that endpoint. */
+  /** Notes that watch events arrived from the endpoint. */
   heard(endpoint: string): void {
     const memberId = this.#options.routes.behind(endpoint)
     if (memberId !== null) this.#sights.heard(memberId)
   }
 
-  /** `withRead` false: a quick look only, between two full ones while nobody leads. */
+  /** `withRead` is false for the fast polls without a linearizable read that run while there is no leader. */
   async poll(withRead: boolean): Promise<PollResult> {
     const { routes, timing, answerMs, pausedAfterMs, membership } = this.#options
     const asked = routes.asked(this.#listed, this.#answeredAlone)
@@ -105,7 +105,7 @@ export class StatusPoller {
     // With no member left to read from, an earlier success is no longer evidence.
     if (withRead && reader === null && this.#read?.ok) this.#takeRead({ ...this.#read, ok: false })
     const recordedId = membership?.clusterId ?? null
-    // Whatever happens at the address of a former member says nothing about this cluster.
+    // Results from the address of a former member are irrelevant to this cluster.
     const outdated = membership?.outdated.map(normalUrl) ?? []
     const relevant = given
       .filter((a) => !outdated.includes(a.endpoint) || a.status?.clusterId === recordedId)
@@ -125,7 +125,7 @@ export class StatusPoller {
     const wanted = this.#listWanted(own)
     if (wanted !== 'not yet') {
       const refreshed = this.#refreshList(own, asked)
-      // A list that only grew old comes in beside the looks: one that hangs must not hold them up.
+      // A routine refresh runs in the background, so that a hanging request cannot delay the polls.
       if (wanted === 'now') {
         await refreshed
         count = countMembers(answers, this.#roll(), recordedId)
@@ -178,7 +178,7 @@ export class StatusPoller {
     }
   }
 
-  /** Another cluster answers at these endpoints: nothing known of the old one holds. */
+  /** Resets all state, because a different cluster now responds at these endpoints. */
   #startOver(): void {
     this.#leader = null
     this.#listed = []
@@ -203,12 +203,14 @@ export class StatusPoller {
     return this.#listed.length > 0 ? this.#listed : [...this.#met.values()]
   }
 
-  /** The leader answers most directly; after a failure somebody else is asked, so that one bad link is not the cluster. */
+  /**
+   * Prefers the leader, which serves reads directly. Rotates after a failure, so that one bad link is not an outage.
+   */
   #reader(asked: readonly Route[]): Route | null {
     const { routes } = this.#options
     const leader = this.#leader?.holds ? routes.of(this.#leader.leader.memberId) : null
     if (leader !== null && leader.explanation === null && !this.#missedRead) return leader
-    // A learner answers no such read.
+    // Learners do not serve linearizable reads.
     const learners = new Set(this.#listed.flatMap((m) => (m.isLearner ? [m.id] : [])))
     const known = asked.filter(
       (r) => r.memberId !== null && r.explanation === null && !r.isForeign && !learners.has(r.memberId),
@@ -216,14 +218,14 @@ export class StatusPoller {
     return known[this.#rotation++ % Math.max(1, known.length)] ?? null
   }
 
-  /** One read that does not come through may be a bad link, or a slow moment; two are the cluster. */
+  /** One failed read may be a bad link or a brief delay. Two in a row mark the cluster as unhealthy. */
   #takeRead(read: ReadOutcome | null): void {
     if (read === null) return
     if (read.ok || this.#missedRead || this.#read === null) this.#read = read
     this.#missedRead = !read.ok
   }
 
-  /** A member that is late may be busy: its metrics tell, at the next look. */
+  /** An unresponsive member may only be busy. The next poll uses its metrics to decide. */
   #askForSigns(members: readonly KnownMember[]): void {
     const { timing, vitals } = this.#options
     const late = members.filter(({ sight, isForeign }) => sight !== 'answered' && sight !== 'unobserved' && !isForeign)
@@ -244,7 +246,7 @@ export class StatusPoller {
 
   async #refreshList(answers: readonly RouteAnswer[], routes: readonly Route[]): Promise<void> {
     this.#listedMs = this.#options.timing.nowMs()
-    // Those that know a leader first: a member that was removed or cut off has an old list. Learners give none.
+    // Prefers members with a leader, because a removed or partitioned member has a stale list. Learners serve none.
     const answering = answers.flatMap(({ status, endpoint }) =>
       status === null || status.isLearner ? [] : [{ ...status, endpoint }],
     )
@@ -264,8 +266,8 @@ export class StatusPoller {
         this.#listed = members.sort((a, b) => (a.name || '~').localeCompare(b.name || '~', 'en', { numeric: true }))
         return
       } catch (error) {
-        // The next one may answer; without any, the list as it was stays, and the list is asked for again. A learner that
-        // did not say so refuses at once.
+        // Tries the next member. If all fail, the old list stays until the next refresh. An unrecognised learner
+        // rejects the request immediately, which does not count as an attempt.
         if (error instanceof ScopeError && error.code === 'UNSUPPORTED') tries++
       }
     }

@@ -4,29 +4,29 @@ import { type Ask, membersBehind, type Route } from './memberRoutes'
 import type { StatusAnswer } from './memberTransport'
 
 /**
- * One round of questions: every route at once, so that the answers belong together. A look waits as long as the
- * member's answers took lately; a question stays open for longer, and its late answer is used by the next look.
- * Whatever is waited for is counted in time awake: an answer that waits while we stand still is not late.
+ * Sends Status requests on all routes at once, so that the responses are comparable. A poll's wait is based on the
+ * member's recent latency. The request stays pending for longer, and the next poll uses a late response. Timeouts use
+ * awake time, so a response is not late just because the collector stalled.
  */
 
-/** What a route gave at one look. */
+/** The result of one route in one poll. */
 export interface RouteAnswer {
   readonly endpoint: string
   readonly configured: boolean
-  /** Who answers here: by this answer, else by the last one. */
+  /** The member in this response, or else in the previous one. */
   readonly memberId: string | null
-  /** Others answer here too: silence, or an answer of somebody else, says nothing of a single member. */
+  /** Several members respond at this endpoint, so a missing response is no evidence about any single one. */
   readonly shared: boolean
   readonly status: StatusAnswer | null
-  /** When the question of this answer went out: what it says was true at or after this. */
+  /** When the request was sent. The response describes a state at or after this time. */
   readonly askedMs: number
   readonly latencyMs: number | null
   readonly error: string | null
-  /** This user may not ask Status here: the answer is what everybody is told. */
+  /** Status is denied to this user, so `status` contains only the fields of a response header. */
   readonly refused: boolean
   /**
-   * Without an answer: `failed` when the question came to an end, `overdue` when it has waited for longer than any
-   * answer should take, `awaited` when it is too early to say, `foreign` when another cluster responded.
+   * Why there is no status: the request `failed`, is `overdue` after the response timeout, or is still `awaited`.
+   * `foreign` means that another cluster responded.
    */
   readonly silence: 'failed' | 'overdue' | 'awaited' | 'foreign' | null
 }
@@ -39,27 +39,27 @@ export interface ReadOutcome {
 }
 
 export interface Timing extends Clock {
-  /** Milliseconds with fractions, unmoved by clock changes: for latencies. */
+  /** A monotonic time in fractional milliseconds, for measuring latencies. */
   elapsedMs(): number
-  /** Grows only while we run, see `ownTime.ts`. */
+  /** Advances only while the process is running. See `StallDetector`. */
   awakeMs(): number
   standstills(): number
   stoodStillMs(): number
 }
 
-/** A look waits at least this long, far above any healthy answer, and below a second. */
+/** The minimum time that a poll waits. It is far above a healthy latency, and below one second. */
 export const lookMs = 800
-/** Bounds of what a member may take before it counts as silent, where the settings say nothing. */
+/** The bounds of the adaptive response timeout, which applies if none is configured. */
 export const answerBoundsMs = { min: 2_000, max: 10_000 } as const
 const secondReadMs = 150
-/** Answers that tell what the next one may take. */
+/** The number of recent latencies that are used to predict the next one. */
 const latenciesKept = 30
-/** A refused Status is asked again so often: roles may be granted meanwhile, and etcd counts each refusal. */
+/** How often a denied Status is retried. The role may have been granted, but etcd counts each denial. */
 const refusedAgainMs = 300_000
-/** An advertised address that never answers from here is asked less often after some tries. */
+/** An advertised address that has never responded is polled less often after this many failures. */
 const uselessAfter = 3
 const uselessRestMs = 30_000
-/** Questions that we may have slept through are put again at once, but not without an end. */
+/** A request that failed during a collector stall is retried immediately, up to this many attempts in total. */
 const triesOnceAwake = 3
 
 export async function askStatus(
@@ -74,16 +74,16 @@ export async function askStatus(
   await Promise.all(
     due.map(async (route) => {
       const ask = await askRoute(route, limitOf(route, answerMs), timing, clusterId)
-      // Members that are silent do not delay the moment at which the others' answers were known.
+      // Unresponsive members do not delay the timestamp of the other responses.
       if (ask.outcome !== null && 'status' in ask.outcome) atMs = Math.max(atMs, timing.nowMs())
     }),
   )
-  // Questions of earlier looks may have been answered while this one waited for the others.
+  // Requests from earlier polls may have completed while this poll was waiting.
   const answers = routes.map((route) => answerOf(route, limitOf(route, answerMs), timing))
   return { startedMs, atMs: answers.some((a) => a.status !== null) ? atMs : timing.nowMs(), answers }
 }
 
-/** What this member may take: several times what it took lately, so that a distant or loaded one is not silent. */
+/** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
 function limitOf({ latenciesMs }: Route, answerMs: number | null): number {
   if (answerMs !== null) return answerMs
   return Math.min(answerBoundsMs.max, Math.max(answerBoundsMs.min, 4 * expectedLatencyMs(latenciesMs)))
@@ -100,9 +100,9 @@ export function expectedLatencyMs(latenciesMs: readonly number[]): number {
 
 async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Promise<Ask> {
   const open = route.ask
-  // One that is overdue delays no look; it is seen at the end of this one, or at the next.
+  // A pending request does not delay this poll. Its response is used at the end of this poll, or by the next.
   if (open !== null && open.outcome === null) return open
-  // Answered since the last look: late, and used now.
+  // A late response has arrived since the last poll.
   if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
   const waitMs = Math.min(limitMs, Math.max(lookMs, 2 * expectedLatencyMs(route.latenciesMs)))
   for (let tries = 1; ; tries++) {
@@ -120,11 +120,11 @@ async function askRoute(route: Route, limitMs: number, timing: Timing, clusterId
 function begin(route: Route, limitMs: number, timing: Timing, clusterId: string | null): Ask {
   const done = new AbortController()
   const fromMs = timing.elapsedMs()
-  // Twice the limit: the answer after it is late, and better than none.
+  // The deadline is twice the timeout, because a late response is better than none.
   const answered = statusThrough(route, 2 * limitMs, timing).then(
     (status) => {
       const latencyMs = timing.elapsedMs() - fromMs
-      // What waited for us took no longer on the member's side.
+      // A latency that includes a collector stall is not the member's.
       if (timing.standstills() === ask.standstills) {
         route.latenciesMs.push(latencyMs)
         if (route.latenciesMs.length > latenciesKept) route.latenciesMs.shift()
@@ -160,7 +160,7 @@ function begin(route: Route, limitMs: number, timing: Timing, clusterId: string 
   return ask
 }
 
-/** Status, or where only root may ask it, what the header of a read tells. */
+/** Calls Status. If that requires the root role, falls back to the header of a read. */
 async function statusThrough(route: Route, deadlineMs: number, timing: Timing): Promise<StatusAnswer> {
   if (route.refusedAtMs === null || timing.awakeMs() - route.refusedAtMs >= refusedAgainMs) {
     try {
@@ -214,7 +214,7 @@ function answerOf(route: Route, limitMs: number, timing: Timing): RouteAnswer {
   }
 }
 
-/** A linearizable read of one key needs a leader with a quorum: it is the health check that Status is not. */
+/** Checks health with a linearizable read of one key. Unlike Status, it needs a leader with a quorum. */
 export async function readThrough(route: Route, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
   const memberId = route.memberId ?? ''
   const from = timing.elapsedMs()
@@ -230,9 +230,9 @@ export async function readThrough(route: Route, deadlineMs: number, timing: Timi
     await Promise.race([read, late.then(() => read)])
     return outcome(true, null)
   } catch (error) {
-    // A user without the right to read that key is refused after the read index: the quorum has answered.
+    // etcd checks the permission after the read index, so a denial also proves a quorum.
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
-    // We slept through it: nothing is known of the quorum.
+    // The collector stalled during the read, so the quorum is unknown.
     if (timing.standstills() !== standstills) return null
     return outcome(false, sentenceOf(error))
   } finally {

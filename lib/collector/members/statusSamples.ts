@@ -6,9 +6,9 @@ import { sortedLabels } from './scrape'
 import type { ReadOutcome } from './statusRound'
 
 /**
- * Samples that Status gives and `/metrics` does not. `up` is named as everybody names it; the rest carry our prefix,
- * because they are measured from here and not by etcd. A member that is down has `up` 0 and nothing else; one of which
- * this look saw nothing has no sample at all.
+ * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
+ * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0. A member
+ * that this poll did not observe has no samples.
  */
 export function statusSamples(members: readonly KnownMember[], read: ReadOutcome | null): SampleInput[] {
   const indexes = members.flatMap((m) =>
@@ -29,7 +29,7 @@ export function statusSamples(members: readonly KnownMember[], read: ReadOutcome
     ]
     const { raftAppliedIndex } = status
     if (head !== null && raftAppliedIndex !== null) {
-      // Entries that the furthest member has and this one has not applied: 0 or a few unless it falls behind.
+      // Entries that the most advanced member has and this member has not applied. It is normally close to 0.
       samples.push(gauge('etcdscope_raft_lag_entries', Math.max(0, Number(head - raftAppliedIndex))))
     }
     if (latencyMs !== null) samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
@@ -40,7 +40,7 @@ export function statusSamples(members: readonly KnownMember[], read: ReadOutcome
   })
 }
 
-/** We stood still for so long before this moment: what lies in that time was not observed. */
+/** Returns the sample for a collector stall of `durationMs` that has just ended. That interval was not observed. */
 export function standstillSample(forMs: number): SampleInput {
   return { metric: standstillMetric, labels: {}, kind: 'gauge', value: forMs / 1000, spanMs: 0 }
 }

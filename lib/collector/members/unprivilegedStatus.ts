@@ -4,14 +4,14 @@ import type { RouteAnswer, Timing } from './statusRound'
 import { completed, type VitalSigns } from './vitals'
 
 /**
- * Status for a user who may not ask for it. The header of any read tells the term, the metrics tell who leads: they are
- * read again as soon as the term moves, and now and then.
+ * Reconstructs Status for a user who is denied it. The term comes from the header of a read, and the leader from the
+ * metrics. The metrics are scraped periodically, and as soon as the term changes.
  */
 
 const refreshAfterMs = 5_000
-/** While something moves; a text is 200 KB and costs the member some milliseconds. */
+/** The interval during a possible election. A scrape is 200 KB and costs the member a few milliseconds. */
 const refreshSoonMs = 400
-/** What keeps moving for longer than this is no election any more. */
+/** Instability that lasts longer than this is not an election, so the normal interval applies again. */
 const troubleMs = 20_000
 
 export class UnprivilegedStatus {
@@ -19,7 +19,7 @@ export class UnprivilegedStatus {
   readonly #timing: Timing
   #refreshedMs = Number.NEGATIVE_INFINITY
   #troubledSinceMs: number | null = null
-  /** The terms at which the metrics were read, by member. */
+  /** Each member's term when its metrics were last scraped. */
   #terms: ReadonlyMap<string, bigint> = new Map()
 
   constructor(vitals: VitalSigns, timing: Timing) {
@@ -61,7 +61,7 @@ export class UnprivilegedStatus {
   }
 }
 
-/** In the metrics a follower says that it has a leader, not which. A term has at most one, so the term tells. */
+/** A follower's metrics show that it has a leader, but not which. The term identifies it: each has at most one. */
 function withNamedLeaders(answers: readonly RouteAnswer[], known: LeaderState | null): readonly RouteAnswer[] {
   const leaders = new Map<bigint, string>(known === null ? [] : [[known.leader.term, known.leader.memberId]])
   for (const { status } of answers) if (status?.leader != null) leaders.set(status.raftTerm, status.leader)

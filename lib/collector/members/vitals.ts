@@ -2,16 +2,16 @@ import type { Clock } from '../../core/clock'
 import type { MemberTransport, ScrapedFamily, StatusAnswer } from './memberTransport'
 
 /**
- * What members say of themselves in `/metrics`, which needs no user and is answered while Status waits for a lock:
- * who leads, for whoever may not ask Status, and a sign of life, for a member that is busy. Every scrape that is made
- * anyway is read too; more are made only when somebody asks.
+ * A member's state according to `/metrics`, which needs no authentication and responds while Status waits for a lock.
+ * It identifies the leader if Status is denied, and shows that a busy member is alive. Regular scrapes update it, and
+ * `refresh` makes additional ones.
  */
 
 export interface Vitals {
   readonly atMs: number
   readonly isLeader: boolean
   readonly hasLeader: boolean
-  /** Null where the text does not say. */
+  /** Null if the metric is missing. */
   readonly isLearner: boolean | null
   readonly version: string | null
   readonly committedIndex: bigint | null
@@ -21,7 +21,7 @@ export interface Vitals {
   readonly isDefragmenting: boolean
   /** It has received writes through the v2 API since it started. */
   readonly hasV2Writes: boolean
-  /** Other members by id: whether this one is connected with them. */
+  /** Whether this member is connected to each peer, by member ID. */
   readonly peers: ReadonlyMap<string, boolean>
 }
 
@@ -31,10 +31,10 @@ const peersMetric = 'etcd_network_active_peers'
 const idMetric = 'etcd_server_id'
 /** It counts only requests to `/v2/keys`, while the v2 store's own counter includes membership changes. */
 const v2Metric = 'etcd_http_received_total'
-/** Families that are read here, beside those that are kept as series. */
+/** The families that are read here, in addition to those that are stored as series. */
 export const vitalFamilies: readonly string[] = [versionMetric, defragmentingMetric, peersMetric, idMetric, v2Metric]
 
-/** A member whose metrics do not come within this time is no better known by them. */
+/** A slower scrape is useless as a liveness check. */
 const scrapeLimitMs = 700
 /** Older scrapes are not evidence of a peer connection. */
 const peerReportMs = 120_000
@@ -46,10 +46,10 @@ export class VitalSigns {
   readonly #clock: Clock
   readonly #known = new Map<string, Vitals>()
   readonly #versions = new Map<string, { readonly askedMs: number; version: string | null }>()
-  /** Where each member's text was found last. */
+  /** The URL at which each member's metrics were last found. */
   readonly #urls = new Map<string, string>()
 
-  /** `metricsUrls` empty: the members' client URLs. */
+  /** If `metricsUrls` is empty, the members' client URLs are scraped. */
   constructor(transport: MemberTransport, metricsUrls: readonly string[], clock: Clock) {
     this.#transport = transport
     this.#metricsUrls = metricsUrls
@@ -60,7 +60,7 @@ export class VitalSigns {
     return this.#known.get(memberId) ?? null
   }
 
-  /** The transport's own scrape, read in passing. */
+  /** Scrapes through the transport, and updates the member's vitals as a side effect. */
   async scrape(baseUrl: string, signal: AbortSignal): Promise<readonly ScrapedFamily[]> {
     const families = await this.#transport.scrape(baseUrl, signal)
     const memberId = memberOf(families)
@@ -71,7 +71,7 @@ export class VitalSigns {
     return families
   }
 
-  /** Asks these members again; resolves when they have answered, or have had their time. */
+  /** Scrapes these members again. Resolves when all have responded or timed out. */
   async refresh(members: readonly { readonly id: string; readonly endpoint: string | null }[]): Promise<void> {
     const urls = new Set<string>()
     for (const { id, endpoint } of members) {
@@ -80,11 +80,11 @@ export class VitalSigns {
       else if (this.#metricsUrls.length > 0) for (const one of this.#metricsUrls) urls.add(one)
       else if (endpoint !== null) urls.add(endpoint)
     }
-    // A text that does not come is somebody else's to explain: the scraper asks the same addresses, and says so.
+    // Failures are ignored here. The regular scraper uses the same addresses and reports them.
     await Promise.all([...urls].map((url) => this.#within(scrapeLimitMs, (signal) => this.scrape(url, signal))))
   }
 
-  /** Where the metrics are not served: what the member answers to anybody who asks its version, once a while. */
+  /** Returns the cached result of an unauthenticated version request, for members that serve no metrics. */
   versionOf(memberId: string, endpoint: string): string | null {
     const known = this.#versions.get(memberId)
     if (known === undefined || Math.abs(this.#clock.nowMs() - known.askedMs) >= versionAgainMs) {
@@ -97,7 +97,7 @@ export class VitalSigns {
     return this.#versions.get(memberId)?.version ?? null
   }
 
-  /** Runs what may fail, and ends it after its time. */
+  /** Runs `work` with a timeout, and ignores its errors. */
   async #within(limitMs: number, work: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const done = new AbortController()
     const late = new AbortController()
@@ -122,7 +122,7 @@ export class VitalSigns {
   }
 }
 
-/** Before 3.4 a text does not say whose it is, and is not read. */
+/** Null before etcd 3.4, whose metrics do not identify the member and are therefore ignored. */
 function memberOf(families: readonly ScrapedFamily[]): string | null {
   return labelOf(families, idMetric, 'server_id')
 }
@@ -133,7 +133,7 @@ export function vitalsOf(families: readonly ScrapedFamily[], atMs: number): Vita
     return value === undefined || !Number.isFinite(value) ? null : value
   }
   const learner = numberIn('etcd_server_is_learner')
-  // An index of 0 is one that is not set yet after a start.
+  // After a start, an index is 0 until it is first set.
   const indexOf = (name: string) => {
     const value = numberIn(name)
     return value === null || value <= 0 ? null : BigInt(Math.round(value))
@@ -163,7 +163,7 @@ function labelOf(families: readonly ScrapedFamily[], name: string, label: string
   return families.find((family) => family.name === name)?.series[0]?.labels[label] ?? null
 }
 
-/** An answer to a user who may not ask Status, completed with what the member says in its metrics. */
+/** Completes a header-only status with the values from the member's metrics. */
 export function completed(answer: StatusAnswer, vitals: Vitals): StatusAnswer {
   return {
     ...answer,

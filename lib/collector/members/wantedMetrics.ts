@@ -1,13 +1,12 @@
 /**
- * The families that are kept of a member's `/metrics`: etcd's own names, and how each is to be read. The kind is
- * said here and not taken from the text: etcd exposes several counts as gauges (`etcd_disk_wal_write_bytes_total`,
- * `etcd_server_proposals_committed_total`), and their rate is what people ask for.
+ * The metric families that are stored, by their etcd names. The kind is defined here, because etcd declares several
+ * counters as gauges, such as `etcd_disk_wal_write_bytes_total` and `etcd_server_proposals_committed_total`.
  */
 export interface WantedMetric {
   readonly kind: 'gauge' | 'counter' | 'histogram'
-  /** A raft index that is set, not counted: 0 until the restarted member has caught up. */
+  /** The metric is a Raft index, which is 0 until a restarted member has caught up. */
   readonly zeroIsUnset?: true
-  /** Hundreds of label sets of which few are ever used: those still at 0 are left out. */
+  /** The family has hundreds of mostly unused label sets. Series that are still 0 are omitted. */
   readonly sparse?: true
 }
 
@@ -86,22 +85,21 @@ const table: Readonly<Record<string, WantedMetric>> = {
   go_threads: gauge,
   go_memstats_alloc_bytes: gauge,
   go_memstats_heap_inuse_bytes: gauge,
-  // Not of the text: read off the connection that it came over.
 }
 
-/** Tells the process life; kept as a series too. */
+/** Identifies the process, to detect restarts. It is also stored as a series. */
 export const processStartMetric = 'process_start_time_seconds'
-/** Tells whose text it is; not kept. */
+/** Identifies the member. It is not stored. */
 export const serverIdMetric = 'etcd_server_id'
 
 export function wantedMetric(name: string): WantedMetric | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-/** Everything that the parser should keep of a member's text. */
+/** All families that the parser must keep. */
 export const wantedFamilies: ReadonlySet<string> = new Set([...Object.keys(table), serverIdMetric])
 
-/** Of those, what need not even be read while it says 0. */
+/** The families whose series the parser can skip while they are 0. */
 export const sparseFamilies: ReadonlySet<string> = new Set(
   Object.keys(table).filter((name) => table[name]?.kind === 'counter' && table[name].sparse === true),
 )

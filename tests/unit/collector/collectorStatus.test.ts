@@ -16,8 +16,8 @@ function statusAt() {
   return { now, status, connection, stored }
 }
 
-describe('what the collector says of itself', () => {
-  it('knows nothing before the first contact', () => {
+describe('collector status', () => {
+  it('reports unknown values before the first contact', () => {
     const { status } = statusAt()
     expect(status.view(null)).toMatchObject({
       state: 'reconnecting',
@@ -27,7 +27,7 @@ describe('what the collector says of itself', () => {
     })
   })
 
-  it('an empty cluster that is watched is live and without lag', () => {
+  it('reports an empty watched cluster as live without lag', () => {
     const { status, connection } = statusAt()
     status.reached(0n, 1n)
     connection('open')
@@ -35,7 +35,7 @@ describe('what the collector says of itself', () => {
     expect(status.view(1n)).toMatchObject({ state: 'live', storedRevision: 1n, lagMs: 0, eventsPerSecond: 0 })
   })
 
-  it('is not live while it has much to catch up, although it is connected', () => {
+  it('stays in backfilling while connected but far behind', () => {
     const { status, connection, stored } = statusAt()
     status.reached(10n, 5_000n)
     connection('open')
@@ -44,7 +44,7 @@ describe('what the collector says of itself', () => {
     expect(status.view(null).state).toBe('live')
   })
 
-  it('tells the lag of the newest changes, then none while nothing is written', () => {
+  it('reports the lag of the latest changes, and 0 when idle', () => {
     const { now, status, connection, stored } = statusAt()
     status.reached(10n, 10n)
     connection('open')
@@ -54,7 +54,7 @@ describe('what the collector says of itself', () => {
     expect(status.view(11n)).toMatchObject({ lagMs: 0, eventsPerSecond: 0 })
   })
 
-  it('a lost source is not called up to date, and the reason is told', () => {
+  it('reports an unknown lag and the error after losing the source', () => {
     const { now, status, connection, stored } = statusAt()
     status.reached(10n, 10n)
     connection('open')
@@ -66,13 +66,13 @@ describe('what the collector says of itself', () => {
       lagMs: null,
       eventsPerSecond: null,
     })
-    // Members still tell that something was written.
+    // Member polls still show that the head has advanced.
     status.view(12n)
     now.ms += 4_000
     expect(status.view(12n).lagMs).toBe(4_000)
   })
 
-  it('stores no lag that it does not know', () => {
+  it('stores no lag sample while the lag is unknown', () => {
     const { status } = statusAt()
     expect(recordingSamples(status.view(5n)).map(({ metric, value }) => [metric, value])).toEqual([
       ['etcdscope_source_reachable', 0],

@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { readRecordedHistory } from '../../support/recordedHistory'
 import { openWorkloadRecord, recordedChanges, type WorkloadRecord } from '../../support/workloadRecord'
 
-/** A record that an older version left without derived workloads, and whose cluster nobody watches any more. */
+/** The history of an unwatched cluster, which an older version left without derived workloads. */
 let record: WorkloadRecord
 beforeEach(async () => {
   record = await openWorkloadRecord()
@@ -25,19 +25,19 @@ const derive = (watched: readonly string[], owner = 'collector') =>
   })
 const isDerived = async () => (await record.writer.underived()).length === 0
 
-it('is derived to its end when nobody else has it, and the lease is given back', async () => {
+it('derives an unowned cluster completely and releases its lease', async () => {
   await record.writer.release(record.cluster, record.ownership)
   await derive(['other'])
   expect(await isDerived()).toBe(true)
   expect(await record.writer.acquire(record.cluster, 'next', 10_000, systemClock.nowMs())).not.toBeNull()
 })
 
-it('is left to whoever holds its lease', async () => {
+it('skips a cluster whose lease another collector holds', async () => {
   await derive(['other'])
   expect(await isDerived()).toBe(false)
 })
 
-it('is left to its own collection where it is watched', async () => {
+it('skips a watched cluster', async () => {
   await record.writer.release(record.cluster, record.ownership)
   await derive(['prod'])
   expect(await isDerived()).toBe(false)

@@ -8,7 +8,7 @@ const dayMs = 86_400_000
 const nowMs = Date.parse('2026-12-17T12:00:00Z')
 const iso = (daysAgo: number) => new Date(nowMs - daysAgo * dayMs).toISOString().replace(/\.\d+/, '')
 
-/** An object that its apiserver stamped so many days ago. */
+/** An object that the API server timestamped `daysAgo` days ago. */
 function stamped(name: string, daysAgo: number, more: object = {}): object {
   const time = iso(daysAgo)
   return {
@@ -45,7 +45,7 @@ it.each([
     ],
     [5, 4.5, 4, 3, 1],
   ],
-])('%s moves no other change of a back-fill, however it is cut', async (_, objects, daysAgo) => {
+])('keeps the other times of a backfill at any batch size, despite %s', async (_, objects, daysAgo) => {
   const events = objects.map(
     (object, i): KeyEvent => ({
       type: 'put',

@@ -19,12 +19,12 @@ const delivery = (events: KeyEvent[], through: number, catchingUp = false): Deli
 })
 
 describe('transactionsOf', () => {
-  it('keeps a small delivery whole', () => {
+  it('keeps a small delivery in one transaction', () => {
     const one = delivery([event(2), event(3)], 9)
     expect([...transactionsOf(one)]).toEqual([one])
   })
 
-  it('passes a progress on as a transaction without events', () => {
+  it('turns progress into a transaction without events', () => {
     expect([...transactionsOf(delivery([], 7))].map((t) => [t.events.length, t.through])).toEqual([[0, 7n]])
   })
 
@@ -34,35 +34,35 @@ describe('transactionsOf', () => {
     expect(pieces.map((p) => p.events.length)).toEqual([10_001, 1])
   })
 
-  it('cuts at the change limit, and each piece reaches its own last revision, the last one the whole delivery', () => {
+  it("splits at the change limit, and gives only the last transaction the delivery's `through`", () => {
     const events = Array.from({ length: batchLimits.changes * 2 + 10 }, (_, i) => event(i + 1))
     const pieces = [...transactionsOf(delivery(events, 99_999))]
     expect(pieces.map((p) => p.through)).toEqual([2_000n, 4_000n, 99_999n])
     expect(pieces.flatMap((p) => p.events)).toEqual(events)
   })
 
-  it('cuts at the byte limit', () => {
+  it('splits at the byte limit', () => {
     const events = Array.from({ length: 20 }, (_, i) => event(i + 1, 1024 * 1024))
     const pieces = [...transactionsOf(delivery(events, 20))]
     expect(pieces.map((p) => p.events.length)).toEqual([8, 8, 4])
   })
 })
 
-describe('joined', () => {
-  it('joins neighbours of one kind and takes the later end', () => {
+describe('mergeDeliveries', () => {
+  it('merges adjacent deliveries and uses the later `through`', () => {
     const [both] = joined([delivery([event(1)], 1), delivery([event(2)], 5)])
     expect(both?.events.length).toBe(2)
     expect(both?.through).toBe(5n)
   })
 
-  it('does not mix back-filled with observed events, whose times mean different things', () => {
+  it('does not merge backfilled with live events', () => {
     expect([...joined([delivery([event(1)], 1, true), delivery([event(2)], 2)])]).toMatchObject([
       { through: 1n, catchingUp: true },
       { through: 2n, catchingUp: false },
     ])
   })
 
-  it('lets a progress ride on the events before it without touching their time', () => {
+  it('merges progress into the preceding events without changing their time', () => {
     expect([...joined([delivery([event(1)], 1, true), { ...delivery([], 4), receivedAtMs: 0 }])][0]).toMatchObject({
       through: 4n,
       receivedAtMs: 1,
@@ -78,7 +78,7 @@ describe('joined', () => {
     ])
   })
 
-  it('stays within one transaction', () => {
+  it('does not exceed the change limit of a transaction', () => {
     const many = Array.from({ length: batchLimits.changes }, (_, i) => event(i + 1))
     expect([...joined([delivery(many, 1), delivery([event(9_999)], 9_999)])]).toHaveLength(2)
   })

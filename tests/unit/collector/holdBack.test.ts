@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { createHoldBack } from '@/lib/collector/holdBack'
 
-/** A back-fill of 100 steps of 100 ms each, which take 10 revisions each while `writtenASecond` more come. */
+/** Runs a backfill of 100 steps. Each takes 100 ms and stores 10 revisions, while `writesPerSecond` new ones arrive. */
 async function backfill(latencyAt: (nowMs: number) => number | null, { usualMs = 2, writtenASecond = 0 } = {}) {
-  const run = { nowMs: 0, pausedMs: 0, told: [] as unknown[], log: [] as string[] }
+  const run = { nowMs: 0, pausedMs: 0, reported: [] as unknown[], log: [] as string[] }
   const holdBack = createHoldBack({
     async measure() {
       const latencyMs = latencyAt(run.nowMs)
       return latencyMs === null ? null : { latencyMs, usualMs }
     },
-    tell: (latency) => run.told.push(latency),
+    tell: (latency) => run.reported.push(latency),
     clock: {
       nowMs: () => run.nowMs,
       async sleep(ms) {
@@ -27,29 +27,29 @@ async function backfill(latencyAt: (nowMs: number) => number | null, { usualMs =
   return run
 }
 
-describe('a back-fill', () => {
+describe('backfill throttle', () => {
   it.each([
-    ['answers promptly', 90, 2],
+    ['responds promptly', 90, 2],
     ['is far away', 400, 150],
-    ['cannot be asked', null, 2],
+    ['cannot be measured', null, 2],
   ])('does not pause for a cluster that %s', async (_, latencyMs, usualMs) => {
     expect(await backfill(() => latencyMs, { usualMs })).toMatchObject({ pausedMs: 0, log: [] })
   })
 
-  it('pauses until etcd is prompt again, and says when that is over', async () => {
-    const { pausedMs, told } = await backfill((nowMs) => (nowMs > 2_000 && nowMs < 4_000 ? 300 : 2))
+  it('pauses until etcd is fast again, and reports the end of throttling', async () => {
+    const { pausedMs, reported } = await backfill((nowMs) => (nowMs > 2_000 && nowMs < 4_000 ? 300 : 2))
     expect(pausedMs).toBe(2_000)
-    expect(told.slice(0, 3)).toEqual([null, { latencyMs: 300, usualMs: 2 }, null])
+    expect(reported.slice(0, 3)).toEqual([null, { latencyMs: 300, usualMs: 2 }, null])
   })
 
-  it('works a quarter of the time however slow etcd stays, and logs it once', async () => {
+  it('works a quarter of the time if etcd stays slow, and logs once', async () => {
     expect(await backfill(() => 300)).toMatchObject({
       pausedMs: 27_000,
       log: ['throttling the backfill: etcd read latency is 300 ms (baseline 2 ms)'],
     })
   })
 
-  it('pauses no more before it has made up for the last pause', async () => {
+  it('does not pause again until the backlog has shrunk', async () => {
     expect((await backfill(() => 300, { writtenASecond: 90 })).pausedMs).toBe(3_000)
   })
 })

@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest'
 import { createInbox } from '@/lib/collector/inbox'
 import type { Clock } from '@/lib/core/clock'
 
-describe('the inbox between stream and store', () => {
-  it('hands over in order everything that waits', async () => {
+describe('inbox', () => {
+  it('returns all queued items in order', async () => {
     const inbox = createInbox<number>(100)
     await inbox.put(1, 1)
     await inbox.put(2, 1)
     expect(await inbox.take()).toEqual([1, 2])
   })
 
-  it('holds the stream back at its bound and lets it go once taken', async () => {
+  it('blocks the producer at the limit until the items are taken', async () => {
     const inbox = createInbox<number>(10)
     let passed = false
     const put = inbox.put(1, 10).then(() => {
@@ -23,7 +23,7 @@ describe('the inbox between stream and store', () => {
     expect(passed).toBe(true)
   })
 
-  it('gives what is left before the end', async () => {
+  it('returns the remaining items before the end', async () => {
     const inbox = createInbox<number>(100)
     await inbox.put(1, 1)
     inbox.end()
@@ -31,7 +31,7 @@ describe('the inbox between stream and store', () => {
     expect(await inbox.take()).toBeNull()
   })
 
-  it('rejects with the cause after what is left', async () => {
+  it('rejects with the cause after the remaining items', async () => {
     const inbox = createInbox<number>(100)
     await inbox.put(1, 1)
     inbox.end(new Error('stream failed'))
@@ -39,14 +39,14 @@ describe('the inbox between stream and store', () => {
     await expect(inbox.take()).rejects.toThrow('stream failed')
   })
 
-  it('wakes a taker that waited first', async () => {
+  it('wakes a waiting consumer', async () => {
     const inbox = createInbox<number>(100)
     const taken = inbox.take()
     await inbox.put(7, 1)
     expect(await taken).toEqual([7])
   })
 
-  it('never blocks the stream after the taker gave up', async () => {
+  it('never blocks the producer after it is closed', async () => {
     const inbox = createInbox<number>(1)
     const blocked = inbox.put(1, 5)
     inbox.close()
@@ -54,7 +54,7 @@ describe('the inbox between stream and store', () => {
     await expect(inbox.put(2, 5)).resolves.toBeUndefined()
   })
 
-  it('gathers for the time given, and no longer once enough waits', async () => {
+  it('gathers until the timeout or until enough is queued', async () => {
     const naps: { ms: number; end: () => void }[] = []
     const clock: Clock = {
       nowMs: () => 0,
@@ -81,7 +81,7 @@ describe('the inbox between stream and store', () => {
     await expect(timed).resolves.toBeUndefined()
   })
 
-  it('does not gather past the end', async () => {
+  it('stops gathering at the end of the input', async () => {
     const inbox = createInbox<number>(100)
     const gathering = inbox.gather(60_000, 5)
     inbox.end()

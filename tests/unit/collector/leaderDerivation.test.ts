@@ -10,10 +10,12 @@ import type { MemberLook } from '@/lib/collector/members/leaderView'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 
 /**
- * A look in one line: `t+answered a:5>a b:5>a c:x`. Each member answers `term>leader`, `-` for no leader, `*` for one
- * that it does not name; `x` is down, `?` gave no answer this time. A trailing `L` marks a learner, `!read` a
- * linearizable read that did not go through, `zzz900` that we stood still for 900 ms before.
- * `announced@400` says how and when the connection to the leader ended. Reads succeed only with a responding leader or `+read`.
+ * Parses a poll from a line such as `start+duration a:5>a b:5>a c:x`.
+ * - `a:5>b`: member a reports term 5 and leader b. The leader `-` is none, and `*` is an unidentified one.
+ * - `a:x` is down, `a:?` missed this poll, and a trailing `L` marks a learner.
+ * - `!read`: the linearizable read stalled. It succeeds only with a responding leader or with `+read`.
+ * - `zzz900`: the collector stalled for 900 ms before the poll.
+ * - `announced@400`: how and when the connection to the leader ended.
  */
 function look(line: string): Look {
   const [times = '', ...words] = line.trim().split(/\s+/)
@@ -45,7 +47,7 @@ function run(lines: readonly string[], start: LeaderState | null = null) {
   const changes: LeaderChangeInput[] = []
   const lanes: MemberStateInput[][] = []
   const holds: boolean[] = []
-  // A change is told at the second look that sees it.
+  // Repeats the last poll, because a change is reported at the second poll that sees it.
   const [, last = ''] =
     /^\S+(.*)$/.exec(
       lines
@@ -111,7 +113,7 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
     changes: ['a>b t6 1405ms 1e crash'],
   },
   {
-    name: 'without announcements, a late poll cannot tell',
+    name: 'without announcements, a late poll is inconclusive',
     looks: ['0 a:5>a b:5>a c:5>a', '1600 a:x b:6>b c:6>b closed@400'],
     changes: ['a>b t6 1605ms 1e inconclusive'],
   },
@@ -126,117 +128,117 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
     changes: ['a>b t6 2005ms 1e unresponsive'],
   },
   {
-    name: 'a quiet cluster changes nothing, and the first sight is no change',
+    name: 'the first poll and a stable leader cause no change',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a'],
     changes: [],
   },
   {
-    name: 'a killed leader: counted from the last look at which it answered itself, unplanned',
+    name: 'the leaderless time after a kill starts at the last response of the leader',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:5>a c:5>a !read', '2000 a:x b:6>- c:5>-', '2200 a:x b:6>b c:6>b'],
     changes: ['a>b t6 2205ms 1e unresponsive'],
   },
   {
-    name: 'a move asked for: the old leader follows at the next look',
+    name: 'an old leader that follows at the next poll shows a transfer',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a move asked for, looked at in the middle of the transfer',
+    name: 'a transfer is recognised if it is polled halfway',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:5>a !read', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1205ms 1e transfer'],
   },
   {
-    name: 'a move seen first at the new leader alone',
+    name: 'a transfer is recognised if only the new leader reports it at first',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>b c:5>a', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a move looked at when all know the new leader, and its term is not applied yet',
+    name: 'a transfer is recognised if all members report the new leader with the old term',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a move looked at when the new leader alone knows itself, under the old term',
+    name: 'a transfer is recognised if only the new leader reports itself, with the old term',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>b c:5>a', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a move looked at while the successor stands for election, under the old term',
+    name: 'a transfer is recognised if the successor is still campaigning',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>- c:5>a', '1150 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1155ms 1e transfer'],
   },
   {
-    name: 'two moves, of which the first is never seen: two terms, and no third change when the term shows',
+    name: 'two transfers between polls are one change with two elections',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>c b:6>c c:6>c', '1150 a:7>c b:7>c c:7>c'],
     changes: ['a>c t7 1005ms 2e inconclusive'],
   },
   {
-    name: 'a move asked for whose old leader answers late: judged when it has answered',
+    name: 'a transfer is classified once a late old leader has responded',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:? b:6>b c:6>b', '1300 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a leader that answers no more, and turns out to be down',
+    name: 'an old leader that is late and then down is inconclusive',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:? b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
-    name: 'an old leader of which nothing is heard any more holds the change up for some seconds only',
+    name: 'a silent old leader delays the change by only a few seconds',
     looks: ['0 a:5>a b:5>a', '1000 a:? b:6>b', '3000 a:? b:6>b', '6100 a:? b:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
-    name: 'a leader that hands over while it stops still follows at the first look',
+    name: 'an old leader that follows and then stops is inconclusive',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '1150 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
-    name: 'looks that saw nobody because we stood still change nothing',
+    name: 'polls without responses after a collector stall cause no change',
     looks: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8900', '9200 a:? b:?', '9400 a:5>a b:5>a'],
     changes: [],
   },
   {
-    name: 'a change while we stood still: the time that nobody watched is not leaderless',
+    name: 'a collector stall does not count as leaderless time',
     looks: ['0 a:5>a b:5>a', '9000 a:? b:? zzz8000', '9200 a:6>b b:6>b'],
     changes: ['a>b t6 1205ms 1e unobserved'],
   },
   {
-    name: 'followers that do not say whom they follow do not contradict the leader',
+    name: 'followers that do not identify their leader do not contradict it',
     looks: ['0 a:5>a b:5>* c:5>*', '1000 a:5>a b:5>* c:5>*', '2000 a:6>* b:6>b c:6>*'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'an election that takes longer than a transfer is not asked for',
+    name: 'an election that takes longer than a transfer is inconclusive',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>- b:6>- c:6>-', '1600 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1605ms 1e inconclusive'],
   },
   {
-    name: 'a leader that restarted between two looks disowns its term: unplanned',
+    name: 'a leader that restarted between two polls causes an election timeout',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>- b:5>a c:5>a', '1200 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1205ms 1e timeout'],
   },
   {
-    name: 'a stalled leader fails reads before it is voted out: unplanned though it follows at once',
+    name: 'a stalled read shows a timeout, even if the old leader follows immediately',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a !read', '2000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e timeout'],
   },
   {
-    name: 'a read that failed long before the move does not count',
+    name: 'a read that failed long before the transfer does not count',
     looks: ['0 a:5>a b:5>a !read', '1000 a:5>a b:5>a', '2000 a:6>b b:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
   {
-    name: 'a leader that is gone, with no evidence of how it stopped',
+    name: 'a leader that disappears without other evidence is inconclusive',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
-    name: 'a leader cut off from its peers still claims its term: unplanned',
+    name: 'an old leader that still claims its term is isolated',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:5>a c:5>a', '2000 a:5>a b:6>b c:6>b', '3000 a:5>- b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e isolated'],
   },
   {
-    name: 'a partitioned member that counts terms up alone changes nothing until it is heard',
+    name: 'a partitioned member that increments its term causes no change until it rejoins',
     looks: [
       '0 a:5>a b:5>a c:5>a',
       '1000 a:5>a b:5>a c:7>-',
@@ -247,7 +249,7 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
     changes: ['a>a t10 2005ms 5e timeout'],
   },
   {
-    name: 'elections missed between two looks are seen by the term',
+    name: 'skipped terms reveal elections between two polls',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:8>c b:8>c c:8>c'],
     changes: ['a>c t8 1005ms 3e inconclusive'],
   },
@@ -257,32 +259,32 @@ const sequences: { name: string; looks: string[]; changes: string[] }[] = [
     changes: ['a>a t6 1005ms 1e timeout'],
   },
   {
-    name: 'all down, then back: one change, leaderless from the last look with a leader',
+    name: 'a full outage is one change, leaderless since the last poll with a leader',
     looks: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:x b:x', '3000 a:6>- b:x', '4000 a:7>b b:7>b'],
     changes: ['a>b t7 4005ms 2e timeout'],
   },
   {
-    name: 'all unreachable, then back with the same leader: no change',
+    name: 'an unreachable cluster that returns with the same leader causes no change',
     looks: ['0 a:5>a b:5>a', '1000 a:x b:x', '2000 a:5>a b:5>a'],
     changes: [],
   },
   {
-    name: 'a member replaced and a learner promoted: no change of leader',
+    name: 'replacing a member and promoting a learner cause no change',
     looks: ['0 a:5>a b:5>a c:x', '1000 a:5>a b:5>a d:5>aL', '2000 a:5>a b:5>a d:5>a'],
     changes: [],
   },
   {
-    name: 'a leader unreachable from here but named by the others goes on leading; the bound reaches back one time-out',
+    name: 'an unreachable leader that followers report leads until one election timeout ago',
     looks: ['0 a:5>a b:5>a c:5>a', '8000 a:x b:5>a c:5>a', '16000 a:x b:5>a c:5>a', '17000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 11005ms 1e inconclusive'],
   },
   {
-    name: 'a pause of the observation is unknown, not leaderless: capped and never planned',
+    name: 'a polling pause is unobserved, and its leaderless time is capped',
     looks: ['0 a:5>a b:5>a c:5>a', '3600000 a:6>b b:6>b c:6>b'],
     changes: [`a>b t6 ${unobservedLeaderlessMs}ms 1e unobserved`],
   },
   {
-    name: 'an older term seen alone does not bring the old leader back',
+    name: 'one member with an older term does not restore the old leader',
     looks: ['0 a:5>a b:5>a c:5>a', '1000 a:6>b b:6>b c:6>b', '2000 a:? b:? c:5>a', '3000 a:6>b b:6>b c:6>b'],
     changes: ['a>b t6 1005ms 1e transfer'],
   },
@@ -298,26 +300,26 @@ describe('leader derivation', () => {
     expect(run(looks).changes.map(printed)).toEqual(changes)
   })
 
-  it('a collector that starts again records a change it did not see, once, with the time since the last sight', () => {
+  it('reports a change that happened during a collector restart once, timed from the last observation', () => {
     const resumed = resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 10_000 })
     const { changes } = run(['14000 a:6>b b:6>b', '15000 a:6>b b:6>b'], resumed)
     expect(changes.map(printed)).toEqual(['a>b t6 4005ms 1e unobserved'])
     expect(changes[0]?.fromName).toBe('m-a')
   })
 
-  it('a collector that starts again under the same leader records nothing', () => {
+  it('reports nothing if the leader is the same after a collector restart', () => {
     const { changes, state } = run(['99000 a:5>a b:5>a'], resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 10_000 }))
     expect(changes).toEqual([])
     expect(state).toMatchObject({ holds: true, name: 'm-a', sinceMs: null })
   })
 
-  it('a change carries names, revision and when the answers were in', () => {
+  it('includes the names, the revision and the response time in a change', () => {
     const { changes, state } = run(['0 a:5>a b:5>a', '1000+30 a:6>b b:6>b'])
     expect(changes[0]).toMatchObject({ fromName: 'm-a', toName: 'm-b', atMs: 1030, revision: 100n })
     expect(state?.sinceMs).toBe(1030)
   })
 
-  it('says at each look whether somebody leads', () => {
+  it('reports for each poll whether there is a leader', () => {
     const { holds } = run([
       '0 a:5>a b:5>a c:5>a',
       '1000 a:x b:5>a c:5>a',
@@ -327,12 +329,12 @@ describe('leader derivation', () => {
     expect(holds.slice(0, 4)).toEqual([true, true, false, true])
   })
 
-  it('a leader that alone still claims while the others know none does not lead', () => {
+  it('rejects a leader whose claim no other member supports', () => {
     expect(run(['0 a:5>a b:5>a c:5>a', '1000 a:5>a b:6>- c:6>-']).holds.slice(0, 2)).toEqual([true, false])
   })
 })
 
-describe('member lanes', () => {
+describe('member states', () => {
   const rows: { look: string; states: string[] }[] = [
     { look: '0 a:5>a b:5>a c:5>aL', states: ['leader', 'follower', 'learner'] },
     { look: '0 a:x b:5>- c:5>-L', states: ['down', 'no-leader', 'no-leader'] },
@@ -343,7 +345,7 @@ describe('member lanes', () => {
     expect(run([line]).lanes[0]?.map((m) => m.state)).toEqual(states)
   })
 
-  it('a new leader is drawn as one when its term is told, and never as leaderless', () => {
+  it('shows a new leader once its term is reported, and never as leaderless', () => {
     const { lanes } = run(['0 a:5>a b:5>a c:5>a', '1000 a:5>b b:5>b c:5>b', '1150 a:6>b b:6>b c:6>b'])
     const printedLanes = lanes.map((look) => look.map((m) => `${m.memberId} ${m.state}`).join(', '))
     expect(printedLanes.slice(1, 3)).toEqual(['a follower, c follower', 'a follower, b leader, c follower'])

@@ -4,7 +4,7 @@ import { describeEvents } from '@/lib/collector/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
 import { bytes, change, testRecord } from '../store/recordFixture'
 
-it('a revision that deletes many keys reads what they were a few at a time, and knows it of each', async () => {
+it('loads the previous values of a mass delete in chunks, and classifies every key', async () => {
   const { append, writer, cluster } = await testRecord()
   const keys = Array.from({ length: 1_001 }, (_, at) => bytes(`many/${at}`))
   await append(keys.map((key, ordinal) => change({ revision: 2n, ordinal, key, leaseId: BigInt(ordinal % 2) })))

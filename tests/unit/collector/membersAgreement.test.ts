@@ -21,33 +21,37 @@ const looks = (members: Record<string, readonly IndexLook[]>) => new Map(Object.
 const pairs = (members: Record<string, readonly IndexLook[]>) =>
   revisionDifferences(looks(members)).map(({ ahead, behind }) => `${ahead} ahead of ${behind}`)
 
-describe('revisions after the same raft entries', () => {
+describe('revisionDifferences', () => {
   const still = (revision: number, applied: number) => [look(revision, applied), look(revision, applied)]
   it.each([
-    { name: 'the same place', given: { a: still(38, 20), b: still(38, 20) }, found: [] },
     {
-      name: 'one is alone',
+      name: 'finds no difference at the same index and revision',
+      given: { a: still(38, 20), b: still(38, 20) },
+      found: [],
+    },
+    {
+      name: 'finds the member that differs from both others',
       given: { a: still(28, 20), b: still(38, 20), c: still(38, 20) },
       found: ['b ahead of a', 'c ahead of a'],
     },
     {
-      name: 'one that lags has applied less, and is no worse for it',
+      name: 'ignores a lagging member that has applied less',
       given: { a: still(28, 10), b: still(38, 20) },
       found: [],
     },
     {
-      name: 'a difference that stays while both apply the same entries',
+      name: 'finds a difference that persists while both apply the same entries',
       given: { a: [look(100, 50), look(101, 51), look(102, 52)], b: [look(110, 50), look(111, 51), look(112, 52)] },
       found: ['b ahead of a'],
     },
     {
-      name: 'a member that starts has loaded entries that it has still to count: they are committed',
+      name: 'ignores a starting member whose applied index lags behind its data',
       given: { a: [look(38, 5, 20), look(38, 9, 20)], b: still(30, 12) },
       found: [],
     },
-    { name: 'one answer alone proves nothing', given: { a: [look(28, 20)], b: [look(38, 20)] }, found: [] },
+    { name: 'needs more than one reading', given: { a: [look(28, 20)], b: [look(38, 20)] }, found: [] },
     {
-      name: 'servers before 3.4 do not tell what they applied',
+      name: 'ignores servers before 3.4, which report no applied index',
       given: { a: still(28, 0), b: still(38, 0) },
       found: [],
     },
@@ -57,8 +61,8 @@ describe('revisions after the same raft entries', () => {
 })
 
 /**
- * Members that apply one log at their own pace while they are asked. Each answer is put together at three moments, in
- * any order, as a scrape is. `ahead`: so many revisions more on member a from the first entry on.
+ * Simulates members that apply one log at their own pace while they are polled. As in a scrape, the three values of a
+ * reading are taken at different times, in any order. Member a has `ahead` extra revisions from the start.
  */
 function race(seed: number, entriesPerStep: number, ahead: number) {
   const random = seededRandom(seed)
@@ -91,19 +95,19 @@ function race(seed: number, entriesPerStep: number, ahead: number) {
   return pairs(found)
 }
 
-describe('answers that race with writes', () => {
-  it('never tell members apart that hold the same', () => {
+describe('readings that race with writes', () => {
+  it('never reports a difference between members with the same data', () => {
     for (let seed = 1; seed <= 2_000; seed++) expect(race(seed, seed % 40, 0), `seed ${seed}`).toEqual([])
   })
 
-  it('tell apart the one that is ahead, as soon as fewer entries pass than it is ahead by', () => {
+  it('detects a member whose lead exceeds the entries applied between readings', () => {
     for (let seed = 1; seed <= 200; seed++) {
       expect(race(seed, 1, 100), `seed ${seed}`).toEqual(['a ahead of b', 'a ahead of c'])
     }
   })
 })
 
-describe('who is alone', () => {
+describe('agreementOf', () => {
   const members = ['a', 'b', 'c'].map((id) => ({ id, name: `m-${id}` }))
   const difference = (ahead: string, behind: string) => {
     return { ahead, behind, index: 20n, aheadRevision: 38n, behindRevision: 28n }
@@ -114,20 +118,24 @@ describe('who is alone', () => {
   const agrees = (compared: Compared, of = members) => of.map(({ id }) => agreementOf(id, of, compared).agrees)
 
   it.each<{ name: string; compared: Compared; expected: (boolean | null)[] }>([
-    { name: 'nobody', compared: none, expected: [true, true, true] },
-    { name: 'nothing compared yet', compared: { ...none, revisions: new Set() }, expected: [null, null, null] },
+    { name: 'marks no member if there is no difference', compared: none, expected: [true, true, true] },
     {
-      name: 'the one that differs from both others',
+      name: 'returns null before any comparison',
+      compared: { ...none, revisions: new Set() },
+      expected: [null, null, null],
+    },
+    {
+      name: 'marks the member that differs from both others',
       compared: { ...none, differences: [difference('b', 'a'), difference('c', 'a')] },
       expected: [false, true, true],
     },
     {
-      name: 'all, where no two agree',
+      name: 'marks all members if no two agree',
       compared: { ...none, differences: [difference('b', 'a'), difference('c', 'a'), difference('c', 'b')] },
       expected: [false, false, false],
     },
     {
-      name: 'the one with another hash, at equal revisions',
+      name: 'marks a member with a different hash at equal revisions',
       compared: {
         ...none,
         hashes: new Map([
@@ -139,7 +147,7 @@ describe('who is alone', () => {
       expected: [true, false, true],
     },
     {
-      name: 'the one at another revision, although hashes could not be compared',
+      name: 'marks a member at a different revision, even without its hash',
       compared: {
         ...none,
         differences: [difference('b', 'a'), difference('c', 'a')],
@@ -152,7 +160,7 @@ describe('who is alone', () => {
     },
   ])('$name', ({ compared, expected }) => expect(agrees(compared)).toEqual(expected))
 
-  it('of two members, neither is right by majority', () => {
+  it('marks both of two differing members, because neither is a majority', () => {
     const two = members.slice(0, 2)
     expect(agrees({ ...none, revisions: new Set(['a', 'b']), differences: [difference('b', 'a')] }, two)).toEqual([
       false,
@@ -160,7 +168,7 @@ describe('who is alone', () => {
     ])
   })
 
-  it('says by what, with the names', () => {
+  it('describes the difference with member names', () => {
     const compared = { ...none, differences: [difference('b', 'a'), difference('c', 'a')] }
     expect(agreementOf('a', members, compared).difference).toBe(
       'After the same raft entries it is at revision 28, and m-b at 38',
@@ -168,13 +176,13 @@ describe('who is alone', () => {
   })
 })
 
-describe('the checker of revisions', () => {
+describe('RevisionChecker', () => {
   const clock = { time: 0, nowMs: () => clock.time, sleep: async () => undefined }
   const apart = () => looks({ a: [look(28, 20), look(28, 20)], b: [look(38, 20), look(38, 20)] })
   const together = () => looks({ a: [look(38, 30), look(38, 30)], b: [look(38, 30), look(38, 30)] })
   const moving = () => looks({ a: [look(40, 30), look(45, 35)], b: [look(41, 31), look(46, 36)] })
 
-  it('believes a difference that a second round shows, keeps it while writes hide it, and drops it when it is mended', () => {
+  it('confirms a difference in a second round, keeps it while writes hide it, and drops it once fixed', () => {
     const log: string[] = []
     const checker = new RevisionChecker(
       () => [],
@@ -204,7 +212,7 @@ describe('the checker of revisions', () => {
     expect(checker.differences).toEqual([])
   })
 
-  it('asks members side by side, and takes what metrics told of those that may not be asked', async () => {
+  it('queries members in lockstep, and uses scraped readings if Status is denied', async () => {
     const status = (memberId: string, leader: string | null = 'a'): StatusAnswer => {
       const index = { revision: 38n, raftTerm: 2n, raftIndex: 20n, raftAppliedIndex: 20n }
       const sizes = { dbSizeBytes: 1, dbSizeInUseBytes: 1, quotaBytes: null }
@@ -240,7 +248,7 @@ describe('the checker of revisions', () => {
   })
 })
 
-describe('what is stored of alarms and agreement', () => {
+describe('clusterSamples', () => {
   const member = (status: StatusAnswer | null): KnownMember => ({
     ...{ id: 'a', name: 'm-a', clientUrls: [], peerUrls: [], isLearner: false, latencyMs: 1, endpoint: null },
     ...{ sight: status === null ? 'silent' : 'answered', askedMs: null, error: null, healthy: status !== null, status },
@@ -254,21 +262,29 @@ describe('what is stored of alarms and agreement', () => {
   const status = (errors: readonly string[] | null) => statusOf('a', 'a', { errors })
 
   it.each([
-    { name: 'no alarm', found: samples(status([]), []), told: ['CORRUPT cluster 0', 'NOSPACE m-a 0', 'CORRUPT m-a 0'] },
     {
-      name: 'one of the whole cluster',
-      found: samples(status(['alarm:CORRUPT ']), []),
-      told: ['CORRUPT cluster 1', 'NOSPACE m-a 0', 'CORRUPT m-a 0'],
+      name: 'stores 0 without an alarm',
+      found: samples(status([]), []),
+      expected: ['CORRUPT cluster 0', 'NOSPACE m-a 0', 'CORRUPT m-a 0'],
     },
-    { name: 'this user may not ask for alarms: never a 0', found: samples(status(null), []), told: [] },
-    { name: 'metrics tell of one', found: samples(status(null), corrupt), told: ['CORRUPT cluster 1'] },
     {
-      name: 'a member that does not answer agrees with nobody and differs from nobody',
+      name: 'stores a cluster-wide alarm',
+      found: samples(status(['alarm:CORRUPT ']), []),
+      expected: ['CORRUPT cluster 1', 'NOSPACE m-a 0', 'CORRUPT m-a 0'],
+    },
+    { name: 'stores no 0 if the user cannot read alarms', found: samples(status(null), []), expected: [] },
+    {
+      name: 'stores an alarm from the metrics',
+      found: samples(status(null), corrupt),
+      expected: ['CORRUPT cluster 1'],
+    },
+    {
+      name: 'stores no agreement for a member that does not respond',
       found: samples(null, [], {
         ...none,
         hashes: new Map([['a', { revision: '1', compactRevision: '0', value: '1', agrees: true }]]),
       }),
-      told: [],
+      expected: [],
     },
-  ])('$name', ({ found, told }) => expect(found).toEqual(told))
+  ])('$name', ({ found, expected }) => expect(found).toEqual(expected))
 })

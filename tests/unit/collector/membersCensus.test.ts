@@ -40,8 +40,8 @@ const fails = (endpoint: string, memberId: string | null = null): RouteAnswer =>
   silence: 'failed',
 })
 
-describe('the census of one round', () => {
-  it('a member is known by the id that answers, not by the address that it advertises', () => {
+describe('matchMembers', () => {
+  it('identifies a member by the ID in its response, not by its advertised address', () => {
     const count = countMembers([answers('http://10.0.0.1:2379', 'a')], [listed('a', 'http://etcd-0.internal:2379')])
     expect(count.members).toMatchObject([
       { listed: { id: 'a', name: 'm-a' }, answer: { endpoint: 'http://10.0.0.1:2379' }, error: null },
@@ -49,7 +49,7 @@ describe('the census of one round', () => {
     expect(count.error).toBeNull()
   })
 
-  it('a silent member carries the sentence of the endpoint that was its own', () => {
+  it('gives an unresponsive member the error of its own endpoint', () => {
     const count = countMembers(
       [answers('http://h:1', 'a'), fails('http://h:2', 'b')],
       [listed('a', 'http://x:1'), listed('b', 'http://x:2')],
@@ -58,17 +58,17 @@ describe('the census of one round', () => {
     expect(count.error).toBeNull()
   })
 
-  it('a member that never started says so', () => {
+  it('explains that a member has never started', () => {
     const count = countMembers([answers('http://h:1', 'a')], [listed('a', 'http://x:1'), listed('d')])
     expect(count.members[1]?.error).toMatch(/not started/)
   })
 
-  it('an endpoint that fits no member is mentioned for the cluster', () => {
+  it('reports an endpoint that matches no member as a cluster error', () => {
     const count = countMembers([answers('http://h:1', 'a'), fails('http://typo:1')], [listed('a', 'http://x:1')])
     expect(count.error).toBe('http://typo:1 refused the connection')
   })
 
-  it('an endpoint of another cluster is left out and named', () => {
+  it('excludes and reports an endpoint of another cluster', () => {
     const count = countMembers(
       [answers('http://h:1', 'a'), answers('http://h:2', 'b'), answers('http://h:3', 'z', 'c2')],
       [listed('a', 'http://h:1'), listed('b', 'http://h:2')],
@@ -78,11 +78,11 @@ describe('the census of one round', () => {
     expect(count.error).toBe('http://h:3 belongs to cluster c2, expected c1')
   })
 
-  it('a member that the list does not know yet is there under its id', () => {
+  it('includes an unlisted member under its ID', () => {
     expect(countMembers([answers('http://h:1', 'a')], []).members).toMatchObject([{ listed: { id: 'a', name: 'a' } }])
   })
 
-  it('nobody answers: every listed member stays, each with its error', () => {
+  it('keeps every listed member with its error if none responds', () => {
     const count = countMembers([fails('http://h:1', 'a')], [listed('a', 'http://h:1'), listed('b', 'http://h:2')])
     expect(count.clusterId).toBeNull()
     expect(count.members.map((m) => m.error)).toEqual([
@@ -92,7 +92,7 @@ describe('the census of one round', () => {
   })
 })
 
-describe('the routes to members', () => {
+describe('MemberRoutes', () => {
   const opened: string[] = []
   const closed: string[] = []
   const transport = {
@@ -112,7 +112,7 @@ describe('the routes to members', () => {
     version: () => Promise.reject(new Error('not asked in this test')),
   }
 
-  it('advertised addresses are asked only for members that no configured endpoint answers for', () => {
+  it('polls advertised addresses only for members without a configured endpoint', () => {
     const routes = new MemberRoutes(['http://h:1/', 'http://h:1'], transport)
     const members = [listed('a', 'http://x:1'), listed('b', 'http://x:2'), listed('c', 'http://h:1')]
     const asked = (answered: string[]) => routes.asked(members, new Set(answered)).map((r) => r.endpoint)
@@ -123,7 +123,7 @@ describe('the routes to members', () => {
   })
 })
 
-describe('alarms in the remarks of Status', () => {
+describe('alarmsOf', () => {
   const rows = [
     {
       remarks: ['memberID:9372538179322589801 alarm:NOSPACE '],
@@ -135,7 +135,7 @@ describe('alarms in the remarks of Status', () => {
       alarms: [{ memberId: '1', type: 'CORRUPT' }],
     },
     { remarks: ['memberID:255  alarm:FUTURE'], alarms: [{ memberId: 'ff', type: 'UNKNOWN' }] },
-    // Raised by etcd's own check, for the whole cluster: an id of 0 is left out of the text.
+    // etcd's own check raises this alarm for the whole cluster, and the text omits ID 0.
     { remarks: ['alarm:CORRUPT ', 'alarm:CORRUPT '], alarms: [{ memberId: '0', type: 'CORRUPT' }] },
   ]
   it.each(rows)('$remarks', ({ remarks, alarms }) => {

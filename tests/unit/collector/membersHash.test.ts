@@ -25,8 +25,8 @@ describe('hash comparison', () => {
       given: [answer('a', 1), answer('b', 2), answer('c', 1)],
       agrees: [true, false, true],
     },
-    { name: 'two that differ accuse each other', given: [answer('a', 1), answer('b', 2)], agrees: [false, false] },
-    { name: 'one alone has nothing to compare with', given: [answer('a', 1)], agrees: [null] },
+    { name: 'two differing members both disagree', given: [answer('a', 1), answer('b', 2)], agrees: [false, false] },
+    { name: 'a single member has nothing to compare with', given: [answer('a', 1)], agrees: [null] },
     {
       name: 'another compact revision is not comparable',
       given: [answer('a', 1), answer('b', 1), answer('c', 9, 7n)],
@@ -53,38 +53,38 @@ describe('hash comparison', () => {
   })
 })
 
-it('a keyspace that was never compacted has compact revision 0, where etcd says -1', () => {
+it('reports compact revision 0 instead of -1 if there was no compaction', () => {
   expect(compareHashes([answer('a', 1, -1n)]).get('a')?.compactRevision).toBe('0')
 })
 
-/** A member as etcd is: hashes what it still has, and what it has already. `strict`: not at its compaction either. */
+/** Simulates a member that hashes only the revisions that it has. With `strict`, not the compact revision. */
 const target = (memberId: string, revision: bigint, compacted: bigint, strict = false): HashTarget => ({
   memberId,
   revision,
-  async hashKv(asked) {
+  async hashKv(requested) {
     const { authority } = endpoint
-    if (asked < compacted || (strict && asked === compacted)) throw new RevisionCompactedError(endpoint)
-    if (asked > revision) throw new Error(`${authority}: required revision is a future revision`)
-    return { hash: Number(asked), compactRevision: compacted }
+    if (requested < compacted || (strict && requested === compacted)) throw new RevisionCompactedError(endpoint)
+    if (requested > revision) throw new Error(`${authority}: required revision is a future revision`)
+    return { hash: Number(requested), compactRevision: compacted }
   },
 })
 const endpoint = parseEndpoint('http://10.0.0.1:2379')
 const { signal } = new AbortController()
 const asked = ({ hashes }: HashRound) => [...hashes].map(([id, { revision, agrees }]) => [id, revision, agrees])
 
-describe('a hash round', () => {
+describe('hashRound', () => {
   it.each<[string, bigint[], bigint, bigint | null]>([
-    ['the newest that all have', [12n, 10n, 11n], 3n, 10n],
-    ['the compaction itself, when nothing is newer', [10n, 10n], 10n, 10n],
-    ['without the member that is behind the compaction: the others have nothing that old', [28n, 43n, 44n], 38n, 43n],
-    ['none of no member', [], 0n, null],
-    ['none of an unknown revision', [0n], 0n, null],
-    ['none when the compaction is newer than all', [10n], 11n, null],
+    ['the newest revision that all members have', [12n, 10n, 11n], 3n, 10n],
+    ['the compact revision if nothing is newer', [10n, 10n], 10n, 10n],
+    ['a revision that ignores a member behind the compaction', [28n, 43n, 44n], 38n, 43n],
+    ['no revision without members', [], 0n, null],
+    ['no revision if it is unknown', [0n], 0n, null],
+    ['no revision if all are compacted', [10n], 11n, null],
   ])('compares at %s', (_, revisions, compacted, pinned) => {
     expect(pinnedRevision(revisions, compacted)).toBe(pinned)
   })
 
-  it('asks everybody for the same revision, and one that fails does not spoil the rest', async () => {
+  it('requests the same revision from all members, and tolerates one failure', async () => {
     const broken = { ...target('b', 10n, 3n), hashKv: () => Promise.reject(new Error('gone')) }
     const round = await hashRound([target('a', 12n, 3n), broken, target('c', 11n, 3n)], 0n, signal)
     expect(asked(round)).toEqual([
@@ -95,7 +95,7 @@ describe('a hash round', () => {
     expect(round.compactRevision).toBe(3n)
   })
 
-  it('goes on at a newer revision when one was compacted that nobody knew of', async () => {
+  it('retries at a newer revision after an unexpected compaction', async () => {
     const round = await hashRound([target('a', 28n, 5n), target('b', 43n, 38n), target('c', 44n, 38n)], 5n, signal)
     expect(asked(round)).toEqual([
       ['b', '43', true],
@@ -104,7 +104,7 @@ describe('a hash round', () => {
     expect(round.failures.size).toBe(0)
   })
 
-  it('is no failure right after a compaction at the head, where old versions give no hash', async () => {
+  it('reports no failure if an old version cannot hash the compacted head', async () => {
     const members = [target('a', 10n, 10n, true), target('b', 10n, 10n, true)]
     const round = await hashRound(members, 10n, signal)
     expect(round).toMatchObject({ compactedAt: 10n, denied: false })
@@ -112,8 +112,8 @@ describe('a hash round', () => {
   })
 })
 
-describe('the checker', () => {
-  /** Lets the loop run until so many milliseconds have passed, and ends it. */
+describe('HashChecker', () => {
+  /** Runs the checker for `forMs` of simulated time. */
   async function run(targets: () => HashTarget[], forMs: number) {
     const end = new AbortController()
     const time = { ms: 0 }
@@ -130,7 +130,7 @@ describe('the checker', () => {
     return { checker, log, time }
   }
 
-  it('asks a user without root once, says so, and then only rarely', async () => {
+  it('reports a denial and then retries only rarely', async () => {
     let calls = 0
     const denied: HashTarget = {
       ...target('a', 10n, 1n),
@@ -145,7 +145,7 @@ describe('the checker', () => {
     expect(log).toEqual([])
   })
 
-  it('tries again after the next write where the head was compacted', async () => {
+  it('retries after the next write if the head was compacted', async () => {
     let looks = 0
     const asks: bigint[] = []
     const member = (id: string, revision: bigint): HashTarget => {

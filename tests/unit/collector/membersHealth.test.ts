@@ -54,7 +54,7 @@ function watching(configured: string, unreachable = '') {
   }
 }
 
-it('judges a member that cannot be polled only by what its peers report', async () => {
+it('uses only peer reports for a member that cannot be polled', async () => {
   const { settled, reportPeers, everHealthy } = watching('a', 'c')
   expect(await settled()).toBe('available, healthy healthy unknown')
   reportPeers('a', { b: 1 })

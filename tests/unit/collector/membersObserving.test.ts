@@ -5,7 +5,7 @@ import { ScopeError } from '@/lib/core/errors'
 import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakeMembers'
 import { createFakeWriter } from '../../support/fakeWriter'
 
-/** The whole member watch, one second after the other: what it records of members that are there. */
+/** Starts a complete member watch on a fake clock, with accessors for what it records. */
 
 function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
   const writer = createFakeWriter()
@@ -40,7 +40,7 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
     view: () => watch.view(),
     member: (id: string) => watch.view()?.members.find((m) => m.id === id),
     samples,
-    /** Each time a member's lane shows another state. */
+    /** The sequence of distinct states that were stored for a member. */
     lane: (id: string) => {
       const states = writer.looks.flatMap((look) => look.states.filter((s) => s.memberId === id).map((s) => s.state))
       return states.filter((state, at) => state !== states[at - 1])
@@ -52,8 +52,8 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
 
 const downs = ['a', 'b', 'c']
 
-describe('a look at members that are there', () => {
-  it('that we slept through says nothing: no member is down, nobody else leads, and the hole has its reason', async () => {
+describe('polling live members', () => {
+  it('marks no member down and no leader change after a collector stall, and stores the stall', async () => {
     const world = threeMembers()
     for (const id of downs) world.delaysMs.set(urlOf(id), 20)
     const own = watchOf(world)
@@ -89,7 +89,7 @@ describe('a look at members that are there', () => {
     await own.stop()
   })
 
-  it('on a machine with too much to do: each wake-up comes late, and nobody is down for it', async () => {
+  it('marks no member down if every timer fires late on an overloaded machine', async () => {
     const world = threeMembers()
     for (const id of downs) world.delaysMs.set(urlOf(id), 300)
     const own = watchOf(world)
@@ -106,7 +106,7 @@ describe('a look at members that are there', () => {
   it.each([
     { name: 'a distant cluster', delaysMs: [1_200, 1_300, 1_400] },
     { name: 'one loaded member', delaysMs: [5, 5, 1_900] },
-  ])('that answer after the look: $name is late, not down, and its answers count', async ({ delaysMs }) => {
+  ])('uses the late responses of $name instead of marking it down', async ({ delaysMs }) => {
     const world = threeMembers()
     for (const [at, id] of downs.entries()) world.delaysMs.set(urlOf(id), delaysMs[at] ?? 0)
     const own = watchOf(world)
@@ -117,7 +117,7 @@ describe('a look at members that are there', () => {
     await own.stop()
   })
 
-  it('one look without an answer is no outage; two are, from the first on', async () => {
+  it('marks a member down after two missed polls, backdated to the first', async () => {
     const world = threeMembers()
     const own = watchOf(world)
     await world.clock.advance(10_500)
@@ -138,7 +138,7 @@ describe('a look at members that are there', () => {
     await own.stop()
   })
 
-  it('a defragmentation that holds Status up: the member is busy, and says with what', async () => {
+  it('reports a member as busy while defragmentation blocks Status', async () => {
     const world = threeMembers()
     const has = { etcd_server_has_leader: 1, etcd_server_is_leader: 0 }
     world.metrics.set(urlOf('c'), metricsOf('c', { ...has, etcd_disk_defrag_inflight: 1 }))
@@ -153,7 +153,7 @@ describe('a look at members that are there', () => {
   })
 })
 
-it('metrics that are served elsewhere are named with the setting, until they are found', async () => {
+it('suggests metricsUrls until the metrics can be scraped', async () => {
   const world = threeMembers()
   const hint = (id: string) => `${id}:2379 answers gRPC alone: say where, as in metricsUrls: [http://${id}:2381].`
   for (const id of downs) {
@@ -169,8 +169,8 @@ it('metrics that are served elsewhere are named with the setting, until they are
   await own.stop()
 })
 
-describe('an alarm', () => {
-  it('of a member that was removed lasts until it is disarmed, under the name that the member had', async () => {
+describe('alarms', () => {
+  it('keeps the alarm of a removed member, with its name, until it is disarmed', async () => {
     const world = threeMembers()
     const raised = `memberID:${0xc} alarm:NOSPACE `
     const answer = (ids: readonly string[], errors: readonly string[]) => {
@@ -184,7 +184,7 @@ describe('an alarm', () => {
     world.answers.delete(urlOf('c'))
     await world.clock.advance(60_000)
     expect(own.view()?.members.map(({ id }) => id)).toEqual(['a', 'b'])
-    /** What the next ten seconds tell of it. */
+    /** Returns member c's alarm samples from the next ten seconds. */
     const told = async () => {
       const before = own.samples('etcdscope_alarm').length
       await world.clock.advance(10_000)
@@ -201,7 +201,7 @@ describe('an alarm', () => {
 })
 
 describe('one address for several members', () => {
-  it('each is shown with its own numbers, and none flickers because somebody else was chosen', async () => {
+  it("shows each member's own values without flapping as the backend changes", async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
     for (const id of downs) world.answers.delete(urlOf(id))
@@ -227,7 +227,7 @@ describe('one address for several members', () => {
     await own.stop()
   })
 
-  it('a member that nothing reaches alone is not observed, not down, and named once', async () => {
+  it('marks an unreachable member as unobserved instead of down, and logs it once', async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'
     for (const id of downs) world.answers.delete(urlOf(id))
@@ -242,7 +242,7 @@ describe('one address for several members', () => {
     await own.stop()
   })
 
-  it('a gRPC proxy that lists only itself: whoever answers through it is a member', async () => {
+  it('takes the members from the responses if a gRPC proxy lists only itself', async () => {
     const world = threeMembers()
     const proxy = 'http://proxy:23790'
     world.list = [{ ...listedAs('0'), name: 'proxy-host', clientUrls: [proxy] }]
@@ -262,7 +262,7 @@ describe('one address for several members', () => {
   })
 })
 
-describe('a user who may only read', () => {
+describe('a read-only user', () => {
   function unprivileged() {
     const world = threeMembers()
     world.unprivileged = true
@@ -282,7 +282,7 @@ describe('a user who may only read', () => {
     return { world, lead }
   }
 
-  it('sees leader, term, head, version and size; Status is asked once in some minutes, and the limit is named once', async () => {
+  it('sees leader, term, head, version and size, rarely retries Status, and logs the restriction once', async () => {
     const { world } = unprivileged()
     const own = watchOf(world)
     await world.clock.advance(120_000)
@@ -302,21 +302,18 @@ describe('a user who may only read', () => {
   it.each([
     { learners: ['c'], tolerated: 0 },
     { learners: [], tolerated: 1 },
-  ])(
-    'counts as voters whom the member list says, without metrics too: $learners learn',
-    async ({ learners, tolerated }) => {
-      const { world } = unprivileged()
-      world.metrics.clear()
-      world.list = downs.map((id) => listedAs(id, learners.includes(id)))
-      const own = watchOf(world)
-      await world.clock.advance(10_000)
-      expect(own.view()?.members.flatMap(({ id, isLearner }) => (isLearner ? [id] : []))).toEqual(learners)
-      expect(own.samples('etcdscope_failures_tolerated').at(-1)?.value).toBe(tolerated)
-      await own.stop()
-    },
-  )
+  ])('counts voters from the member list without metrics (learners: $learners)', async ({ learners, tolerated }) => {
+    const { world } = unprivileged()
+    world.metrics.clear()
+    world.list = downs.map((id) => listedAs(id, learners.includes(id)))
+    const own = watchOf(world)
+    await world.clock.advance(10_000)
+    expect(own.view()?.members.flatMap(({ id, isLearner }) => (isLearner ? [id] : []))).toEqual(learners)
+    expect(own.samples('etcdscope_failures_tolerated').at(-1)?.value).toBe(tolerated)
+    await own.stop()
+  })
 
-  it('finds the member list behind learners that do not say what they are', async () => {
+  it('gets the member list although unrecognised learners reject the request', async () => {
     const { world } = unprivileged()
     world.metrics.clear()
     const learners = ['a', 'b']
@@ -332,7 +329,7 @@ describe('a user who may only read', () => {
     await own.stop()
   })
 
-  it('gets every change of leader, with its terms', async () => {
+  it('sees every leader change with its term', async () => {
     const { world, lead } = unprivileged()
     const own = watchOf(world)
     await world.clock.advance(10_300)

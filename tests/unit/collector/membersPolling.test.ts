@@ -19,8 +19,8 @@ function pollerOf(world: FakeMembers, ...endpoints: string[]) {
   return { poll: (withRead = true) => world.during(poller.poll(withRead)) }
 }
 
-describe('one poll after the other', () => {
-  it('finds all members from one endpoint, in the order of their names', async () => {
+describe('StatusPoller', () => {
+  it('discovers all members from one endpoint, sorted by name', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'))
     await poller.poll()
@@ -34,7 +34,7 @@ describe('one poll after the other', () => {
     expect(read).toMatchObject({ ok: true, memberId: 'a' })
   })
 
-  it('a member that hangs costs one look its patience, delays no later one, and is down after some seconds', async () => {
+  it('waits only once for a hanging member, and marks it down after a few seconds', async () => {
     const world = threeMembers()
     const { clock } = world
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
@@ -72,7 +72,7 @@ describe('one poll after the other', () => {
     expect((await poller.poll()).changes).toMatchObject([{ transition }])
   })
 
-  it('a new cluster at the same endpoints starts over: no change is made up between the two', async () => {
+  it('resets without a leader change when a different cluster responds', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
@@ -87,7 +87,7 @@ describe('one poll after the other', () => {
     expect(leader).toMatchObject({ name: 'm-x', holds: true })
   })
 
-  it('the member list is asked for every two seconds, and at once when somebody new answers', async () => {
+  it('refreshes the member list every two seconds, and immediately for an unknown member', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     for (let i = 0; i < 9; i++) {
@@ -103,7 +103,7 @@ describe('one poll after the other', () => {
     expect(census.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
   })
 
-  it('two reads in a row that fail make the cluster unhealthy, and the second asks another member', async () => {
+  it('marks the cluster unhealthy after two failed reads, and rotates the member', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
@@ -121,7 +121,7 @@ describe('one poll after the other', () => {
     expect((await poller.poll()).read?.ok).toBe(true)
   })
 
-  it('a learner is asked for Status alone', async () => {
+  it('sends only Status to a learner', async () => {
     const world = threeMembers()
     world.list = [listedAs('a'), listedAs('b'), listedAs('c', true)]
     world.answers.set(urlOf('c'), statusOf('c', 'a', { isLearner: true }))
@@ -136,8 +136,8 @@ describe('one poll after the other', () => {
   })
 })
 
-describe('samples of Status', () => {
-  it('say up, term, lag behind the furthest, latency; a silent member is 0 and nothing else', async () => {
+describe('statusSamples', () => {
+  it('reports up, term, lag and latency, and only up = 0 for a member that is down', async () => {
     const world = threeMembers()
     world.answers.set(urlOf('b'), statusOf('b', 'a', { raftAppliedIndex: 15n }))
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
@@ -147,7 +147,7 @@ describe('samples of Status', () => {
       const { census, read } = await poller.poll()
       return statusSamples(census.members, read).map((s) => `${s.labels.member} ${s.metric} ${s.value}`)
     }
-    // The first look without an answer says nothing of it.
+    // The first missed poll produces no sample.
     expect((await printedNow()).filter((line) => line.startsWith('m-c'))).toEqual([])
     const printed = await printedNow()
     expect(printed).toContain('m-a up 1')

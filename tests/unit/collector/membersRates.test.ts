@@ -44,31 +44,31 @@ const table: { name: string; before: Scrape | null; now: Scrape; expected: Recor
     expected: { c: 15 },
   },
   {
-    name: 'no increase is a sample of 0, not nothing',
+    name: 'an unchanged counter gives a sample of 0',
     before: scrape(0, 1, { c: 10 }),
     now: scrape(5000, 1, { c: 10 }),
     expected: { c: 0 },
   },
   {
-    name: 'another start time is a new life: no increase at all, gauges stay',
+    name: 'a new start time suppresses increases but not gauges',
     before: scrape(0, 1, { c: 10, d: 5 }),
     now: scrape(5000, 2, { c: 300, d: 6, g_x: 1 }),
     expected: { g_x: 1 },
   },
   {
-    name: 'one counter that went back is a new life for all of them',
+    name: 'one decreased counter suppresses all increases',
     before: scrape(0, null, { c: 10, d: 5 }),
     now: scrape(5000, null, { c: 300, d: 4 }),
     expected: {},
   },
   {
-    name: 'a gauge may go back',
+    name: 'a gauge may decrease',
     before: scrape(0, 1, { c: 1, g_x: 9 }),
     now: scrape(5000, 1, { c: 2, g_x: 3 }),
     expected: { c: 1, g_x: 3 },
   },
   {
-    name: 'a label first used within a known life counts from 0',
+    name: 'a new series of the same process counts from 0',
     before: scrape(0, 1, { c: 1 }),
     now: scrape(5000, 1, { c: 1, fresh: 4 }),
     expected: { c: 0, fresh: 4 },
@@ -86,19 +86,19 @@ const table: { name: string; before: Scrape | null; now: Scrape; expected: Recor
     expected: { c: 1 },
   },
   {
-    name: 'an index that was not set yet measures nothing when it is first set',
+    name: 'an index gives no increase when it is first set',
     before: scrape(0, 1, { i_committed: 0 }),
     now: scrape(5000, 1, { i_committed: 90_000 }),
     expected: {},
   },
   {
-    name: 'an index that is set measures on',
+    name: 'an index that was already set gives an increase',
     before: scrape(0, 1, { i_committed: 90_000 }),
     now: scrape(5000, 1, { i_committed: 90_010 }),
     expected: { i_committed: 10 },
   },
   {
-    name: 'NaN and infinity are missing',
+    name: 'NaN and infinity give no sample',
     before: scrape(0, 1, { c: 1, d: 1 }),
     now: scrape(5000, 1, {
       c: Number.NaN,
@@ -109,7 +109,7 @@ const table: { name: string; before: Scrape | null; now: Scrape; expected: Recor
     expected: {},
   },
   {
-    name: 'over too long a pause nothing is claimed',
+    name: 'a long pause gives no increase',
     before: scrape(0, 1, { c: 1 }),
     now: scrape(maxSpanMs + 1, 1, { c: 100 }),
     expected: {},
@@ -122,12 +122,12 @@ const table: { name: string; before: Scrape | null; now: Scrape; expected: Recor
   },
 ]
 
-describe('samples of two scrapes', () => {
+describe('samplesBetween', () => {
   it.each(table)('$name', ({ before, now, expected }) => {
     expect(values(before, now)).toEqual(expected)
   })
 
-  it('an increase carries the time that it covers, a gauge none', () => {
+  it('sets the span of an increase, and 0 for a gauge', () => {
     const samples = samplesBetween(scrape(1000, 1, { c: 1 }), scrape(6200, 1, { c: 2, g_x: 1 }))
     expect(samples.map((s) => s.spanMs)).toEqual([5200, 0])
     expect(samples[0]?.labels).toEqual(labels)
@@ -136,8 +136,8 @@ describe('samples of two scrapes', () => {
 
 const bounds = [0.1, 0.2, Number.POSITIVE_INFINITY]
 
-describe('histograms of two scrapes', () => {
-  it('become the increase of each bucket, not cumulative', () => {
+describe('histogram deltas', () => {
+  it('computes the non-cumulative increase of each bucket', () => {
     const before = scrape(0, 1, { h: histogram(bounds, [1, 3, 4], 1) })
     const now = scrape(5000, 1, { h: histogram(bounds, [3, 6, 9], 2.5) })
     expect(samplesBetween(before, now)).toEqual([
@@ -153,17 +153,17 @@ describe('histograms of two scrapes', () => {
   })
 
   it.each([
-    ['a bucket went back: new life', histogram(bounds, [1, 3, 5], 2)],
-    ['changed bounds', histogram([0.1, 0.4, Number.POSITIVE_INFINITY], [3, 6, 9], 3)],
-    ['other number of buckets', histogram([0.1, Number.POSITIVE_INFINITY], [9, 9], 3)],
-    ['sum not a number', histogram(bounds, [3, 6, 9], Number.NaN)],
-    ['increases that contradict each other', histogram(bounds, [9, 5, 9], 3)],
-  ])('give no sample when %s', (_, present) => {
+    ['a bucket decreased', histogram(bounds, [1, 3, 5], 2)],
+    ['the bounds changed', histogram([0.1, 0.4, Number.POSITIVE_INFINITY], [3, 6, 9], 3)],
+    ['the number of buckets changed', histogram([0.1, Number.POSITIVE_INFINITY], [9, 9], 3)],
+    ['the sum is NaN', histogram(bounds, [3, 6, 9], Number.NaN)],
+    ['the increases are inconsistent', histogram(bounds, [9, 5, 9], 3)],
+  ])('produces no sample if %s', (_, present) => {
     const before = scrape(0, 1, { h: histogram(bounds, [2, 4, 4], 1) })
     expect(samplesBetween(before, scrape(5000, 1, { h: present }))).toEqual([])
   })
 
-  it('a histogram first seen within a known life counts from 0', () => {
+  it('counts a new histogram of the same process from 0', () => {
     const present = { bounds, cumulative: [1, 2, 2], sum: 0.3 }
     expect(histogramDelta(null, present)).toEqual({ bounds, counts: [1, 1, 0], sum: 0.3 })
   })

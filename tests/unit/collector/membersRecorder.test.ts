@@ -26,8 +26,8 @@ function recorder() {
   return { writer, logs, recorder: made }
 }
 
-describe('the recorder of looks and leader changes', () => {
-  it('stores both, in order', async () => {
+describe('MemberRecorder', () => {
+  it('stores member states and leader changes in order', async () => {
     const { writer, recorder: made } = recorder()
     for (const atMs of [1, 2_001, 4_001]) made.take([{ states, atMs }], atMs === 2_001 ? [change(3n)] : [])
     await made.settle()
@@ -35,7 +35,7 @@ describe('the recorder of looks and leader changes', () => {
     expect(writer.changes.map((c) => c.term)).toEqual([3n])
   })
 
-  it('lets lanes grow now and then, and up to the very look at which something moved or ended', async () => {
+  it('extends unchanged states periodically, and up to the last poll before a change or stop', async () => {
     const { writer, recorder: made } = recorder()
     const moved = states.map((state) => ({ ...state, term: 3n }))
     for (let atMs = 0; atMs <= 4_500; atMs += 500) made.take([{ states, atMs }], [])
@@ -44,7 +44,7 @@ describe('the recorder of looks and leader changes', () => {
     expect(writer.looks.map((l) => l.atMs)).toEqual([0, 2_000, 4_000, 4_500, 5_000, 5_500])
   })
 
-  it('keeps leader changes over an outage of the store, and says it once', async () => {
+  it('keeps leader changes across a store outage, and logs it once', async () => {
     const { writer, logs, recorder: made } = recorder()
     writer.refuse = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
     for (const term of [3n, 4n]) {
@@ -58,7 +58,7 @@ describe('the recorder of looks and leader changes', () => {
     expect(logs).toEqual(['The disk is full.', 'resolved: The disk is full.'])
   })
 
-  it('drops the oldest looks of a long outage and never grows beyond its bound', async () => {
+  it('drops the oldest polls during a long outage to stay within its limit', async () => {
     const { writer, recorder: made } = recorder()
     writer.refuse = new Error('disk full')
     for (let atMs = 0; atMs < 500; atMs++) {

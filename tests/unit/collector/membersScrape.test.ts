@@ -15,8 +15,8 @@ const names = new Map([
 const kept = (families: ScrapedFamily[]) =>
   [...memberScrape(families, m1, names, 1000).series.values()].map((s) => [s.metric, s.kind, s.labels])
 
-describe('the series kept of a scrape', () => {
-  it('are the wanted families, labelled with the member, labels in order', () => {
+describe('stored series of a scrape', () => {
+  it('keeps the wanted families, adds the member labels and sorts all labels', () => {
     const labels = { client_api_version: '3.5', member: 'm1', member_id: 'a1', type: 'unary' }
     expect(
       kept([
@@ -39,15 +39,15 @@ describe('the series kept of a scrape', () => {
     ['etcd_network_active_peers', { Local: 'a1', Remote: 'b2' }, { to: 'm2' }],
     ['etcd_network_peer_sent_bytes_total', { To: 'ff' }, { to: 'ff' }],
   ]
-  it.each(peers)('%s names the peer: %j', (metric, given, expected) => {
+  it.each(peers)('labels %s with the peer name: %j', (metric, given, expected) => {
     expect(kept([family(metric, one(1, given))])[0]?.[2]).toEqual({ ...expected, member: 'm1', member_id: 'a1' })
   })
 
-  it('etcd counts exposed as gauges are counters', () => {
+  it('treats counters that etcd declares as gauges as counters', () => {
     expect(kept([family('etcd_disk_wal_write_bytes_total', one(9))])[0]?.[1]).toBe('counter')
   })
 
-  it('a label set that is first used counts from 0, though it was left out before', () => {
+  it('counts a sparse series from 0 when it is first used', () => {
     const at = (atMs: number, value: number) =>
       memberScrape(
         [
@@ -63,31 +63,31 @@ describe('the series kept of a scrape', () => {
     expect(samples).toMatchObject([{ value: 3, spanMs: 5000 }])
   })
 
-  it('are bounded, and what is over is counted', () => {
+  it('limits the number of series and counts the excess', () => {
     const many = Array.from({ length: seriesPerMemberLimit + 5 }, (_, i) => one(1, { type: String(i) }))
     const scrape = memberScrape([family('etcd_server_client_requests_total', ...many)], m1, names, 0)
     expect(scrape.series.size).toBe(seriesPerMemberLimit)
     expect(scrape.overLimit).toBe(5)
   })
 
-  it('the text says whose it is', () => {
+  it('identifies the member from etcd_server_id', () => {
     expect(writtenBy([family('etcd_server_id', one(1, { server_id: 'b2' }))])).toBe('b2')
     expect(writtenBy([])).toBeNull()
   })
 })
 
-describe('what a scrape tells beside its series', () => {
+describe('other values of a scrape', () => {
   const told = (...families: ScrapedFamily[]) => memberScrape(families, m1, names, 0)
 
   it.each([
     { given: 2_147_483_648, quotaBytes: 2_147_483_648 },
     { given: -1, quotaBytes: -1 },
     { given: 0, quotaBytes: null },
-  ])('a quota of $given is $quotaBytes', ({ given, quotaBytes }) => {
+  ])('maps a quota of $given to $quotaBytes', ({ given, quotaBytes }) => {
     expect(told(family('etcd_server_quota_backend_bytes', one(given))).quotaBytes).toBe(quotaBytes)
   })
 
-  it('the alarms that etcd counts since its start, by member', () => {
+  it('reads the active alarms by member', () => {
     const alarm = (value: number, server_id: string, alarm_type: string) => one(value, { server_id, alarm_type })
     const raised = [alarm(1, 'a1', 'NOSPACE'), alarm(0, 'b2', 'NOSPACE'), alarm(1, '0', 'CORRUPT')]
     expect(told(family('etcd_debugging_server_alarms', ...raised)).alarms).toEqual([
@@ -96,7 +96,7 @@ describe('what a scrape tells beside its series', () => {
     ])
   })
 
-  it('raft indexes with the revision, once the member has a leader and has applied something', () => {
+  it('reads Raft indexes and revision once the member has a leader and has applied an entry', () => {
     const indexes = (applied: number, leader: number) =>
       told(
         family('etcd_debugging_mvcc_current_revision', one(38)),
@@ -110,8 +110,8 @@ describe('what a scrape tells beside its series', () => {
   })
 })
 
-describe('the scraper', () => {
-  it('with metrics URLs of their own, knows the member by the id in the text', async () => {
+describe('MetricsScraper', () => {
+  it('identifies the member at a separate metrics URL by its ID metric', async () => {
     const logs: string[] = []
     const transport = {
       connect: () => {

@@ -55,7 +55,7 @@ it.each([
   ['http://[::1]:2379', 'http://127.0.0.1:2379', true],
   ['unix://etcd.sock:0', 'http://a:2379', false],
   ['', 'http://a:2379', false],
-])('advertised URL %j with endpoint %s may be contacted: %s', (advertised, configured, expected) => {
+])('decides whether advertised URL %j may be contacted with endpoint %s: %s', (advertised, configured, expected) => {
   expect(mayContact(advertised, [configured])).toBe(expected)
 })
 
@@ -94,7 +94,7 @@ describe('Membership', () => {
     expect(membership).toMatchObject({ endpoints: [url('moved'), url('a')], outdated: [url('a')] })
   })
 
-  it('is remembered only for the same endpoints and cluster ID', () => {
+  it('restores the stored state only for the same endpoints and cluster ID', () => {
     const document = JSON.parse(JSON.stringify({ membership: configuredAt('a').toStored() }))
     expect(new Membership([url('edited')], document).endpoints).toEqual([url('edited')])
     const remembered = new Membership([url('a')], document)

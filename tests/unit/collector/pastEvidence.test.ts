@@ -5,7 +5,7 @@ import type { LastChange } from '@/lib/store'
 
 const text = (value: string) => new Uint8Array(Buffer.from(value))
 
-/** A key as etcd has it: created at 10, written at 30 for the third time. */
+/** A key in etcd that was created at revision 10 and got its third version at revision 30. */
 function found(given: Partial<KeyEvent> = {}): KeyEvent {
   const key = text('/registry/pods/a')
   return {
@@ -20,7 +20,7 @@ function found(given: Partial<KeyEvent> = {}): KeyEvent {
   }
 }
 
-/** The same as it was recorded. */
+/** The recorded change for the same key. */
 function recorded(given: Partial<LastChange> = {}): LastChange {
   return {
     key: text('/registry/pods/a'),
@@ -38,21 +38,21 @@ function recorded(given: Partial<LastChange> = {}): LastChange {
 const held = 'revision 30 held /registry/pods/a version 3 in the record'
 const deleted = { isDelete: true, version: 0n, createRevision: 0n, value: null, valueBytes: 0 }
 
-describe('a recorded change and its key in etcd at that revision', () => {
+describe('contradictionAtRevision', () => {
   it.each<[string, LastChange, KeyEvent | undefined, string | null]>([
     ['the same', recorded(), found(), null],
     ['another version', recorded(), found({ version: 1n }), `${held} and holds version 1 now`],
     ['missing', recorded(), undefined, `${held} and does not hold it now`],
     ['older', recorded(), found({ modRevision: 28n }), `${held} and holds one that was written at revision 28 now`],
     [
-      'another life',
+      'another create revision',
       recorded(),
       found({ createRevision: 9n }),
       `${held} and holds one that was written at revision 30 now`,
     ],
     ['another value', recorded(), found({ value: text('w3') }), `${held} and holds another value now`],
-    ['redacted, as long', recorded({ value: null, fingerprint: text('f') }), found({ value: text('w3') }), null],
-    ['redacted in part, as long', recorded({ value: text('…'), fingerprint: text('f') }), found(), null],
+    ['redacted, same length', recorded({ value: null, fingerprint: text('f') }), found({ value: text('w3') }), null],
+    ['partly redacted, same length', recorded({ value: text('…'), fingerprint: text('f') }), found(), null],
     [
       'redacted, of another length',
       recorded({ value: null, fingerprint: text('f') }),
@@ -61,7 +61,7 @@ describe('a recorded change and its key in etcd at that revision', () => {
     ],
     ['deleted and gone', recorded(deleted), undefined, null],
     [
-      'deleted and there',
+      'deleted but present',
       recorded(deleted),
       found(),
       'revision 30 deleted /registry/pods/a in the record and holds it now',
@@ -70,13 +70,13 @@ describe('a recorded change and its key in etcd at that revision', () => {
     expect(contradictionThen(change, now)).toBe(expected)
   })
 
-  it('shows a key that is no text on one line', () => {
+  it('formats a binary key as one line', () => {
     const key = new Uint8Array([0x61, 0x0a, 0x1b, 0x62])
     expect(contradictionThen(recorded({ key }), undefined)).toContain('held a··b version')
   })
 })
 
-describe('a key as it is behind a gap, and as the record knows it at revision 50', () => {
+describe('contradictionInSnapshot, with history recorded up to revision 50', () => {
   const known = { key: text('/registry/pods/a'), modRevision: 30n, createRevision: 10n, version: 3n }
   const certain = (revision: string) => ({ reason: expect.stringContaining(revision), ifRecordedAt: null })
   const unlessLost = (revision: bigint) => ({ reason: expect.any(String), ifRecordedAt: revision })
@@ -87,18 +87,23 @@ describe('a key as it is behind a gap, and as the record knows it at revision 50
     ['deleted and created since', { modRevision: 70n, createRevision: 60n, version: 1n }, known, null],
     ['created since', { modRevision: 60n, createRevision: 60n, version: 1n }, undefined, null],
     ['older than recorded', { modRevision: 20n, version: 2n }, known, certain('revision 20')],
-    ['as old, with another version', { version: 2n }, known, certain('version 2')],
-    ['written since, but not oftener', { modRevision: 70n, version: 3n }, known, certain('revision 70')],
+    ['same revision, different version', { version: 2n }, known, certain('version 2')],
+    ['written since, but same version', { modRevision: 70n, version: 3n }, known, certain('revision 70')],
     [
-      'alive since before its recorded life',
+      'created before its recorded creation',
       { modRevision: 70n, createRevision: 8n, version: 9n },
       known,
       certain('30'),
     ],
-    ['newly created while it lived', { modRevision: 70n, createRevision: 25n, version: 9n }, known, certain('30')],
-    ['written at 40, unheard', { modRevision: 40n, version: 4n }, known, unlessLost(40n)],
-    ['created at 45, unheard', { modRevision: 70n, createRevision: 45n, version: 4n }, known, unlessLost(45n)],
-    ['alive since 45, unknown', { modRevision: 70n, createRevision: 45n, version: 4n }, undefined, unlessLost(45n)],
+    ['created again while it existed', { modRevision: 70n, createRevision: 25n, version: 9n }, known, certain('30')],
+    ['unrecorded write at 40', { modRevision: 40n, version: 4n }, known, unlessLost(40n)],
+    ['unrecorded re-creation at 45', { modRevision: 70n, createRevision: 45n, version: 4n }, known, unlessLost(45n)],
+    [
+      'unrecorded key created at 45',
+      { modRevision: 70n, createRevision: 45n, version: 4n },
+      undefined,
+      unlessLost(45n),
+    ],
   ])('%s', (_, now, asKnown, expected) => {
     expect(contradictionLater(found(now), asKnown, 50n)).toEqual(expected)
   })

@@ -11,7 +11,7 @@ const hourMs = 3_600_000
 const startMs = 1_800_000_000_000
 const policy = (given: Partial<RetentionPolicy>): RetentionPolicy => ({ ...keepAll, ...given })
 
-/** 200 heartbeats of one key and 20 edits of another over 100 hours, the newest just now. */
+/** Creates 200 heartbeats of one key and 20 edits of another, over the last 100 hours. */
 async function hundredHours(): Promise<TestRecord> {
   const record = await testRecord()
   for (let hour = 0; hour < 100; hour++) {
@@ -28,7 +28,7 @@ async function hundredHours(): Promise<TestRecord> {
   return record
 }
 
-/** Of bytes that do not compress: each edit takes its size in the database. */
+/** An edit with an incompressible value, so that it takes its full size in the database. */
 function edit(revision: bigint, nth: number, atMs: number) {
   const random = seededRandom(nth + 1)
   const value = Uint8Array.from({ length: 40_000 }, () => Math.floor(random() * 256))
@@ -47,7 +47,7 @@ const settings = (given: Partial<ClusterSettings> = {}): ClusterSettings => ({
   ...given,
 })
 
-/** Lets the supervisor look until its first long wait, at a time that stands still. */
+/** Runs the supervisor with a frozen clock until its first long sleep. */
 async function lookOnce(record: TestRecord, given: Partial<RetentionOptions> = {}): Promise<string[]> {
   const abort = new AbortController()
   const lines: string[] = []
@@ -89,19 +89,19 @@ const counts = async ({ reader, cluster }: TestRecord) => {
 }
 
 describe('retention in the collector', () => {
-  it('removes nothing while nobody has said what may go', async () => {
+  it('removes nothing without a policy', async () => {
     const record = await hundredHours()
     expect(await lookOnce(record)).toEqual([])
     expect(await counts(record)).toEqual({ heartbeats: 200, configuration: 20 })
     expect(await record.reader.retentionState(record.cluster)).toBeNull()
   })
 
-  it('does what the screen says, and writes down what it did', async () => {
+  it('applies the policy from Settings and stores the result', async () => {
     const record = await hundredHours()
     await setOnScreen(record, policy({ heartbeatsMs: 24 * hourMs }))
     await lookOnce(record)
     const left = await counts(record)
-    // Of the 77 hours up to then all but the last change, which was in force.
+    // Of the 77 hours up to the cutoff, only the last change remains, because it was current at the cutoff.
     expect(left).toEqual({ heartbeats: 200 - (2 * 77 - 1), configuration: 20 })
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
       removedChanges: 200 - left.heartbeats,
@@ -128,7 +128,7 @@ describe('retention in the collector', () => {
     expect((await counts(record)).heartbeats).toBeLessThan(200)
   })
 
-  it("goes by the file's policy where there is one, whatever the screen says", async () => {
+  it('prefers the policy in the configuration file to the one from Settings', async () => {
     const record = await hundredHours()
     await setOnScreen(record, policy({ configurationMs: hourMs }))
     await lookOnce(record, { clusters: [settings({ retention: policy({ heartbeatsMs: 48 * hourMs }) })] })
@@ -137,13 +137,13 @@ describe('retention in the collector', () => {
     expect(left.heartbeats).toBeLessThan(110)
   })
 
-  it('takes the least important first until the size fits, and says when it cannot', async () => {
+  it('removes the least important class first until the size fits, and reports if it cannot', async () => {
     const record = await hundredHours()
     const { usedBytes } = await record.reader.usage()
     const limit = Math.round(usedBytes * 0.7)
     await lookOnce(record, { clusters: [settings({ retention: policy({ maxDatabaseBytes: limit }) })] })
     const left = await counts(record)
-    // Heartbeats alone do not make up for it: but they went first, and of the configuration only the oldest.
+    // Removing heartbeats is not enough. They are removed first, followed by the oldest configuration changes.
     expect(left.heartbeats).toBeLessThan(6)
     expect(left.configuration).toBeGreaterThan(5)
     expect(left.configuration).toBeLessThan(20)
@@ -158,7 +158,7 @@ describe('retention in the collector', () => {
     expect(newest?.value?.byteLength).toBe(40_000)
   })
 
-  it('removes nothing for a size where the database does not tell what that frees, and says so', async () => {
+  it('removes nothing for a size limit if free space cannot be estimated, and reports that', async () => {
     const record = await hundredHours()
     const before = await counts(record)
     const writer = { ...record.writer, usage: async () => ({ ...(await record.writer.usage()), tellsFreed: false }) }
@@ -169,7 +169,7 @@ describe('retention in the collector', () => {
     })
   })
 
-  it('stands by while another collector has the cluster', async () => {
+  it('does nothing while another collector owns the cluster', async () => {
     const record = await hundredHours()
     await setOnScreen(record, policy({ heartbeatsMs: hourMs }))
     await record.writer.acquire(record.cluster, 'other', 1, startMs + 10 ** 12)

@@ -20,7 +20,7 @@ const delivery = (from: number, to: number, catchingUp = true): WatchItem => ({
   catchingUp,
 })
 
-/** Nobody waits: silence is over at once, or never. */
+/** A clock whose sleep ends immediately if `isSilent`, and otherwise never. */
 const clock = (isSilent: boolean): Clock => ({
   nowMs: () => 0,
   sleep: () => (isSilent ? Promise.resolve() : new Promise(() => undefined)),
@@ -39,7 +39,7 @@ async function read(items: AsyncIterable<WatchItem>) {
   return seen
 }
 
-it('a back-fill knows what comes right behind each delivery, live events are handed on as they are', async () => {
+it('attaches the following events to backfill deliveries, and passes live events through', async () => {
   async function* items() {
     yield delivery(1, 100)
     yield delivery(101, 200)
@@ -60,7 +60,7 @@ it('a back-fill knows what comes right behind each delivery, live events are han
   ])
 })
 
-it('the end of a back-fill does not wait for a next write', async () => {
+it('does not wait for another write at the end of a backfill', async () => {
   const items = { [Symbol.asyncIterator]: () => ({ next: next.bind(null, [delivery(1, 2)]) }) }
   function next(left: WatchItem[]): Promise<IteratorResult<WatchItem>> {
     const value = left.shift()
@@ -70,7 +70,7 @@ it('the end of a back-fill does not wait for a next write', async () => {
   expect((await followed.next()).value).toMatchObject({ through: 2n, following: [] })
 })
 
-it('an error comes behind what was delivered before it', async () => {
+it('throws an error only after the preceding deliveries', async () => {
   async function* items() {
     yield delivery(1, 2)
     throw new Error('cut')

@@ -12,8 +12,8 @@ function running() {
   return { clock, written, moments, end, ended: moments.run(end.signal) }
 }
 
-describe('the moments of writing', () => {
-  it('come every two seconds for all writers together', async () => {
+describe('periodic writes', () => {
+  it('runs all writers together every two seconds', async () => {
     const { clock, written, end, ended } = running()
     await clock.advance(2 * momentEveryMs)
     expect(written).toEqual([0, 0, momentEveryMs, momentEveryMs, 2 * momentEveryMs, 2 * momentEveryMs])
@@ -21,7 +21,7 @@ describe('the moments of writing', () => {
     await ended
   })
 
-  it('come at once for what cannot wait, and count from there', async () => {
+  it('runs immediately on `now`, and restarts the interval', async () => {
     const { clock, written, moments, end, ended } = running()
     await clock.advance(500)
     moments.now()
@@ -31,7 +31,7 @@ describe('the moments of writing', () => {
     await ended
   })
 
-  it('come each second while much moves', async () => {
+  it('runs at most once per second on `soon`', async () => {
     const { clock, written, moments, end, ended } = running()
     for (let ms = 0; ms < 2_000; ms += 100) {
       await clock.advance(100)

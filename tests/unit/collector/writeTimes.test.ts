@@ -8,47 +8,52 @@ const changes = (...rows: [revision: number, ms: number | null][]): TimedChange[
 
 describe('observedTime', () => {
   it.each([
-    ['nothing before', 100, null, 100, 'observed'],
-    ['later than the last', 100, 90, 100, 'observed'],
-    ['a clock that a time service put back a little stays at the last', 100, 120, 120, 'observed'],
-    ['behind a time that has not come yet it is a bound', 100, 5_000, 5_000, 'bound'],
+    ['uses the receive time for the first change', 100, null, 100, 'observed'],
+    ['uses a receive time after the last change', 100, 90, 100, 'observed'],
+    ['keeps the last time after a small backward clock step', 100, 120, 120, 'observed'],
+    ['returns a bound after a change dated in the future', 100, 5_000, 5_000, 'bound'],
   ])('%s', (_, received, last, atMs, atSource) => {
     expect(observedTime(received, last)).toEqual({ atMs, atSource })
   })
 
-  it('is a bound while our own clock is in doubt', () => {
+  it('returns a bound while the system clock is unreliable', () => {
     expect(observedTime(100, 90, true)).toEqual({ atMs: 100, atSource: 'bound' })
   })
 })
 
-/** Far ahead of when it was received, beyond what clocks may differ. */
+/** A time that is further after the receive time than clock skew can explain. */
 const ahead = 5_000_000
 
 describe('boundTimes', () => {
   it.each([
-    ['no time at all: when it was received', changes([1, null], [2, null]), null, [1000, 1000]],
-    ['no time, clock behind the record: the record wins', changes([1, null]), 2000, [2000]],
-    ['times as they are', changes([1, 100], [2, 200]), null, [100, 200]],
-    ['the first time reaches back to the start of the record', changes([1, null], [2, 200]), null, [200, 200]],
-    ['without a time the one before holds', changes([1, 100], [2, null], [3, 300]), null, [100, 100, 300]],
+    ['uses the receive time without timestamps', changes([1, null], [2, null]), null, [1000, 1000]],
+    ['uses the last stored time if the clock is behind it', changes([1, null]), 2000, [2000]],
+    ['keeps consistent timestamps', changes([1, 100], [2, 200]), null, [100, 200]],
+    ['applies the first timestamp to earlier changes', changes([1, null], [2, 200]), null, [200, 200]],
+    ['uses the previous time for a missing timestamp', changes([1, 100], [2, null], [3, 300]), null, [100, 100, 300]],
     [
-      'one ahead of the next moves nothing',
+      'ignores a timestamp that is ahead of the next ones',
       changes([1, 100], [2, 900], [3, 200], [4, 300]),
       null,
       [100, 100, 200, 300],
     ],
-    ['one behind the last moves nothing', changes([1, 100], [2, 300], [3, 10], [4, 400]), null, [100, 300, 300, 400]],
-    ['a plan is no time', changes([1, 100], [2, ahead]), null, [100, 100]],
-    ['nothing but plans: when it was received', changes([1, ahead]), null, [1000]],
-    ['a clock a little ahead ends at when it was received', changes([1, 1500]), null, [1000]],
-    ['never before the last stored change', changes([1, 100], [2, 400]), 250, [250, 400]],
-    ['events of one revision share its newest time', changes([1, 100], [1, 300], [2, null]), null, [300, 300, 300]],
-    ['a zero time is none', changes([1, 0], [2, 200]), null, [200, 200]],
+    [
+      'ignores a timestamp that is before the previous ones',
+      changes([1, 100], [2, 300], [3, 10], [4, 400]),
+      null,
+      [100, 300, 300, 400],
+    ],
+    ['ignores a timestamp in the future', changes([1, 100], [2, ahead]), null, [100, 100]],
+    ['uses the receive time if all timestamps are in the future', changes([1, ahead]), null, [1000]],
+    ['caps a slightly fast clock at the receive time', changes([1, 1500]), null, [1000]],
+    ['never dates before the last stored change', changes([1, 100], [2, 400]), 250, [250, 400]],
+    ['gives all events of a revision its newest time', changes([1, 100], [1, 300], [2, null]), null, [300, 300, 300]],
+    ['ignores a zero timestamp', changes([1, 0], [2, 200]), null, [200, 200]],
   ])('%s', (_, rows, lastAtMs, expected) => {
     expect(boundTimes(rows, { receivedAtMs: 1000, lastAtMs })).toEqual(expected)
   })
 
-  it('where objects tell times, one that tells none is dated by the last, however long ago that was', () => {
+  it('dates a change without a timestamp by the previous change, if the keyspace has timestamps', () => {
     const untold = changes([1, null], [2, null])
     const bounds = { receivedAtMs: 1000, tellsTimes: true }
     expect(boundTimes(untold, { ...bounds, lastAtMs: 250 })).toEqual([250, 250])
@@ -56,32 +61,27 @@ describe('boundTimes', () => {
     expect(boundTimes(untold, { ...bounds, lastAtMs: null, untoldMs: 250 })).toEqual([250, 250])
   })
 
-  it("what a node's clock says does not stand against the apiserver's", () => {
+  it("prefers the API server's timestamps to a node's", () => {
     const node = { revision: 2n, written: { ms: 900, stamped: false } }
     const rows = [...changes([1, 100]), node, { ...node, revision: 3n }, ...changes([4, 200])]
     expect(boundTimes(rows, { receivedAtMs: 1000, lastAtMs: null })).toEqual([100, 100, 100, 200])
   })
 
   it.each([
-    [
-      'the age of a file ends what its newest change may claim',
-      changes([1, 100_000], [2, 900_000]),
-      500_000,
-      [100_000, 100_000],
-    ],
-    ['but not when most of the changes are younger', changes([1, 100_000], [2, 200_000]), 10, [100_000, 200_000]],
-    ['and is the time of what tells none', changes([1, null]), 500_000, [500_000]],
+    ['ignores a timestamp after notAfterMs', changes([1, 100_000], [2, 900_000]), 500_000, [100_000, 100_000]],
+    ['ignores notAfterMs if most timestamps are later', changes([1, 100_000], [2, 200_000]), 10, [100_000, 200_000]],
+    ['uses notAfterMs without timestamps', changes([1, null]), 500_000, [500_000]],
   ])('%s', (_, rows, notAfterMs, expected) => {
     expect(boundTimes(rows, { receivedAtMs: 1_000_000, lastAtMs: null, notAfterMs })).toEqual(expected)
   })
 })
 
 /**
- * Histories of days, written by three apiservers and some nodes, one write in thirty with a clock or a plan that is off
- * by hours to weeks, back-filled in transactions of any size.
+ * Generates days of writes from three API servers and some nodes. One timestamp in thirty is off by hours to weeks. The
+ * history is backfilled in transactions of random size.
  */
-describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wild clocks, seed %i', (seed) => {
-  it('leave every other change dated right within its neighbours', () => {
+describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wrong timestamps, seed %i', (seed) => {
+  it('dates every other change between its neighbours', () => {
     const random = seededRandom(seed)
     const hour = 3_600_000
     const startMs = 1_700_000_000_000
@@ -95,7 +95,7 @@ describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wild clocks,
       return { revision: BigInt(i + 2), trueMs: nowMs, isWild, written }
     })
     const receivedAtMs = nowMs + hour
-    // The last ones have nothing behind them that could correct them.
+    // The last changes have no later ones that could correct them.
     for (const last of history.slice(-3))
       Object.assign(last, { isWild: false, written: { ms: last.trueMs, stamped: true } })
 
