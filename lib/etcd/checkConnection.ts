@@ -12,16 +12,16 @@ import { connectMember, type MemberConnection, withMember } from './memberConnec
 
 interface CheckedStep {
   readonly step: ConnectionStep
-  /** `not-tried`: one before it failed. */
+  /** `not-tried` means that an earlier step failed. */
   readonly outcome: 'passed' | 'failed' | 'not-needed' | 'not-tried'
   readonly detail: string
-  /** What to do about a failure; null where the detail says it already, or nobody knows. */
+  /** How to fix a failure. Null if the detail already explains it, or no remedy is known. */
   readonly remedy: string | null
 }
 
 type Outcome = Pick<CheckedStep, 'outcome' | 'detail'> & { readonly remedy?: string | null }
 
-/** By what the failure is called, below TLS and within it; else by the step. */
+/** Remedies for network and TLS failures, matched against the error code and message. */
 const remedies: readonly [RegExp, string][] = [
   [
     /ENOTFOUND|EAI_AGAIN/,
@@ -179,7 +179,7 @@ async function checkVersion(connection: MemberConnection): Promise<Outcome> {
     const { version } = await connection.status()
     return { outcome: 'passed', detail: `etcd ${version}` }
   } catch (error) {
-    // Some versions tell root alone; the record does without it.
+    // Some etcd versions require the root role for Status. Recording works without it.
     if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') {
       return { outcome: 'not-needed', detail: 'Reading the version requires the root role' }
     }

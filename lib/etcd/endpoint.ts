@@ -1,14 +1,14 @@
 import { ScopeError } from '../core/errors'
 
-/** A member's client address, taken apart once. */
+/** A parsed client URL of a member. */
 export interface Endpoint {
-  /** As given: `https://10.0.4.13:2379`. */
+  /** The original URL, such as `https://10.0.4.13:2379`. */
   readonly url: string
   readonly secure: boolean
-  /** Without brackets when it is IPv6. */
+  /** An IPv6 address has no brackets. */
   readonly host: string
   readonly port: number
-  /** `10.0.4.13:2379`: what sentences name and gRPC dials. */
+  /** The host and port, such as `10.0.4.13:2379`. It is used in messages and as the gRPC target. */
   readonly authority: string
 }
 

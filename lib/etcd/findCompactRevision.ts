@@ -5,8 +5,8 @@ import { watchOpenDeadlineMs } from './limits'
 import type { CallOptions, MemberConnection } from './memberConnection'
 
 /**
- * Up to which revision history is gone; 0n when it was never compacted. etcd has no call for it: a read at revision 1
- * tells whether, and a watch from revision 1 is canceled with the number.
+ * Returns the compact revision, or 0n if the cluster was never compacted. etcd has no call for it. A read at revision 1
+ * shows whether there was a compaction, and a watch from revision 1 is canceled with the compact revision.
  */
 export async function findCompactRevision(connection: MemberConnection, call: CallOptions = {}): Promise<bigint> {
   try {

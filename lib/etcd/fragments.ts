@@ -2,34 +2,34 @@ import type { ScopeError } from '../core/errors'
 import type { WatchResponse } from './wire/watch'
 
 /**
- * When a watch asks etcd to cut its batches into fragments. They keep messages of large values small, but etcd measures
- * a fragment anew with each event that it adds: one deletion of 100,000 keys takes it longer than a watch waits. So a
- * watcher that is behind asks for them, and the live one does not.
+ * Decides when a watch requests fragmented responses. Fragments bound the message size for large values. However, etcd
+ * recomputes a fragment's size for each event that it adds, so a delete of 100,000 keys outlasts the watch timeout. A
+ * watcher that is behind therefore requests fragments, and a live watcher does not.
  */
 export interface FragmentPlan {
-  /** What the watchers of a stay begin with; null: by how far behind they are. */
+  /** The initial setting for the watchers of a connection. If null, it depends on how far behind they are. */
   readonly fragment: boolean | null
-  /** How many times as long as usual silence is borne. */
+  /** The multiplier for the stall timeout. */
   readonly patience: number
 }
 
 export const usualFragments: FragmentPlan = { fragment: null, patience: 1 }
 export const noFragments: FragmentPlan = { fragment: false, patience: 1 }
 
-/** So many revisions of the largest values fit into one answer. */
+/** This many revisions with values of the maximum size fit into one unfragmented response. */
 export const wholeWithinRevisions = 32n
-/** A live watcher that brings a larger batch has fallen behind. */
+/** A live watcher that receives a larger batch has fallen behind. */
 export const wholeBytes = 4 * 1024 * 1024
 
 const mostPatience = 64
-/** A fragment of so many events takes etcd a tenth of a second; it holds that many when they are so small. */
+/** etcd needs about 100 ms to build a fragment of this many events. That many fit if the events are this small. */
 const [crowdedEvents, crowdedEventBytes] = [4_000, 512]
 
-/** Many small events, as large transactions leave them: such batches are better not cut. */
+/** True for a batch of many small events, as large transactions produce. Such batches should not be fragmented. */
 export const isCrowded = ({ events, sizeBytes }: WatchResponse): boolean =>
   events.length >= crowdedEvents && sizeBytes < events.length * crowdedEventBytes
 
-/** After a stay that failed: the other way where this one was the cause, and more patience where only fragments are left. */
+/** Switches fragmentation if it may have caused the failure. If fragments are required, extends the timeout instead. */
 export function fragmentsAfter(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
   if (detail?.tooLarge === true) return { fragment: true, patience: 4 }
   if (detail?.standsStill !== true) return plan

@@ -7,16 +7,15 @@ import { connectMember } from './memberConnection'
 import type { ResponseHeader } from './wire/header'
 
 /**
- * Which revisions are the cluster's where its members differ: those that more than half of the voting members have
- * reached, of the members that answer. One that lags or is cut off does not hold the head back, and one whose data has
- * diverged does not push it on. Where two differ nobody knows which is right: the lower one counts, because up to there
- * both agree.
+ * Determines the cluster's head when members differ: the newest revision that more than half of the responding voters
+ * have reached. A lagging or partitioned member cannot lower it, and a diverged member cannot raise it. With two
+ * members the lower revision counts, because both agree up to there.
  *
- * A number proves something only by its order in time. What a linearizable read has told, every later one tells too,
- * wherever it is asked: who is below it then has another past, however fast others write.
+ * Revisions are evidence only in time order. After a linearizable read has returned a revision, every later one returns
+ * at least that revision on any member. A member that is still below it has a different history.
  */
 
-/** Null without any. */
+/** Returns null for an empty list. */
 export function revisionOfMost(revisions: readonly bigint[]): bigint | null {
   const newestFirst = revisions.toSorted((a, b) => (a < b ? 1 : a > b ? -1 : 0))
   return newestFirst[Math.floor(revisions.length / 2)] ?? null
@@ -27,28 +26,27 @@ export interface Others {
   readonly endpoints: readonly string[]
   readonly clock: Clock
   readonly signal?: AbortSignal
-  /** The newest revision that most members have reached; null when unknown. */
+  /** Returns the newest revision that a majority has reached, or null if it is unknown. */
   readonly headRevision?: (() => bigint | null) | undefined
-  /** The newest that any has, for telling silence from stillness. */
+  /** Returns the newest revision of any member. It distinguishes a stalled watch from an idle cluster. */
   readonly newestRevision?: (() => bigint | null) | undefined
-  /** True for an endpoint whose member is known to hold other data than most. */
+  /** True for an endpoint whose member is known to have diverged from the majority. */
   readonly hasDiverged?: ((endpoint: string) => boolean) | undefined
 }
 
-/** Recording waits for it. A healthy majority answers within milliseconds, and nobody else is waited for then. */
+/** Recording blocks for at most this long. A healthy majority responds within milliseconds, which ends the wait. */
 const othersWaitMs = 1_000
 
 /**
- * True when no majority holds what that endpoint told, up to the header's revision. Where nobody else answers, it is all
- * there is.
+ * True if no majority confirms the endpoint's history up to the header's revision. False if no other member responds.
  */
 export async function isHeldAlone(header: ResponseHeader, endpoint: string, others: Others): Promise<boolean> {
   const { endpoints, headRevision, hasDiverged } = others
   const asked = endpoints.filter((other) => other !== endpoint)
-  // Without a majority all of them may be said to differ: then there is nobody better to go to.
+  // Without a majority, all members may be marked as diverged. There is then no better member to switch to.
   const better = hasDiverged?.(endpoint) ? asked.filter((other) => !hasDiverged(other)) : []
   if (better.length > 0) {
-    // Its number may be reached by all of them meanwhile, and proves nothing.
+    // The others may have reached the same revision by now, which proves nothing. Any response from them is enough.
     const { holding, lacking } = await ask(header, better, others)
     if (holding + lacking > 1) return true
   }
@@ -57,14 +55,14 @@ export async function isHeldAlone(header: ResponseHeader, endpoint: string, othe
   return lacking >= holding
 }
 
-/** Why another endpoint is tried. */
+/** The error that explains why the endpoint is skipped. */
 export function heldAlone({ revision }: ResponseHeader, endpoint: string): ScopeError {
   const { authority } = parseEndpoint(endpoint)
   const sentence = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`
   return new ScopeError('UNREACHABLE', sentence)
 }
 
-/** Counts members, not endpoints: several may lead to one. */
+/** Counts members and not endpoints, because several endpoints may lead to one member. */
 async function ask(header: ResponseHeader, endpoints: readonly string[], { settings, clock, signal }: Others) {
   const done = new AbortController()
   const until = signal ? AbortSignal.any([signal, done.signal]) : done.signal

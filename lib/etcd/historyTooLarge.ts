@@ -7,10 +7,10 @@ import { scrapeMetrics } from './scrapeMetrics'
 import type { StatusResponse } from './wire/status'
 
 /**
- * etcd takes all that a watch has yet to be told into its memory at once, and anew for each thousand revisions that it
- * tells. Where much was written and nothing compacted, that may be more than its machine has. Answers the revision up to
- * which history is better left alone, and how large all of it may be; null when it may be asked for. What is left is half
- * of the limit, so that the next look does not cut again.
+ * Estimates whether a backfill could exhaust etcd's memory. etcd loads a watcher's entire backlog into memory, and does
+ * so again for every 1,000 revisions that it sends. Returns null if the backfill is safe. Otherwise returns the
+ * revision up to which history should be skipped, and the estimated size of the entire backlog. The remainder is half
+ * of the limit, so that the next check does not skip again.
  */
 export async function historyTooLarge(
   connection: MemberConnection,
@@ -25,7 +25,7 @@ export async function historyTooLarge(
   const revisions = Number(header.revision - after)
   if (revisions * largestBytes <= limitBytes) return null
   const databaseBytes = statusBytes ?? (await toldByMetrics(connection, settings))
-  // At least so many versions are stored: all since the compaction, or one of each key.
+  // A lower bound for the number of stored versions: one per revision since the compaction, or one per key.
   const versions = Math.max(Number(header.revision - compacted), Number(count), 1)
   const bytesEach =
     databaseBytes === null ? await guessedBytes(connection, limitBytes / revisions, call) : databaseBytes / versions
@@ -37,7 +37,7 @@ export async function historyTooLarge(
 type Sizes = Pick<StatusResponse, 'dbSizeBytes' | 'dbSizeInUseBytes'>
 const usedOf = ({ dbSizeBytes, dbSizeInUseBytes }: Sizes) => (dbSizeInUseBytes > 0 ? dbSizeInUseBytes : dbSizeBytes)
 
-/** Null where only root may ask. */
+/** Returns null if Status requires the root role. */
 async function toldByStatus(connection: MemberConnection, call: CallOptions): Promise<number | null> {
   try {
     return usedOf(await connection.status(call))
@@ -51,16 +51,16 @@ const sizeMetric = 'etcd_mvcc_db_total_size_in_bytes'
 const usedMetric = 'etcd_mvcc_db_total_size_in_use_in_bytes'
 const wanted: ReadonlySet<string> = new Set([sizeMetric, usedMetric])
 
-/** Recording waits for it. */
+/** The deadline is short, because recording is blocked meanwhile. */
 const metricsDeadlineMs = 2_000
 
-/** The largest of those that tell, since any member may be watched next; null where none does. */
+/** Returns the largest reported size, because any member may be watched next. Null if no member reports one. */
 async function toldByMetrics(
   { endpoint, clock }: MemberConnection,
   { tls, metricsUrls }: Pick<ClusterSettings, 'tls' | 'metricsUrls'>,
 ): Promise<number | null> {
   const told = (metricsUrls.length > 0 ? metricsUrls : [endpoint]).map(async (url) => {
-    // Why one cannot be read is said where all metrics are.
+    // The regular metrics scraper reports scrape failures.
     const families = await scrapeMetrics(url, tls, { wanted, clock, deadlineMs: metricsDeadlineMs }).catch(() => [])
     const sizeIn = (name: string) => families.find((family) => family.name === name)?.series[0]?.value ?? 0
     return usedOf({ dbSizeBytes: sizeIn(sizeMetric), dbSizeInUseBytes: sizeIn(usedMetric) })
@@ -68,12 +68,14 @@ async function toldByMetrics(
   return Math.max(...(await Promise.all(told))) || null
 }
 
-/** A request may have so much by default. */
+/** etcd's default maximum request size. */
 const largestBytes = 1.5 * 1024 ** 2
-/** What an object of Kubernetes usually takes at most. */
+/** A typical upper bound for the size of a Kubernetes object. */
 const usualBytes = 4_096
 
-/** Where nobody tells a size: the usual one, or less where the first keys are smaller, if that makes a difference. */
+/**
+ * Estimates the value size if no database size is known. Samples the first page only if the typical size is too large.
+ */
 async function guessedBytes(connection: MemberConnection, enoughBytes: number, call: CallOptions): Promise<number> {
   if (usualBytes <= enoughBytes) return usualBytes
   for await (const { kvs } of readKeyspace(connection, { revision: 0n, ...call })) {

@@ -1,4 +1,4 @@
-/** Transport to etcd: connections, the watch session, reads and metrics. Nothing here writes to the cluster. */
+/** The etcd client: connections, the watch session, reads and metrics. It never writes to the cluster. */
 export { foreignCluster, mostSpecific, RevisionCompactedError } from './callFailure'
 export { expiryMs, issuersOf, parseCertificates, readCertificateChain } from './certificates'
 export { checkEndpoints, otherMembers } from './checkConnection'

@@ -1,6 +1,6 @@
 /**
- * Hand-over from a stream that pushes to a consumer that pulls. It never drops and never refuses: it says when it is
- * full and when there is room again, and whoever pushes must stop reading in between.
+ * A queue between a stream that pushes and a consumer that pulls. It never drops or rejects an item. The producer must
+ * pause while `isFull` is true, and can resume when `onRoom` is called.
  */
 export class ItemQueue<T> {
   #items: { readonly item: T; readonly bytes: number; readonly count: number }[] = []
@@ -11,7 +11,7 @@ export class ItemQueue<T> {
   readonly #limits: { readonly bytes: number; readonly count: number }
   readonly #onRoom: () => void
 
-  /** `onRoom` is called each time the queue falls below half of its bounds. */
+  /** `onRoom` is called whenever an item is consumed and the queue is at most half full. */
   constructor(limits: { readonly bytes: number; readonly count: number }, onRoom: () => void) {
     this.#limits = limits
     this.#onRoom = onRoom
@@ -33,7 +33,7 @@ export class ItemQueue<T> {
     this.#wake?.()
   }
 
-  /** After what is queued the consumer sees the end, or the error when there is one. */
+  /** After the queued items, the consumer sees the end, or the error if there is one. */
   end(error: unknown = null): void {
     this.#end ??= { error }
     this.#wake?.()
@@ -41,7 +41,7 @@ export class ItemQueue<T> {
 
   async *drain(): AsyncGenerator<T, void, undefined> {
     for (;;) {
-      // Taken whole: shifting one by one would be quadratic when the consumer is slow.
+      // Takes all items at once, because shifting them one by one would be quadratic with a slow consumer.
       const batch = this.#items
       this.#items = []
       for (const { item, bytes, count } of batch) {

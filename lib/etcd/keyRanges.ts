@@ -5,12 +5,12 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array
 }
 
-/** The range of every key there is: from the empty key on. etcd writes both bounds as a single zero byte. */
+/** The range of all keys. etcd encodes both of its bounds as a single zero byte. */
 export const wholeKeyspace: KeyRange = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) }
 
 export type KeyRanges = readonly [KeyRange, ...KeyRange[]]
 
-/** What etcdscope needs permission to read, in key order. */
+/** Returns the ranges that etcdscope needs permission to read, in key order. */
 export function rangesOf({ scope }: Pick<ClusterSettings, 'scope'>): KeyRanges {
   const [first = wholeKeyspace, ...rest] = (scope?.include ?? []).map((prefix) => {
     const key = Buffer.from(prefix)

@@ -9,7 +9,7 @@ interface ServerBug {
   /** Who is affected, and what to do until the upgrade. */
   readonly meaning: string
   readonly fixedIn: readonly string[]
-  /** First release that has it; without it, all before the fix. */
+  /** The first affected release. If omitted, all releases before the fix are affected. */
   readonly since?: string
   readonly losesData?: true
 }
@@ -163,14 +163,14 @@ const serverBugs: readonly ServerBug[] = [
 export interface KnownBug {
   readonly title: string
   readonly meaning: string
-  /** Null: all versions before the fix have it. */
+  /** Null if all versions before the fix are affected. */
   readonly since: string | null
-  /** The release of this version's own line that fixes it; the first of a later line when there is none. */
+  /** The release that fixes it in this minor version. If there is none, the first fixed release of a later one. */
   readonly fixedIn: string
   readonly losesData: boolean
 }
 
-/** Members are asked for their version each second, and say the same for months. */
+/** Caches results by version, because members report the same version every second for months. */
 const found = new Map<string, readonly KnownBug[]>()
 const versionsKept = 100
 

@@ -3,33 +3,32 @@ import type { Clock } from '../core/clock'
 import { isTransient } from '../core/errors'
 
 /**
- * One login a cluster. etcd writes each login into its raft log, and every member takes the token that one of them
- * gave, so all connections made from the same settings share it: it is fetched on first need, by one connection while
- * the others wait, and dropped when a member refuses it.
+ * The auth token that all connections to a cluster share. etcd appends each login to its Raft log, and every member
+ * accepts the token. One connection fetches it on first use while the others wait. It is dropped when it is rejected.
  */
 export interface Login {
-  /** The token as far as it is known, without asking: null when there is none, or none is needed. */
+  /** The cached token. Null if there is none yet, or none is needed. */
   readonly known: string | null
-  /** Null where the cluster asks for no user. */
+  /** Returns the token, and logs in if necessary. Null if the cluster has authentication disabled. */
   token(through: LoginThrough): Promise<string | null>
-  /** Forgets the token if it is still that one: of many calls refused at once, the first causes one new login. */
+  /** Drops the token if it is still the current one, so that concurrent rejections cause only one new login. */
   drop(token: string | null): void
-  /** True for a token so young that a member which lags may not know it yet. */
+  /** True if the token is so new that a lagging member may not know it yet. */
   isNew(token: string | null, nowMs: number): boolean
 }
 
-/** The connection that asks. */
+/** The connection that performs the login. */
 export interface LoginThrough {
   authenticate(): Promise<string | null>
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
 }
 
-/** A refused password is not tried again before: each try costs the member a slow hash. */
+/** A rejected password is not retried for this long, because each attempt costs the member a slow hash. */
 const refusalHoldMs = 5_000
-/** Another connection's login is waited for this long: its member may be the one that hangs. */
+/** How long to wait for another connection's login. Its member may be hanging. */
 const patienceMs = 1_000
-/** A token reaches the other members through the raft log. */
+/** The time allowed for a token to reach the other members through the Raft log. */
 const spreadMs = 1_000
 
 export function createLogin(): Login {
@@ -62,7 +61,7 @@ export function createLogin(): Login {
         if (current) return current.token
         if (refusal && Math.abs(through.clock.nowMs() - refusal.atMs) < refusalHoldMs) throw refusal.error
         if (!running) return await authenticate(through)
-        // What became of it shows in `current` or `refusal`; a failure of its member alone lets the next one try.
+        // The outcome appears in `current` or `rejection`. After a transient failure, the next waiter logs in itself.
         const done = new AbortController()
         const stopped = through.signal ? AbortSignal.any([done.signal, through.signal]) : done.signal
         const settled = running.then(

@@ -26,29 +26,29 @@ import { decodeRangeResponse, encodeRangeRequest, type RangeRequest, type RangeR
 import { decodeStatusResponse, type StatusResponse } from './wire/status'
 
 /**
- * One member on a channel of its own. Every failure is a ScopeError with one sentence; a token that is refused is
- * renewed within the call. Only reading verbs exist here: etcdscope never writes to the cluster it watches.
+ * A dedicated gRPC channel to one member. Every failure is a ScopeError with a one-sentence message. A rejected token
+ * is renewed within the call. It has only read methods, because etcdscope never writes to a watched cluster.
  */
 export interface MemberConnection {
-  /** As given in the settings. */
+  /** The URL as configured. */
   readonly endpoint: string
-  /** Whose time the deadlines follow. */
+  /** The clock for deadlines. */
   readonly clock: Clock
   /** The ranges that are read: the included prefixes, or all keys. */
   readonly ranges: KeyRanges
   status(call?: CallOptions): Promise<StatusResponse>
   memberList(call?: CallOptions & { readonly linearizable?: boolean }): Promise<MemberListResponse>
-  /** 0n: the member's newest revision. */
+  /** Revision 0n hashes the member's newest revision. */
   hashKv(revision: bigint, call?: CallOptions): Promise<HashKvResponse>
   alarms(call?: CallOptions): Promise<AlarmResponse>
-  /** Rejects with RevisionCompactedError when `revision` is gone. */
+  /** Rejects with RevisionCompactedError if `revision` is compacted. */
   range(request: RangeRequest, call?: CallOptions): Promise<RangeResponse>
-  /** The ids of all leases. */
+  /** Returns the IDs of all leases. */
   leases(call?: CallOptions): Promise<readonly bigint[]>
   leaseTimeToLive(id: bigint, call?: CallOptions): Promise<LeaseTimeToLive>
   /**
-   * Users and roles. etcd passes these questions through raft as entries of its log, though they change nothing: they
-   * are asked when a person wants to know, never by themselves.
+   * Reads users and roles. etcd appends these requests to its Raft log although they change nothing, so they are made
+   * only when a user asks for them, never in the background.
    */
   readonly access: {
     isEnabled(call?: CallOptions): Promise<boolean>
@@ -57,7 +57,7 @@ export interface MemberConnection {
     roles(call?: CallOptions): Promise<readonly string[]>
     permissionsOf(role: string, call?: CallOptions): Promise<readonly KeyPermission[]>
   }
-  /** Opens a raw watch stream; the session on top of it is `watchKeyspace`. */
+  /** Opens a raw watch stream. `watchKeyspace` builds a session on top of it. */
   openWatch(handlers: WatchHandlers): Promise<WatchStream>
   close(): void
 }
@@ -73,7 +73,7 @@ type Send<Response> = (token: string | null, signal: AbortSignal) => Promise<Res
 /** Most etcd versions serve these without a login, so we log in only after a rejection. */
 const openMethods: ReadonlySet<string> = new Set(['Status', 'MemberList'])
 
-/** Between two tries of a call with a token that the member may not know yet. */
+/** The delay before retrying a call whose token the member may not know yet. */
 const newTokenWaitMs = 250
 
 export function connectMember(
@@ -125,7 +125,7 @@ export function connectMember(
         const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate(request, grpc))
         return (await once(send, null, call)).token
       } catch (error) {
-        // A user for a cluster without auth is no mistake: etcdctl goes on without a token as well.
+        // Credentials for a cluster without authentication are not an error. etcdctl also continues without a token.
         if (isServiceError(error) && needsNoLogin(error)) return null
         throw await explain('Authenticate', error, call)
       }
@@ -166,7 +166,7 @@ export function connectMember(
         const isWorthAnother = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
         if (!isWorthAnother) throw await explain(method, error, options)
       }
-      // Once: a new token may also have been taken back, as by `auth disable`.
+      // Waits only once, because a new token may also have been revoked, for example by `auth disable`.
       if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)
       else login.drop(token)
       waited = true

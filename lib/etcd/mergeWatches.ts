@@ -3,10 +3,11 @@ import type { WatchItem } from './watchItem'
 
 type Events = Extract<WatchItem, { kind: 'events' }>
 
+/** The state of one range's watch. */
 interface Lane {
   readonly items: AsyncIterator<WatchItem>
   through: bigint
-  /** Received, and beyond what another watch has reached. */
+  /** Events that were received but are ahead of another watch. */
   held: Events | null
   state: Extract<WatchItem, { kind: 'connection' }>['state']
 }
@@ -59,7 +60,7 @@ export async function* mergeWatches(
 
 function read(lane: Lane) {
   const reading = lane.items.next().then((result) => ({ lane, result }))
-  // Another watch can fail first, and then nobody waits for this one.
+  // If another watch fails first, this promise is never awaited.
   reading.catch(() => undefined)
   return reading
 }

@@ -1,13 +1,13 @@
 /**
- * Reads the Prometheus text that members serve under `/metrics`. A member's text has 1,500 to 2,500 lines, most of
- * them never wanted, so what is not is passed over, a whole family at once.
+ * Parses the Prometheus text format that members serve at `/metrics`. Most of its 1,500 to 2,500 lines are not needed,
+ * so unwanted families are skipped as a block.
  */
 
 export type MetricType = 'counter' | 'gauge' | 'histogram' | 'summary' | 'untyped'
 
 export interface MetricFamily {
   readonly name: string
-  /** As the text says; etcd exposes several counts as gauges. */
+  /** The declared type. etcd declares several counters as gauges. */
   readonly type: MetricType
   readonly series: readonly MetricSeries[]
 }
@@ -15,7 +15,7 @@ export interface MetricFamily {
 export interface MetricSeries {
   /** Without `le`. */
   readonly labels: Readonly<Record<string, string>>
-  /** Of a histogram: its count. May be NaN. */
+  /** For a histogram, this is its count. It may be NaN. */
   readonly value: number
   readonly histogram?: HistogramSample
 }
@@ -45,8 +45,8 @@ interface GrowingFamily {
 }
 
 /**
- * The families in `wanted` (null: all), in the order of the text. Lines that cannot be read are left out, and of the
- * families in `sparse` those that say 0.
+ * Returns the families in `wanted`, or all if that is null, in input order. Malformed lines are skipped, and so are
+ * series with the value 0 in the `sparse` families.
  */
 export function parseMetricsText(
   text: string,
@@ -97,7 +97,7 @@ function typeLine(text: string, start: number, end: number): { name: string; typ
   return name && isMetricType(type) ? { name, type } : null
 }
 
-/** Where the next line begins that may be of another family. Lines of one family stand together, behind its type. */
+/** Returns the offset of the next line that may belong to another family. A family's lines follow its TYPE line. */
 function behindFamily(text: string, typeEnd: number, name: string): number {
   const next = text.indexOf('\n#', typeEnd)
   const last = text.lastIndexOf('\n', next - 1) + 1
@@ -124,7 +124,7 @@ function addSample(text: string, from: number, end: number, family: GrowingFamil
   const labels: Record<string, string> = {}
   const valueAt = text.charCodeAt(from) === 0x7b ? readLabels(text, from + 1, end, labels) : from
   if (valueAt === -1) return
-  // A time stamp may follow the value; etcd writes none.
+  // The format allows a timestamp after the value, although etcd writes none.
   const value = numberOf(text.slice(valueAt, end).trim().split(' ')[0])
   if (value === null) return
   const bound = part === 'bucket' ? numberOf(labels.le) : null
@@ -145,7 +145,7 @@ function addSample(text: string, from: number, end: number, family: GrowingFamil
   else series.value = value
 }
 
-/** Fills `labels`; answers where the value begins, or -1 when the line is broken. */
+/** Fills `labels`. Returns the offset of the value, or -1 if the line is malformed. */
 function readLabels(text: string, from: number, end: number, labels: Record<string, string>): number {
   let at = from
   while (at < end) {

@@ -14,9 +14,9 @@ const confirmations = { live: 1, catchingUp: 6 } as const
 const batchRevisions = 1_000n
 
 /**
- * Watches one range of keys. It sees only some revisions, so it depends on etcd's progress responses to move on while
- * its keys are quiet. Before 3.4.31 and 3.5.13 such a response can overtake events. Progress therefore counts only once
- * it has been confirmed, and an event that arrives even later is still delivered.
+ * Watches one key range. It sees only some revisions, so it relies on etcd's progress responses to advance while its
+ * keys are idle. Before 3.4.31 and 3.5.13, such a response can overtake events. Progress therefore counts only once it
+ * has been confirmed, and an event that arrives even later is still delivered.
  */
 export class RangeWatcher {
   readonly #range: KeyRange

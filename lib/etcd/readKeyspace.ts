@@ -6,29 +6,29 @@ import type { KeyEvent } from './wire/keyValue'
 import type { RangeResponse } from './wire/range'
 
 /**
- * The connection's ranges as they were at one revision, in pages in key order. Every page is linearizable: behind one address
- * each may be answered by another member, and one that lags does not have the revision yet. Rejects with
- * RevisionCompactedError when the revision is compacted meanwhile.
+ * A page of the connection's ranges at one revision, in key order. Every read is linearizable, because a load balancer
+ * may send it to a lagging member that does not have the revision yet. `readKeyspace` rejects with
+ * RevisionCompactedError if the revision is compacted during the read.
  */
 
 export interface KeyspacePage {
   readonly kvs: readonly KeyEvent[]
-  /** The first key behind this page; null on the last one. */
+  /** The first key after this page. Null on the last page. */
   readonly nextKey: Uint8Array | null
   /** The pinned revision, the same on every page. */
   readonly revision: bigint
-  /** Keys of this range at and after this page's first. */
+  /** The number of keys in this range from the start of this page on. */
   readonly count: bigint
 }
 
 export interface ReadKeyspaceOptions extends CallOptions {
   /** 0n pins the head revision of the first page. */
   readonly revision: bigint
-  /** What a page aims at; a single large value may go beyond. */
+  /** The target page size. A single large value may exceed it. */
   readonly pageBytes?: number
 }
 
-/** Unknown sizes at first, and a value may have 1.5 MiB: few keys, then more as their size shows. */
+/** The first page is small, because values can be 1.5 MiB. Later pages adapt to the observed sizes. */
 const firstPageKeys = 32
 const maxPageKeys = 10_000
 
@@ -56,7 +56,7 @@ interface PageRequest extends KeyRange {
   readonly limit: number
 }
 
-/** Halves the number of keys until the page fits into one answer. */
+/** Halves the number of keys until the page fits into one response. */
 async function page(
   connection: MemberConnection,
   request: PageRequest,
@@ -80,7 +80,7 @@ function nextLimit(used: number, answer: RangeResponse, pageBytes: number): numb
   return Math.max(1, Math.min(fitting, used * 8, maxPageKeys))
 }
 
-/** The smallest key above. */
+/** Returns the smallest key that is greater than `key`. */
 function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)

@@ -13,14 +13,14 @@ import { type MetricFamily, parseMetricsText } from './metricsText'
 export interface ScrapeOptions {
   readonly deadlineMs?: number
   readonly signal?: AbortSignal
-  /** Families to keep; null or left out: all. */
+  /** The families to keep. If null or omitted, all are kept. */
   readonly wanted?: ReadonlySet<string> | null
-  /** Of these, series that say 0 are left out. */
+  /** In these families, series with the value 0 are omitted. */
   readonly sparse?: ReadonlySet<string>
   readonly clock?: Clock
 }
 
-/** The metrics that a member serves now. `baseUrl` is a client URL or a metrics URL, without the path. */
+/** Scrapes a member's metrics. `baseUrl` is a client URL or a metrics URL, without the path. */
 export async function scrapeMetrics(
   baseUrl: string,
   tls: TlsSettings | null,
@@ -53,8 +53,8 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   const found = await probeFailure(endpoint, tls, clock, 'metricsUrls')
   if (found) return found
   const { authority: at, host } = endpoint
-  // Where etcd's --listen-client-http-urls has taken HTTP/1 elsewhere, its answer is none to Node. With TLS it hangs up,
-  // though it has just accepted HTTP/2.
+  // With --listen-client-http-urls, the client port serves no HTTP/1, and Node cannot parse its response. With TLS,
+  // etcd resets the connection although it has just accepted HTTP/2.
   const isGrpcAlone = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
   if (isGrpcAlone || cause instanceof RefusedPath) {
     const what = cause instanceof RefusedPath ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
@@ -75,7 +75,7 @@ class RefusedPath extends ScopeError {
   }
 }
 
-/** What `/version` says, which needs no user; null for an answer that is none. */
+/** Reads `/version`, which needs no authentication. Returns null if the response contains no valid version. */
 export async function readServerVersion(
   baseUrl: string,
   tls: TlsSettings | null,

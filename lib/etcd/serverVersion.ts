@@ -17,7 +17,7 @@ export function hasFix(version: string, fixedIn: readonly string[]): boolean {
     return fixMajor === major && fixMinor === minor
   })
   if (sameLine) return compareVersions(version, sameLine) >= 0
-  // A line without an entry of its own: newer than all of them has the fix from its start, older never got it.
+  // A minor version without an entry has the fix if it is newer than all entries. An older one never got it.
   return fixedIn.every((fix) => compareVersions(version, fix) > 0)
 }
 

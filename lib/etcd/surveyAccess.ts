@@ -3,13 +3,13 @@ import type { KeyPermission } from './etcd3Responses'
 import type { CallOptions, MemberConnection } from './memberConnection'
 
 export interface AccessSurvey {
-  /** Null: this version of etcd does not say. */
+  /** Whether authentication is enabled. Null if this etcd version does not report it. */
   readonly enabled: boolean | null
   readonly users: readonly { readonly name: string; readonly roles: readonly string[] }[]
   readonly roles: readonly { readonly name: string; readonly permissions: readonly KeyPermission[] }[]
 }
 
-/** Who may do what in etcd itself. Only root may ask once auth is enabled. */
+/** Lists etcd's own users, roles and permissions. With authentication enabled, this requires the root role. */
 export async function surveyAccess(connection: MemberConnection, call: CallOptions = {}): Promise<AccessSurvey> {
   const { access } = connection
   const users: { name: string; roles: readonly string[] }[] = []

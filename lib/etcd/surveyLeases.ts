@@ -2,15 +2,15 @@ import type { LeaseTimeToLive } from './etcd3Responses'
 import type { CallOptions, MemberConnection } from './memberConnection'
 
 export interface LeaseSurvey {
-  /** As many as there are; of more than the limit only the first are asked for their keys. */
+  /** The number of all leases. `leases` contains only the first ones, up to the limit. */
   readonly total: number
   readonly leases: readonly LeaseTimeToLive[]
 }
 
-/** How many are asked at once: enough to be quick, too few to be felt by the member, or to make Node warn of a leak. */
+/** Fast enough, without loading the member or triggering Node's listener leak warning. */
 const together = 8
 
-/** The leases of a cluster with their keys, as they are now. */
+/** Lists the cluster's current leases with their keys. */
 export async function surveyLeases(
   connection: MemberConnection,
   { limit, ...call }: CallOptions & { readonly limit: number },
@@ -22,6 +22,6 @@ export async function surveyLeases(
     const asked = wanted.splice(0, together).map((id) => connection.leaseTimeToLive(id, call))
     leases.push(...(await Promise.all(asked)))
   }
-  // One that ended since it was listed answers with -1.
+  // A lease that has expired since it was listed has a TTL of -1.
   return { total: ids.length, leases: leases.filter(({ ttlSeconds }) => ttlSeconds >= 0) }
 }

@@ -7,45 +7,44 @@ import { type Run, WatchSegment } from './watchSegment'
 import type { WatchRequest, WatchResponse } from './wire/watch'
 
 /**
- * Puts the watchers of one stream together into one ordered delivery. etcd gives a watcher that is behind at most
- * 1,000 revisions per round of about 100 ms, so while far behind, many short watchers run at staggered revisions, each
- * for its own stretch; a reorder buffer releases them strictly in order, and the last, open-ended one is the live
- * watcher. Pure: responses in, requests and deliveries out; no time, no network.
+ * Combines the watchers of one stream into one ordered sequence, without timers or I/O. etcd sends a lagging watcher at
+ * most 1,000 revisions about every 100 ms. To catch up faster, several watchers each cover one segment of revisions. A
+ * reorder buffer releases the segments in order, and the last, open-ended segment is the live watcher.
  *
- * `etcd grpc-proxy` numbers watchers itself and merges those of equal ranges, which loses what the slower one still
- * needed: there, one watcher is all that is opened. Its first answer tells, so nothing else is asked before.
+ * `etcd grpc-proxy` assigns its own watch IDs and merges watchers of equal ranges, which loses events for the slower
+ * one. Behind it only one watcher is opened. The first response reveals a proxy, so no other watcher is opened earlier.
  *
- * Invariants: the stretches touch without hole or overlap; a run is released only when everything before it was;
- * what is kept for reordering stays below `reorderBytes`, plus what the foremost watcher alone makes necessary.
+ * Invariants: segments are contiguous and do not overlap. A run is released only after all earlier runs. The reorder
+ * buffer stays below `reorderBytes`, plus what the first watcher needs.
  */
 
 export interface AssemblyOutput {
   send(request: WatchRequest): void
-  /** Whole revisions in order; `liveFrom`: revisions at or above were written while we watched, null: none of them. */
+  /** Delivers complete revisions in order. Those from `liveFrom` on were written during the watch. Null means none. */
   deliver(run: Run, liveFrom: bigint | null): void
   compacted(compactRevision: bigint): void
-  /** Later revisions came, and these did not. */
+  /** These revisions were skipped, although later ones arrived. */
   missing(fromRevision: bigint, throughRevision: bigint): void
-  /** etcd goes on cutting what was asked for until the stream ends: another is to be opened, without fragments. */
+  /** The stream must be reopened without fragments. etcd keeps fragmenting a requested batch until the stream ends. */
   crowded(): void
-  /** The member refuses a watcher for another reason. */
+  /** The member canceled a watcher for a reason other than compaction. */
   refused(reason: string): void
 }
 
 export class WatchAssembly {
   readonly #limits: WatchLimits
   readonly #out: AssemblyOutput
-  /** Ascending, touching; the first is the one whose runs go straight out. */
+  /** Ascending and contiguous. Runs of the first segment are delivered immediately. */
   #segments: WatchSegment[] = []
   #byId = new Map<bigint, WatchSegment>()
   #nextWatchId = 1n
   #head = 0n
-  /** Start of the next stretch. */
+  /** The first revision of the next segment. */
   #frontier: bigint
   #width: number
   #meanRevisionBytes: number | null = null
   #ended = false
-  /** Null before the first answer. */
+  /** Null before the first response. */
   #isProxied: boolean | null = null
   /** See `FragmentPlan`. */
   #fragment: boolean | null
@@ -55,7 +54,7 @@ export class WatchAssembly {
     this.#frontier = afterRevision + 1n
     this.#limits = limits
     this.#out = out
-    // Whole batches are large.
+    // Unfragmented batches are large, so it starts with one watcher.
     this.#width = fragment === false ? 1 : limits.firstWatchers
   }
 
@@ -64,17 +63,17 @@ export class WatchAssembly {
     this.#openSegments()
   }
 
-  /** Everything up to here was released to `deliver`. */
+  /** All revisions up to this one were passed to `deliver`. */
   get through(): bigint {
     return (this.#segments[0]?.next ?? this.#frontier) - 1n
   }
 
-  /** True once the live watcher alone is left. */
+  /** True once only the live watcher remains. */
   get isLive(): boolean {
     return this.#segments.length === 1 && this.#segments[0]?.end === null
   }
 
-  /** Bytes kept for reordering. */
+  /** The size of the reorder buffer. */
   get keptBytes(): number {
     return this.#segments.reduce((sum, segment) => sum + segment.keptBytes, 0)
   }
@@ -104,7 +103,7 @@ export class WatchAssembly {
       this.#byId.set(first.watchId, first)
     }
     const segment = this.#byId.get(response.watchId)
-    // A proxy's answer may carry the asked revision instead of the head.
+    // A proxy's response may contain the requested revision instead of the head.
     if (segment) segment.createdAtHead ??= this.#head
   }
 
@@ -135,7 +134,7 @@ export class WatchAssembly {
     if (isLarge) this.#fragment = null
     if (segment.end !== null || this.#isProxied) return
     const behind = response.header.revision - segment.next
-    // A live watcher that fell far behind (the consumer was slow) catches up sooner as a row of short ones.
+    // A live watcher that a slow consumer has left far behind catches up faster as a series of segments.
     if (behind >= this.#limits.relapseRevisions) this.#endHere(segment)
     else if (behind < 0n) segment.needsFragments = false
     else if (behind >= wholeWithinRevisions && isLarge) segment.needsFragments = true
@@ -149,7 +148,7 @@ export class WatchAssembly {
     this.#cancel(segment)
   }
 
-  /** A watcher keeps what it asked for, so another takes over. What is written meanwhile is seen live all the same. */
+  /** A watcher's fragment setting is fixed, so it is replaced. Writes in the meantime still count as live. */
   #replaceLive(): void {
     const live = this.#segments[0]
     if (live?.end !== null || live.needsFragments === live.hasFragments) return
@@ -183,7 +182,7 @@ export class WatchAssembly {
     }
   }
 
-  /** The newest stretches are given up and asked for again later: the foremost one must always be able to go on. */
+  /** Drops the newest segments, which are requested again later, so that the first segment can always advance. */
   #shedBeyondLimit(): void {
     let kept = this.keptBytes
     while (kept > this.#limits.reorderBytes && this.#segments.length > 1) {
@@ -223,7 +222,7 @@ export class WatchAssembly {
     if (this.#byId.delete(segment.watchId)) this.#out.send({ cancel: segment.watchId })
   }
 
-  /** As many watchers as fit into half of the reorder buffer when each brings a full stretch. */
+  /** Sets the number of watchers to the number of full segments that fit into half of the reorder buffer. */
   #learnSize(run: Run): void {
     const first = run.events[0]
     const last = run.events.at(-1)

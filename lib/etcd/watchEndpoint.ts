@@ -19,18 +19,18 @@ import type { WatchStream } from './watchStream'
 import type { ResponseHeader } from './wire/header'
 
 /**
- * One stay of the watch session at one member: looks whether it is still the same cluster, watches, questions silence,
- * and ends with the reason to go elsewhere or to stop.
+ * One attempt of a watch session at one member. It verifies that the member continues the recorded history, watches,
+ * detects stalls, and returns the reason to switch endpoints or to stop.
  */
 
-/** Where an etcd begins: no change ever has this revision. */
+/** The revision of an empty etcd. No change ever has it. */
 const emptyRevision = 1n
 
 const progressEveryMs = 500
 
 export interface Stay extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly connection: MemberConnection
-  /** Undefined: the whole keyspace. */
+  /** If undefined, the whole keyspace is watched. */
   readonly range?: KeyRange | undefined
   readonly afterRevision: bigint
   readonly settings: ClusterSettings
@@ -38,40 +38,40 @@ export interface Stay extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly fragments: FragmentPlan
   readonly clock: Clock
   readonly signal: AbortSignal
-  /** What the other members say; most of them are gone on with. */
+  /** Access to the other members, so that the watch can follow the majority. */
   readonly others: Others
-  /** Null: the record continues here. */
+  /** Returns null if this member continues the recorded history. */
   contradiction(header: ResponseHeader): Promise<Contradiction | null>
-  /** True when this member alone holds what it has told up to the header's revision, and another may be gone on with. */
+  /** True if no majority confirms this member's history up to the header's revision, and there is an alternative. */
   isBetterElsewhere(header: ResponseHeader): Promise<boolean>
   onOpen(header: ResponseHeader): void
   deliver(run: Run, liveFrom: bigint | null): void
-  /** True while the consumer wants no more; `onRoom` is given a way to go on. */
+  /** True while the consumer's queue is full. `onRoom` registers the callback that resumes the stream. */
   isFull(): boolean
   onRoom(resume: () => void): void
 }
 
-/** `passing`: another member, or this one a moment later, goes on with the record. */
+/** `passing` means that recording can continue at another member, or at this one later. */
 export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
   | { readonly kind: 'passing'; readonly error: ScopeError }
 
 export type StayEnd =
   | { readonly kind: 'aborted' }
-  /** Nothing is wrong with the member: see `AssemblyOutput`. */
+  /** The member is healthy, but the stream must be reopened without fragments. */
   | { readonly kind: 'crowded' }
-  /** `opened`: the watch had been running, so the refusal may be a token that expired meanwhile. */
+  /** If `opened` is true, the watch was already running, so a denial may be caused by an expired token. */
   | { readonly kind: 'failed'; readonly error: ScopeError; readonly opened: boolean }
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }
   | Extract<Contradiction, { kind: 'restored' }>
-  /** These revisions were left out, though later ones came. */
+  /** These revisions were skipped, although later ones arrived. */
   | { readonly kind: 'missing'; readonly from: bigint; readonly through: bigint; readonly error: ScopeError }
 
 export async function watchAt(stay: Stay): Promise<StayEnd> {
   const { connection, signal } = stay
   const opened = { value: false }
   try {
-    // Linearizable: a member that lags or is cut off cannot make the head look as if it had gone back.
+    // The read is linearizable, so that a lagging or partitioned member cannot make the head appear to decrease.
     const header = await linearizableRead(connection, { signal })
     const contradiction = await stay.contradiction(header)
     if (contradiction?.kind === 'restored') return contradiction
@@ -166,7 +166,7 @@ async function runStream(stay: Stay, header: ResponseHeader, opened: { value: bo
 
 async function requestProgress(stream: WatchStream, opened: Silence['opened'], clock: Clock, signal: AbortSignal) {
   for (await clock.sleep(progressEveryMs, signal); !signal.aborted; await clock.sleep(progressEveryMs, signal)) {
-    // Responses that pile up in a paused stream would confirm each other at once.
+    // Progress responses that accumulate in a paused stream would confirm each other immediately.
     if (opened.value && !stream.paused) stream.send({ progress: true })
   }
 }
@@ -182,10 +182,10 @@ interface Silence {
 }
 
 /**
- * Resolves with an error when the member stays silent although it has more to tell; rejects when it is stopped, or when
- * the question itself fails. The question is a linearizable read on the same connection: what this member has applied,
- * its watch must bring. When most others are ahead of it even so, or behind what it told, its data has diverged: the
- * next endpoint is tried. One that is ahead alone is no reason to leave.
+ * Resolves with an error if the watch is silent although the member has newer revisions. The check is a linearizable
+ * read on the same connection, because a watch must deliver everything that its member has applied. If the majority is
+ * ahead of that read, or behind what the watch delivered, the member has diverged and the next endpoint is tried. A
+ * single other member that is ahead is no reason to switch. Rejects if it is aborted or the read fails.
  */
 async function questionSilence(parts: Silence): Promise<ScopeError> {
   const { stay, stream, assembly, silence, signal } = parts
@@ -207,7 +207,7 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
     }
     const patience = assembly.through < parts.header.revision ? stay.fragments.patience : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * patience
-    // While much is written, what the others reported last is always behind.
+    // Compares only when idle or diverged, because under heavy writes the others' last reports always lag.
     if (nowMs - comparedMs >= limits.idleMs && (isQuiet || others.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
       const told = { ...parts.header, revision: assembly.through }
@@ -227,7 +227,7 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {
-      // What others had before the question, a member of one history has after it.
+      // A member with the same history has every revision that the others had before the read.
       const sentence = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
       return new ScopeError('UNREACHABLE', sentence)
     }
@@ -235,12 +235,12 @@ async function questionSilence(parts: Silence): Promise<ScopeError> {
   }
 }
 
-/** A watch tells why it was refused as text: the same words as an error's. */
+/** Converts a watch's cancel reason, which has the same text as the corresponding gRPC error. */
 function refusal({ connection, settings }: Stay, reason: string): ScopeError {
   const endpoint = parseEndpoint(connection.endpoint)
   const error = { code: status.UNKNOWN, details: reason }
   if (settings.auth && isStaleToken(error)) {
-    // The read before the watch was allowed, so the token has expired since: the next stay makes a new one.
+    // The read before the watch was permitted, so the token has expired since. The next attempt logs in again.
     return new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch because the auth token expired.`)
   }
   const explained = explainAnswer({ endpoint, settings, method: 'Watch', error })

@@ -1,27 +1,29 @@
 import type { ScopeError } from '../core/errors'
 import type { KeyEvent } from './wire/keyValue'
 
-/** What a watch session tells, in order. After `missing`, `compacted` or `restored` nothing follows. */
+/** The items of a watch session, in order. `missing`, `compacted` and `restored` end the session. */
 export type WatchItem =
   | {
       readonly kind: 'events'
-      /** Whole revisions, ascending, strictly above everything delivered before. Slices of received messages. */
+      /**
+       * Complete revisions in ascending order, all after the previous item. They are slices of the received messages.
+       */
       readonly events: readonly KeyEvent[]
-      /** Revision of the last event: the cursor once these are stored. */
+      /** The revision of the last event. It becomes the cursor once the events are stored. */
       readonly through: bigint
       readonly receivedAtMs: number
-      /** True for revisions that were written before this watch reached them: `receivedAtMs` is only a bound then. */
+      /** True for revisions that were written before the watch reached them. `receivedAtMs` is then only a bound. */
       readonly catchingUp: boolean
     }
-  /** Nothing up to `through` is missing, though no change is delivered for it. */
+  /** There are no further changes up to `through`. */
   | { readonly kind: 'progress'; readonly through: bigint }
   /** Changes that arrived after etcd had reported progress beyond them. */
   | { readonly kind: 'late'; readonly events: readonly KeyEvent[]; readonly receivedAtMs: number }
-  /** No watch brings what lies between the last event and here, though all of them go on behind it. */
+  /** Repeated watches skipped the revisions between the last event and `through`, but delivered later ones. */
   | { readonly kind: 'missing'; readonly through: bigint }
-  /** Everything up to there is gone, and it begins above what was delivered. */
+  /** Revisions that were not yet delivered have been compacted. */
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }
-  /** Another cluster answers, or this one was set back in time. */
+  /** A different cluster responds, or this one was rolled back. */
   | {
       readonly kind: 'restored'
       readonly etcdClusterId: string
@@ -32,8 +34,8 @@ export type WatchItem =
       readonly kind: 'connection'
       readonly state: 'connecting' | 'open' | 'lost'
       readonly endpoint: string
-      /** With `lost`: why. */
+      /** The cause, if the state is `lost`. */
       readonly error: ScopeError | null
-      /** With `open`: the cluster that answers. */
+      /** The responding cluster, if the state is `open`. */
       readonly etcdClusterId: string | null
     }

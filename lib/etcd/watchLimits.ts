@@ -1,25 +1,24 @@
-/** Bounds of one watch session. */
 export interface WatchLimits {
-  /** Delivered and not yet taken by the consumer; above either the stream is paused, and goes on at half. */
+  /** The limits of the consumer's queue. The stream pauses at either limit, and resumes at half of both. */
   readonly queueBytes: number
   readonly queueEvents: number
-  /** Kept while a stretch before is still missing. */
+  /** The limit for segments that wait for an earlier segment. */
   readonly reorderBytes: number
-  /** What one watcher takes while far behind: etcd's own batch, so that one round completes it. */
+  /** Revisions per catch-up watcher. It equals etcd's batch size, so that one batch completes a segment. */
   readonly segmentRevisions: bigint
-  /** Watchers at once while catching up. */
+  /** The maximum number of concurrent catch-up watchers. */
   readonly maxWatchers: number
-  /** Watchers before the size of a revision is known. */
+  /** The number of watchers to start with, until the size of a revision is known. */
   readonly firstWatchers: number
-  /** Distance to the head above which staggered watchers pay off. */
+  /** The distance from the head above which concurrent watchers are used. */
   readonly staggerAboveRevisions: bigint
-  /** Distance at which a live watcher is given up for staggered ones. */
+  /** The distance from the head at which a live watcher is replaced by concurrent ones. */
   readonly relapseRevisions: bigint
-  /** Silence while the other members are ahead, after which the watch is questioned. */
+  /** How long a watch may be silent before it is checked, if another member is ahead. */
   readonly stallMs: number
-  /** The same while nobody is known to be ahead. */
+  /** How long a watch may be silent before it is checked, if no member is known to be ahead. */
   readonly idleMs: number
-  /** How many times, a second apart, all endpoints are asked whether the record goes on before a restore is believed. */
+  /** How many times, one second apart, all endpoints are checked before a restore is accepted. */
   readonly restoredLooks: number
 }
 

@@ -6,7 +6,7 @@ import type { WatchItem } from './watchItem'
 import { type WatchKeyspaceOptions, watchKeyspace } from './watchSession'
 
 /**
- * Watches the whole keyspace whenever the user may, because only then does a lost event show as a missing revision.
+ * Watches the whole keyspace if the user may read it, because only then does a lost event show as a missing revision.
  * Otherwise watches each included prefix.
  */
 export async function* watchReadable(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {

@@ -1,41 +1,40 @@
 import type { KeyEvent } from './wire/keyValue'
 import type { WatchResponse } from './wire/watch'
 
-/** A run of whole revisions as it came in. */
+/** A sequence of complete revisions that were received together. */
 export interface Run {
   readonly events: readonly KeyEvent[]
-  /** What keeping it costs: the size of the messages it came in. */
+  /** The memory that it retains, which is the size of the messages that it came in. */
   readonly bytes: number
 }
 
 /**
- * One watcher and the stretch of revisions it is to deliver, `[from, end)`, or everything from `from` on when it is the
- * live one. It turns responses into whole revisions: of an unfinished batch of fragments the last revision is held
- * back, and events outside the stretch or delivered before are dropped.
+ * One watcher and the revisions `[from, end)` that it delivers. The live watcher has no end. The last revision of a
+ * fragment is buffered until it is complete. Events that are outside the range or already delivered are dropped.
  *
- * Every revision changed something, so whoever watches the whole keyspace sees each number: a revision that is left out
- * is known as missing the moment a later one arrives, whatever server bug or proxy lost it. Events are the only proof:
- * neither a header, which names the head while the watcher catches up, nor a progress response moves anything.
+ * Every revision changes a key, so a watch of the whole keyspace sees every revision number. A revision that a server
+ * bug or proxy lost is detected as soon as a later one arrives. Only events advance the segment. Progress responses do
+ * not, and neither do headers, which contain the head while the watcher is still catching up.
  */
 export class WatchSegment {
-  /** As asked for; a gRPC proxy gives a number of its own. */
+  /** The requested ID, unless a gRPC proxy assigned its own. */
   watchId: bigint
   readonly from: bigint
   end: bigint | null
-  /** What it asked for, and what would be right by now: see `fragments.ts`. */
+  /** Whether the watcher requested fragments. `needsFragments` is the setting that it should have now. */
   readonly hasFragments: boolean
   needsFragments: boolean
   done = false
-  /** Set when the member has compacted what this stretch needs. */
+  /** Set if the member has compacted revisions that this segment needs. */
   compactRevision: bigint | null = null
-  /** Set when revisions from `next` up to this one were left out. */
+  /** Set if the revisions from `next` up to this one were skipped. */
   missingThrough: bigint | null = null
-  /** Head when the watcher was created: later revisions were written while it watched. */
+  /** The head when the watcher was created. Later revisions are live. */
   createdAtHead: bigint | null = null
-  /** Runs that wait for the stretches before this one. */
+  /** Runs that wait for earlier segments. */
   held: Run[] = []
   heldBytes = 0
-  /** Everything below was received as whole revisions. */
+  /** The next expected revision. All earlier ones were received completely. */
   next: bigint
   #unfinished: KeyEvent[] = []
   #unfinishedBytes = 0
@@ -49,7 +48,7 @@ export class WatchSegment {
     this.next = from
   }
 
-  /** The whole revisions that this response completes; null when there are none. */
+  /** Returns the revisions that this response completes, or null if there are none. */
   accept(response: WatchResponse): Run | null {
     if (response.events.length === 0 || this.missingThrough !== null) return null
     const pending = this.#unfinished
@@ -67,7 +66,7 @@ export class WatchSegment {
     this.heldBytes += run.bytes
   }
 
-  /** Bytes that this segment keeps from the consumer: held runs and the unfinished revision. */
+  /** The bytes of the waiting runs and of the unfinished revision. */
   get keptBytes(): number {
     return this.heldBytes + this.#unfinishedBytes
   }
@@ -83,7 +82,7 @@ export class WatchSegment {
     return { events: wanted, bytes }
   }
 
-  /** Moves `next` along the events as long as they leave out nothing and belong here; answers the index behind them. */
+  /** Advances `next` over consecutive revisions within the segment. Returns the index of the first other event. */
   #follow(events: readonly KeyEvent[], first: number, wholeUpTo: number): number {
     let index = first
     for (; index < wholeUpTo; index++) {
@@ -110,7 +109,7 @@ function startOfLastRevision(events: readonly KeyEvent[]): number {
   return index
 }
 
-/** Index of the first of the first `count` events at or above the revision; events are in ascending order. */
+/** Returns the index of the first event at or above `revision`, among the first `count` of the sorted events. */
 function lowerBound(events: readonly KeyEvent[], count: number, revision: bigint): number {
   let low = 0
   let high = count

@@ -17,30 +17,30 @@ import type { Run } from './watchSegment'
 import type { ResponseHeader } from './wire/header'
 
 /**
- * The watch over the whole keyspace, from one revision on, for as long as the signal allows: every event once, in
- * order, whole revisions, over cut connections and lost members. It resumes from the last delivered event, never from
- * a header. It ends by itself only with `missing`, `compacted` or `restored`, and throws only what a person must mend (login,
- * permission, TLS), once every endpoint has said so.
+ * Watches the keyspace until the signal aborts. It delivers each event once, in order and in complete revisions, across
+ * reconnects and member failures. It resumes after the last delivered event, never from a header. It ends on its own
+ * only with `missing`, `compacted` or `restored`. It throws only errors that an operator must fix (login, permission,
+ * TLS), after every endpoint has returned one. See lib/collector/README.md.
  */
 
 export interface WatchKeyspaceOptions extends Pick<Others, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
   readonly settings: ClusterSettings
-  /** Absent: the whole keyspace. */
+  /** Defaults to the whole keyspace. */
   readonly range?: KeyRange
-  /** Where to watch, in order of preference; by default the settings' endpoints. */
+  /** The endpoints to watch, in order of preference. Defaults to the configured ones. */
   readonly endpoints?: () => readonly string[]
   /** Decides whether the cluster with this other ID has replaced the expected one. By default the endpoints vote. */
   readonly isReplacedBy?: (clusterId: string) => Promise<boolean>
-  /** Everything up to here is had already; 0n: from the beginning. */
+  /** The watch starts after this revision. 0n starts at the beginning. */
   readonly afterRevision: bigint
-  /** Hex; null before the first contact. */
+  /** The hex cluster ID, or null before the first contact. */
   readonly expectedClusterId: string | null
   readonly clock: Clock
   readonly signal: AbortSignal
   /**
-   * Awaited at each connection before the watch is opened there, with the header of a linearizable read and the revision
-   * that was delivered last: null when what was recorded is this cluster's past, otherwise the reason for a new epoch,
-   * which counts only once other endpoints were asked too. A ScopeError that it rejects with counts as a lost connection.
+   * Called on each connection before the watch opens, with the header of a linearizable read and the last delivered
+   * revision. Returns null if the member continues the recorded history. Otherwise returns the reason for a new epoch,
+   * which is then checked against the other endpoints. Rejecting with a ScopeError counts as a lost connection.
    */
   readonly continues?: (
     connection: MemberConnection,
@@ -64,7 +64,7 @@ export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenera
   }
 }
 
-/** And the rest of the last revision. */
+/** An item can exceed this to complete its last revision. */
 const eventsAnItem = 4_000
 
 const permanent: ReadonlySet<string> = new Set([
@@ -80,7 +80,7 @@ class WatchSession {
   readonly #options: WatchKeyspaceOptions
   readonly #limits: WatchLimits
   #resume: () => void = () => undefined
-  /** Revision of the last delivered event, or a genuine progress: the only resume point. */
+  /** The revision of the last delivered event or confirmed progress. It is the only resume point. */
   #cursor: bigint
   #clusterId: string | null
   #fragments = usualFragments
@@ -105,7 +105,7 @@ class WatchSession {
     return { ...this.#options, endpoints: this.#endpoints }
   }
 
-  /** Never rejects: an error goes to the consumer, behind what was delivered before. */
+  /** Never rejects. An error reaches the consumer after the items that preceded it. */
   async run(): Promise<void> {
     try {
       await this.#stayWhereverPossible()
@@ -133,7 +133,7 @@ class WatchSession {
       if (end.kind === 'aborted') return
       if (end.kind === 'crowded') {
         this.#fragments = noFragments
-        // The same member once more.
+        // Retries the same member.
         turn--
         continue
       }
@@ -143,7 +143,7 @@ class WatchSession {
       const cause = mostSpecific([end.error, ...this.#endpoints.flatMap((other) => causes.get(other) ?? [])])
       this.#connection('lost', endpoint, cause)
       if (end.kind === 'missing' && this.#isMissingForGood(end)) return this.#finish(end)
-      // A refusal on a watch that had been open is most often an expired token: the next stay logs in anew.
+      // A denial on a watch that was open is usually an expired token. The next attempt logs in again.
       if (end.kind === 'failed' && !end.opened && permanent.has(end.error.code)) refusals++
       else refusals = 0
       if (refusals >= this.#endpoints.length) throw cause
@@ -192,10 +192,10 @@ class WatchSession {
   }
 
   /**
-   * One answer is no proof of another past: a member may have diverged, answer with an old head right after a failover,
-   * or belong to another cluster behind the same address. Only when most endpoints that answer contradict the record,
-   * asked over new connections for some seconds, it has ended: after a restore, or where it was begun at the one member
-   * that has diverged.
+   * Decides whether the recorded history has ended. One response is no proof, because the member may have diverged,
+   * report an old head right after a failover, or belong to another cluster behind the same address. Most responding
+   * endpoints must contradict the history for several seconds, over new connections. That happens after a restore, or
+   * if the history was recorded from a diverged member.
    */
   async #contradiction(connection: MemberConnection, header: ResponseHeader): Promise<Contradiction | null> {
     const { clock, signal } = this.#options
@@ -229,8 +229,8 @@ class WatchSession {
   }
 
   /**
-   * True for a member that holds alone what it tells, if there is where to go: to one at which the record continues, or
-   * to so many that contradict it that a new epoch begins there. Otherwise it is better than nothing.
+   * True if the majority does not confirm this member, and switching helps. That requires another member that continues
+   * the recorded history, or enough that contradict it to start a new epoch.
    */
   async #isBetterElsewhere(endpoint: string, header: ResponseHeader): Promise<boolean> {
     if (!(await isHeldAlone(header, endpoint, this.#others))) return false
@@ -239,7 +239,7 @@ class WatchSession {
     return goOn.includes(true) || goOn.filter((one) => one === false).length > 1
   }
 
-  /** Null when it does not answer. */
+  /** Whether the endpoint continues the recorded history. Null if it does not respond. */
   async #goesOnAt(endpoint: string): Promise<boolean | null> {
     const { settings, clock, signal } = this.#options
     const connection = connectMember(endpoint, settings, clock)
@@ -256,7 +256,7 @@ class WatchSession {
     }
   }
 
-  /** Null when the record continues with what answered. The header's term is no reason: a follower may report an old one. */
+  /** Returns why the member contradicts the history, or null. The term is ignored: a follower may report an old one. */
   async #reasonAgainst(connection: MemberConnection, header: ResponseHeader): Promise<string | null> {
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       return `cluster id changed from ${this.#clusterId} to ${header.clusterId}`
@@ -267,7 +267,7 @@ class WatchSession {
     return `the cluster's head is revision ${header.revision}, below ${this.#cursor}, which was seen before`
   }
 
-  /** Another stay, best at another member, may still bring them; when none does, only a read of the keyspace helps. */
+  /** Another attempt, preferably at another member, may deliver the revisions. If all fail, only a resync helps. */
   #isMissingForGood({ from }: Extract<StayEnd, { kind: 'missing' }>): boolean {
     const stays = this.#missing?.from === from ? this.#missing.stays + 1 : 1
     this.#missing = { from, stays }
@@ -281,7 +281,7 @@ class WatchSession {
     this.#push(run, old, run.events.length, false)
   }
 
-  /** In pieces: each step behind the queue holds an item or two, however large. */
+  /** Splits a run into items. Each later stage buffers one or two items, so their size bounds memory. */
   #push({ events: all, bytes }: Run, from: number, to: number, catchingUp: boolean): void {
     for (let start = from, end = from; start < to; start = end) {
       end = Math.min(to, start + eventsAnItem)

@@ -4,17 +4,17 @@ import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
 import { ScopeError } from '../core/errors'
 import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from './wire/watch'
 
-/** One raw watch stream of one member: requests out, responses in, back-pressure, one end. */
+/** The callbacks of a raw watch stream to one member. */
 
 export interface WatchHandlers {
   onResponse(response: WatchResponse): void
-  /** Called once, whoever ended the stream, except after `close`. */
+  /** Called once when the stream ends for any reason other than `close`. */
   onEnd(error: ScopeError): void
 }
 
 export interface WatchStream {
   send(request: WatchRequest): void
-  /** Stops reading: HTTP/2 flow control then stops the member. A few messages already on the way still come. */
+  /** Stops reading, so that HTTP/2 flow control stops the member. A few messages in flight still arrive. */
   pause(): void
   resume(): void
   readonly paused: boolean
@@ -25,7 +25,9 @@ interface StreamParts extends WatchHandlers {
   explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
 }
 
-/** A paused stream would take sixteen more messages of up to 64 MiB each, and grpc-js has no option for it. */
+/**
+ * Limits read-ahead to one message. A paused stream would buffer 16 of up to 64 MiB, and grpc-js has no option for it.
+ */
 function readingOneAhead<T>(open: () => T): T {
   const usual = getDefaultHighWaterMark(true)
   setDefaultHighWaterMark(true, 1)
@@ -37,7 +39,7 @@ function readingOneAhead<T>(open: () => T): T {
 }
 
 export function openWatchStream(client: Client, metadata: Metadata, parts: StreamParts): WatchStream {
-  // Without it a member that is cut off from the cluster keeps the stream open and silent.
+  // Without this, a partitioned member keeps the stream open but sends nothing.
   metadata.set('hasleader', 'true')
   const call = readingOneAhead(() =>
     client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decodeWatchResponse, metadata),

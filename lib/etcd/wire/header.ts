@@ -1,6 +1,6 @@
 import type { Reader } from './reader'
 
-/** What every answer of etcd starts with: who says so, and how far that member has come. */
+/** The header of every etcd response. It identifies the member and its current revision. */
 export interface ResponseHeader {
   /** Lower-case hex. */
   readonly clusterId: string

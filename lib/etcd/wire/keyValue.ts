@@ -1,6 +1,6 @@
 import type { Reader } from './reader'
 
-/** mvccpb.KeyValue. `key` and `value` are slices of the message they came in. */
+/** mvccpb.KeyValue. `key` and `value` are slices of the received message. */
 export interface KeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -11,19 +11,19 @@ export interface KeyValue {
   readonly leaseId: bigint
 }
 
-/** One change of one key as the watch stream tells it; a delete has an empty value and version 0. */
+/** One change of one key in a watch stream. A delete has an empty value and version 0. */
 export interface KeyEvent extends KeyValue {
   readonly type: 'put' | 'delete'
 }
 
 const none = new Uint8Array(0)
 
-/** A key as it stands, told like the put that made it. */
+/** Reads a key-value pair as a put event. */
 export function readKeyValue(reader: Reader): KeyEvent {
   return readFields(reader, 'put')
 }
 
-/** mvccpb.Event. In Go's encoding the type, when it is not the default, stands before the key-value. */
+/** mvccpb.Event. Go encodes a non-default type before the key-value pair. */
 export function readEvent(reader: Reader): KeyEvent {
   let type: 'put' | 'delete' = 'put'
   let event: KeyEvent | null = null
@@ -38,7 +38,7 @@ export function readEvent(reader: Reader): KeyEvent {
   return event.type === type ? event : { ...event, type }
 }
 
-/** The hot path: one object per event, of one shape. */
+/** This is the hot path. It allocates one object per event, always with the same shape. */
 function readFields(reader: Reader, type: 'put' | 'delete'): KeyEvent {
   let key: Uint8Array = none
   let value: Uint8Array = none

@@ -8,7 +8,7 @@ export interface HashKvResponse {
   readonly header: ResponseHeader
   readonly hash: number
   readonly compactRevision: bigint
-  /** The revision that was hashed: 3.6 and newer say it, null before. */
+  /** The revision that was hashed. Null before etcd 3.6. */
   readonly hashRevision: bigint | null
 }
 

@@ -3,17 +3,17 @@ import { type KeyEvent, readKeyValue } from './keyValue'
 import { Reader } from './reader'
 import { Writer } from './writer'
 
-/** KV.Range, the only verb of the KV service that the product speaks: it never writes to the cluster it watches. */
+/** KV.Range, the only KV method that is implemented, because etcdscope never writes to a watched cluster. */
 
 export interface RangeRequest {
   readonly key: Uint8Array
-  /** Empty: the one key. A single zero byte: every key from `key` on. */
+  /** If empty, only `key` is read. A single zero byte means all keys from `key` on. */
   readonly rangeEnd: Uint8Array
-  /** 0n: no limit. */
+  /** 0n means no limit. */
   readonly limit?: bigint
-  /** 0n and below: now. */
+  /** 0n or less reads the current revision. */
   readonly revision?: bigint
-  /** Answered by the member alone, possibly stale. */
+  /** The member responds without a quorum, so the result may be stale. */
   readonly serializable?: boolean
   readonly keysOnly?: boolean
   readonly countOnly?: boolean

@@ -1,9 +1,8 @@
 import { hexOfId } from '../../core/int64'
 
 /**
- * Reads protobuf's wire format from a byte array. Bytes are slices of the input, never copies: whoever keeps one keeps
- * the message. Written for the watch stream, where it runs once per field of every event: numbers stay numbers up to
- * 49 bits, and bigint arithmetic is only done above.
+ * Reads the protobuf wire format. Byte fields are slices of the input, so keeping one retains the whole message. It
+ * runs for every field of every watch event, so it uses bigint arithmetic only for values above 49 bits.
  */
 
 export class WireError extends Error {
@@ -19,20 +18,20 @@ export const wireBytes = 2
 export const wireFixed32 = 5
 
 const textDecoder = new TextDecoder()
-/** Leases are mostly 0 and versions mostly small: these need no conversion at all. */
+/** Avoids conversions for leases, which are mostly 0, and versions, which are mostly small. */
 const smallBigInts = Array.from({ length: 1024 }, (_, i) => BigInt(i))
 const emptyBytes = new Uint8Array(0)
-/** Ids that were read lately, by their first byte: every message of a watch begins with the same two. */
+/** Caches recent IDs by their first byte. Every message of a watch starts with the same two IDs. */
 const lateIds: ({ readonly wire: Uint8Array; readonly hex: string } | undefined)[] = new Array(256)
 
 export class Reader {
   readonly #bytes: Uint8Array
   pos = 0
-  /** End of the message being read: the whole input or the sub-message entered last. */
+  /** The end of the current message, which is the input or the innermost sub-message. */
   end: number
 
   constructor(bytes: Uint8Array) {
-    // Slices of a Buffer are Buffers, which take four times as long to make as plain ones.
+    // Slicing a Buffer is four times as slow as slicing a plain Uint8Array.
     this.#bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
     this.end = bytes.length
   }
@@ -67,7 +66,6 @@ export class Reader {
     throw new WireError('a length or tag is too large')
   }
 
-  /** uint64 as bigint. */
   uint64(): bigint {
     let byte = this.#byte()
     if (byte < 0x80) return smallBigInts[byte] ?? BigInt(byte)
@@ -87,7 +85,7 @@ export class Reader {
     throw new WireError('a varint is longer than ten bytes')
   }
 
-  /** uint64 as `hexOfId` writes it. */
+  /** Reads a uint64 in the format of `hexOfId`. */
   id(): string {
     const start = this.pos
     const slot = this.#bytes[start] ?? 0
@@ -112,7 +110,7 @@ export class Reader {
     return value < 0x8000000000000000n ? value : BigInt.asIntN(64, value)
   }
 
-  /** int64 that is a size: a number, exact up to 2^53. */
+  /** Reads an int64 as a number, which is exact up to 2^53. */
   size(): number {
     return Number(this.int64())
   }
@@ -134,7 +132,7 @@ export class Reader {
     return textDecoder.decode(this.bytes())
   }
 
-  /** Enters a sub-message; give the answer to `leave` after its fields are read. */
+  /** Enters a sub-message. Pass the result to `leave` after reading its fields. */
   enter(): number {
     const outer = this.end
     const length = this.uint()
@@ -147,7 +145,7 @@ export class Reader {
     this.end = outer
   }
 
-  /** Skips the value of a field that is not known here. */
+  /** Skips the value of an unknown field. */
   skip(tag: number): void {
     switch (tag & 7) {
       case wireVarint:

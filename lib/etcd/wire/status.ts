@@ -2,7 +2,7 @@ import { hexOfId } from '../../core/int64'
 import { emptyHeader, type ResponseHeader, readHeader } from './header'
 import { Reader } from './reader'
 
-/** Maintenance.Status: answered by the member alone, without quorum, so it is no health check. */
+/** Maintenance.Status. A member responds without a quorum, so it is not a health check. */
 export interface StatusResponse {
   readonly header: ResponseHeader
   /** Server version, e.g. `3.5.30`. */
@@ -10,16 +10,16 @@ export interface StatusResponse {
   readonly dbSizeBytes: number
   /** 0 on servers before 3.4. */
   readonly dbSizeInUseBytes: number
-  /** Hex member id of the leader; `0` when the member knows none. */
+  /** The leader's hex member ID, or `0` if the member has no leader. */
   readonly leaderId: string
   readonly raftIndex: bigint
   readonly raftTerm: bigint
   readonly raftAppliedIndex: bigint
   readonly errors: readonly string[]
   readonly isLearner: boolean
-  /** 3.6 and newer; empty before. */
+  /** Empty before etcd 3.6. */
   readonly storageVersion: string
-  /** 3.6 and newer (wrong before 3.6.6); null before. */
+  /** Null before etcd 3.6, and wrong before 3.6.6. */
   readonly dbSizeQuotaBytes: number | null
   readonly downgrade: { readonly enabled: boolean; readonly targetVersion: string } | null
 }

@@ -3,7 +3,7 @@ import { type KeyEvent, readEvent } from './keyValue'
 import { Reader } from './reader'
 import { Writer } from './writer'
 
-/** Watch service: requests of one stream, and its responses. */
+/** The requests and responses of the Watch service. */
 
 export interface WatchCreate {
   readonly create: {
@@ -12,7 +12,7 @@ export interface WatchCreate {
     readonly startRevision: bigint
     readonly progressNotify: boolean
     readonly fragment: boolean
-    /** Chosen by us, above 0 and unique on the stream; 0n lets the server choose. */
+    /** The client chooses a positive ID that is unique on the stream. With 0n, the server chooses one. */
     readonly watchId: bigint
   }
 }
@@ -23,13 +23,13 @@ export interface WatchResponse {
   readonly watchId: bigint
   readonly created: boolean
   readonly canceled: boolean
-  /** Above 0n with `canceled`: everything up to here is gone. */
+  /** Positive if the watcher was canceled because history is compacted up to this revision. */
   readonly compactRevision: bigint
   readonly cancelReason: string
   /** More of the same batch follows. */
   readonly fragment: boolean
   readonly events: readonly KeyEvent[]
-  /** Size of the message on the wire: what keeping its events costs at most. */
+  /** The size of the message on the wire, which bounds the memory that its events retain. */
   readonly sizeBytes: number
 }
 

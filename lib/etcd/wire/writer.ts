@@ -1,6 +1,6 @@
 import { wireBytes, wireVarint } from './reader'
 
-/** Writes protobuf's wire format. Defaults are left out. */
+/** Writes the protobuf wire format. Default values are omitted. */
 export class Writer {
   #out = Buffer.allocUnsafe(64)
   #length = 0
@@ -12,7 +12,7 @@ export class Writer {
     return this
   }
 
-  /** int64 and uint64 look alike: two's complement in a varint. */
+  /** int64 is encoded like uint64, as a two's complement varint. */
   int64(field: number, value: bigint): this {
     return this.uint64(field, value)
   }
@@ -29,12 +29,12 @@ export class Writer {
     return this.bytes(field, Buffer.from(value, 'utf8'))
   }
 
-  /** A sub-message is written even when it is empty: its presence means something. */
+  /** An empty sub-message is written too, because its presence is significant. */
   message(field: number, value: Uint8Array): this {
     return this.#delimited(field, value)
   }
 
-  /** What was written so far; nothing may be written after it. */
+  /** Returns the encoded bytes. Nothing may be written afterwards. */
   finish(): Buffer {
     return this.#out.subarray(0, this.#length)
   }

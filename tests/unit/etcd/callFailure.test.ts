@@ -8,7 +8,7 @@ const endpoint = parseEndpoint('http://10.0.4.13:2379')
 const anonymous = clusterSettings([endpoint.url])
 const settings = clusterSettings([endpoint.url], { auth: { user: 'ann', password: 'secret' } })
 
-describe('what a member answers becomes one sentence', () => {
+describe('explainFailure', () => {
   it.each<[number, string, string, string, string]>([
     [
       status.INVALID_ARGUMENT,
@@ -75,7 +75,7 @@ describe('what a member answers becomes one sentence', () => {
       'NOT_COVERED',
       '10.0.4.13:2379 has compacted the requested revision.',
     ],
-    // As `etcd grpc-proxy` hands it on: the words are the same, the code is not.
+    // `etcd grpc-proxy` forwards the same message with a different code.
     [
       status.UNKNOWN,
       'etcdserver: mvcc: required revision has been compacted',
@@ -111,13 +111,13 @@ describe('what a member answers becomes one sentence', () => {
       'UNREACHABLE',
       'A proxy at 10.0.4.13:2379 returned HTTP status 502 instead of forwarding Watch to etcd.',
     ],
-  ])('%i %s (%s)', async (code, details, method, expectedCode, sentence) => {
+  ])('explains %i %s (%s)', async (code, details, method, expectedCode, sentence) => {
     const error = await explainFailure({ endpoint, settings, method, deadlineMs: 2_000, error: { code, details } })
     expect([error.code, error.message]).toEqual([expectedCode, sentence])
     expect(error instanceof RevisionCompactedError).toBe(expectedCode === 'NOT_COVERED')
   })
 
-  it('a member that asks for a user names the settings', async () => {
+  it('names the settings if a member requires authentication', async () => {
     const error = { code: status.INVALID_ARGUMENT, details: 'etcdserver: user name is empty' }
     const told = await explainFailure({ endpoint, settings: anonymous, method: 'Range', deadlineMs: 1, error })
     expect(told.message).toBe('10.0.4.13:2379 requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.')
@@ -128,20 +128,22 @@ describe('what a member answers becomes one sentence', () => {
     [status.INVALID_ARGUMENT, 'etcdserver: revision of auth store is old', true],
     [status.PERMISSION_DENIED, 'etcdserver: permission denied', false],
     [status.INVALID_ARGUMENT, 'etcdserver: authentication failed, invalid user ID or password', false],
-  ])('%i %s is worth a new login: %s', (code, details, stale) => expect(isStaleToken({ code, details })).toBe(stale))
+  ])('decides whether %i %s needs a new login: %s', (code, details, stale) =>
+    expect(isStaleToken({ code, details })).toBe(stale),
+  )
 })
 
-describe('an endpoint', () => {
+describe('parseEndpoint', () => {
   it.each<[string, string, boolean]>([
     ['http://10.0.4.13:2379', '10.0.4.13:2379', false],
     ['https://etcd.example:2379/', 'etcd.example:2379', true],
     ['https://[fd00::1]:2379', '[fd00::1]:2379', true],
     ['https://etcd.example', 'etcd.example:443', true],
-  ])('%s is dialled as %s', (url, authority, secure) => {
+  ])('dials %s as %s', (url, authority, secure) => {
     expect(parseEndpoint(url)).toMatchObject({ authority, secure })
   })
 
-  it.each(['10.0.4.13:2379', 'ftp://a:1', 'http://', ''])('%s is refused', (url) => {
+  it.each(['10.0.4.13:2379', 'ftp://a:1', 'http://', ''])('rejects %s', (url) => {
     expect(() => parseEndpoint(url)).toThrow(expect.objectContaining({ code: 'BAD_SETTING' }))
   })
 })

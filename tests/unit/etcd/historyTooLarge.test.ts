@@ -13,7 +13,7 @@ const valueBytes = 2_000
 const revisions = 100
 
 beforeAll(async () => {
-  // In this version only root may ask Status.
+  // In this version, Status requires the root role.
   etcd = await startSimulatedEtcd({ names: ['m1'], clock: systemClock, random: seededRandom(1), version: '3.5.30' })
   const { cluster, auth } = etcd
   const [member] = cluster.members
@@ -36,26 +36,23 @@ afterAll(async () => {
 })
 
 it.each([
-  { told: 'by Status', user: 'root', hasMetrics: false },
-  { told: 'by the metrics, where only root may ask Status', user: 'reader', hasMetrics: true },
-  { told: 'by nobody', user: 'reader', hasMetrics: false },
-])(
-  'history that is too much for the member is left alone when its size is told $told',
-  async ({ user, hasMetrics }) => {
-    const { port } = elsewhere.address() as AddressInfo
-    const metricsUrls = hasMetrics ? [] : [`http://127.0.0.1:${port}`]
-    const settings = { ...clusterSettings(etcd.endpoints, { auth: { user, password: 'secret' } }), metricsUrls }
-    const connection = connectMember(etcd.endpoints[0] ?? '', settings)
-    const ask = (limitBytes?: number) => historyTooLarge(connection, settings, { after: 1n, compacted: 0n }, limitBytes)
-    try {
-      expect(await ask()).toBeNull()
-      const found = await ask((revisions * valueBytes) / 2)
-      expect(found?.bytes).toBeGreaterThan(revisions * valueBytes * 0.9)
-      const left = revisions + 1 - Number(found?.through)
-      expect(left).toBeGreaterThan(0)
-      expect(left).toBeLessThanOrEqual(revisions / 4 + 1)
-    } finally {
-      connection.close()
-    }
-  },
-)
+  { source: 'Status', user: 'root', hasMetrics: false },
+  { source: 'the metrics', user: 'reader', hasMetrics: true },
+  { source: 'an estimate', user: 'reader', hasMetrics: false },
+])('skips history that is too large, with the size from $source', async ({ user, hasMetrics }) => {
+  const { port } = elsewhere.address() as AddressInfo
+  const metricsUrls = hasMetrics ? [] : [`http://127.0.0.1:${port}`]
+  const settings = { ...clusterSettings(etcd.endpoints, { auth: { user, password: 'secret' } }), metricsUrls }
+  const connection = connectMember(etcd.endpoints[0] ?? '', settings)
+  const ask = (limitBytes?: number) => historyTooLarge(connection, settings, { after: 1n, compacted: 0n }, limitBytes)
+  try {
+    expect(await ask()).toBeNull()
+    const found = await ask((revisions * valueBytes) / 2)
+    expect(found?.bytes).toBeGreaterThan(revisions * valueBytes * 0.9)
+    const left = revisions + 1 - Number(found?.through)
+    expect(left).toBeGreaterThan(0)
+    expect(left).toBeLessThanOrEqual(revisions / 4 + 1)
+  } finally {
+    connection.close()
+  }
+})

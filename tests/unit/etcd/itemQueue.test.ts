@@ -7,8 +7,8 @@ async function rest<T>(queue: ItemQueue<T>): Promise<T[]> {
   return items
 }
 
-describe('the hand-over to the consumer', () => {
-  it('keeps the order and drops nothing, also beyond its bounds', async () => {
+describe('ItemQueue', () => {
+  it('keeps the order and drops nothing, even beyond its limits', async () => {
     const queue = new ItemQueue<number>({ bytes: 2, count: 2 }, () => undefined)
     for (let i = 0; i < 10; i++) queue.push(i, 1, 1)
     queue.end()
@@ -18,7 +18,7 @@ describe('the hand-over to the consumer', () => {
   it.each([
     ['bytes', 4, 1],
     ['count', 1, 4],
-  ])('is full by %s alone, and tells when half of it is free again', async (_, bytes, count) => {
+  ])('is full at the %s limit, and calls onRoom when it is half empty', async (_, bytes, count) => {
     let rooms = 0
     const queue = new ItemQueue<string>({ bytes: 8, count: 8 }, () => rooms++)
     queue.push('a', bytes, count)
@@ -33,7 +33,7 @@ describe('the hand-over to the consumer', () => {
     expect(queue.isFull).toBe(false)
   })
 
-  it('an item counts until the consumer has asked for the next', async () => {
+  it('counts an item until the consumer requests the next', async () => {
     const queue = new ItemQueue<string>({ bytes: 1, count: 9 }, () => undefined)
     queue.push('a', 1, 1)
     const draining = queue.drain()
@@ -44,7 +44,7 @@ describe('the hand-over to the consumer', () => {
     expect(queue.isFull).toBe(false)
   })
 
-  it('an error comes behind everything that was pushed before it', async () => {
+  it('throws an error only after the preceding items', async () => {
     const queue = new ItemQueue<string>({ bytes: 9, count: 9 }, () => undefined)
     queue.push('a', 1, 1)
     queue.end(new Error('gone'))
@@ -58,7 +58,7 @@ describe('the hand-over to the consumer', () => {
     expect(seen).toEqual(['a'])
   })
 
-  it('wakes a consumer that waits', async () => {
+  it('wakes a waiting consumer', async () => {
     const queue = new ItemQueue<string>({ bytes: 9, count: 9 }, () => undefined)
     const first = queue.drain().next()
     queue.push('a', 1, 1)

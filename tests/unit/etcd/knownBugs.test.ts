@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { knownBugs } from '@/lib/etcd/knownBugs'
 import { compareVersions, hasFix } from '@/lib/etcd/serverVersion'
 
-describe('the version advisor', () => {
+describe('knownBugs', () => {
   const titles = (version: string, losing: boolean) =>
     knownBugs(version)
       .filter((bug) => bug.losesData === losing)
@@ -41,7 +41,7 @@ describe('the version advisor', () => {
     ['3.6.5', [transaction]],
     ['3.6.14', [transaction]],
     ['3.7.0', []],
-  ])('%s may lose data by %j, the gravest first', (version, expected) => {
+  ])('lists the data loss bugs of %s, most severe first: %j', (version, expected) => {
     expect(titles(version, true)).toEqual(expected)
     const order = knownBugs(version).map((bug) => bug.losesData)
     expect(order).toEqual([...order].sort((a, b) => Number(b) - Number(a)))
@@ -60,12 +60,12 @@ describe('the version advisor', () => {
     ['3.8.0', []],
     ['', []],
     ['unknown', []],
-  ])('%s has, beside them, the bugs mended in %j', (version, fixedIn) => {
+  ])('lists the other bugs of %s, fixed in %j', (version, fixedIn) => {
     const others = knownBugs(version).filter((bug) => !bug.losesData)
     expect(others.map((bug) => bug.fixedIn)).toEqual(fixedIn)
   })
 
-  it('a prerelease has the bugs of its release', () => {
+  it('treats a prerelease like its release', () => {
     expect(knownBugs('3.6.0-alpha.0')).toEqual(knownBugs('3.6.0'))
   })
 })
@@ -76,7 +76,7 @@ describe('versions', () => {
     ['3.5.0', '3.4.99', 1],
     ['3.5.30', '3.5.30', 0],
     ['v3.5.1', '3.5.1', 0],
-  ])('%s against %s: %i', (a, b, order) => expect(compareVersions(a, b)).toBe(order))
+  ])('compares %s with %s as %i', (a, b, order) => expect(compareVersions(a, b)).toBe(order))
 
   it.each<[string, boolean]>([
     ['3.4.23', false],
@@ -86,7 +86,7 @@ describe('versions', () => {
     ['3.6.0', true],
     ['3.3.27', false],
     ['', false],
-  ])('%s has what 3.4.25 and 3.5.8 mended: %s', (version, has) =>
+  ])('decides whether %s has the fix of 3.4.25 and 3.5.8: %s', (version, has) =>
     expect(hasFix(version, ['3.4.25', '3.5.8'])).toBe(has),
   )
 })

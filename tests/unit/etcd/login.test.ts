@@ -20,15 +20,15 @@ function setUp() {
   return { clock, asked, through, login: createLogin() }
 }
 
-describe('the login that all connections to a cluster share', () => {
-  it('is one for calls that come together, through whichever member', async () => {
+describe('shared login', () => {
+  it('logs in once for concurrent calls to different members', async () => {
     const { login, asked, through } = setUp()
     const tokens = ['a', 'b', 'c'].map((name) => login.token(through(name, async () => `token of ${name}`)))
     expect(await Promise.all(tokens)).toEqual(['token of a', 'token of a', 'token of a'])
     expect(asked).toEqual(['a'])
   })
 
-  it('is made once more when many calls were refused with the same token', async () => {
+  it('logs in only once more if many calls reject the same token', async () => {
     const { login, asked, through } = setUp()
     const renew = () => login.token(through('a', async () => `token ${asked.length}`))
     const old = await renew()
@@ -38,7 +38,7 @@ describe('the login that all connections to a cluster share', () => {
     expect([old, renewed, await renew()]).toEqual(['token 1', 'token 2', 'token 2'])
   })
 
-  it('is made by the next connection when the first one lost its member', async () => {
+  it('lets the next connection log in if the first member is unreachable', async () => {
     const { login, asked, through } = setUp()
     const first = login.token(through('down', () => Promise.reject(unreachable)))
     const second = login.token(through('up', async () => 'token'))
@@ -46,7 +46,7 @@ describe('the login that all connections to a cluster share', () => {
     expect([await second, asked]).toEqual(['token', ['down', 'up']])
   })
 
-  it('does not wait for ever on a member that hangs', async () => {
+  it('does not wait forever for a hanging member', async () => {
     const { login, clock, through } = setUp()
     void login.token(through('hanging', () => new Promise(() => undefined)))
     const second = login.token(through('up', async () => 'token'))
@@ -54,7 +54,7 @@ describe('the login that all connections to a cluster share', () => {
     expect(await second).toBe('token')
   })
 
-  it('is not tried again at once with a password that was refused, but after some seconds', async () => {
+  it('retries a rejected password only after a few seconds', async () => {
     const { login, asked, clock, through } = setUp()
     const attempt = () => login.token(through('a', () => Promise.reject(refused)))
     for (let i = 0; i < 3; i++) await expect(attempt()).rejects.toBe(refused)
@@ -64,7 +64,7 @@ describe('the login that all connections to a cluster share', () => {
     expect(asked).toHaveLength(2)
   })
 
-  it('made without a token, because the cluster asked for no user, is made again once it does', async () => {
+  it('logs in again if authentication is enabled later', async () => {
     const { login, asked, through } = setUp()
     const answers = [null, 'token']
     const ask = () => login.token(through('a', async () => answers[asked.length - 1] ?? null))
@@ -73,7 +73,7 @@ describe('the login that all connections to a cluster share', () => {
     expect([await ask(), asked]).toEqual(['token', ['a', 'a']])
   })
 
-  it('gives members that lag a second to learn of the token', async () => {
+  it('treats a token as new for one second, for lagging members', async () => {
     const { login, clock, through } = setUp()
     const token = await login.token(through('a', async () => 'token'))
     expect([login.isNew(token, clock.nowMs()), login.isNew('another', clock.nowMs())]).toEqual([true, false])
@@ -81,7 +81,7 @@ describe('the login that all connections to a cluster share', () => {
     expect(login.isNew(token, clock.nowMs())).toBe(false)
   })
 
-  it('belongs to one cluster: other settings have their own', () => {
+  it('keeps a separate login per settings object', () => {
     const settings = clusterSettings(['http://10.0.4.13:2379'])
     expect(loginOf(settings)).toBe(loginOf(settings))
     expect(loginOf(settings)).not.toBe(loginOf(clusterSettings(['http://10.0.4.13:2379'])))

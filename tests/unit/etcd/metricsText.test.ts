@@ -7,11 +7,11 @@ import { parseMetricsText } from '@/lib/etcd/metricsText'
 const fixture = (name: string) =>
   gunzipSync(readFileSync(path.resolve(import.meta.dirname, `../../fixtures/metrics/${name}.txt.gz`))).toString('utf8')
 
-describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-member1'])('the text of %s', (name) => {
+describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-member1'])('metrics of %s', (name) => {
   const text = fixture(name)
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
 
-  it('is read to the last line: every sample of the text is in a family', () => {
+  it('assigns every sample to a family', () => {
     const counted = parseMetricsText(text, null).reduce(
       (sum, family) =>
         sum +
@@ -26,7 +26,7 @@ describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-memb
     expect(counted).toBe(lines.length - summarySums)
   })
 
-  it('gives the values that a search for the line gives', () => {
+  it('returns the same values as a search for the line', () => {
     for (const metric of ['etcd_server_has_leader', 'etcd_mvcc_db_total_size_in_bytes', 'process_start_time_seconds']) {
       const line = lines.find((candidate) => candidate.startsWith(`${metric} `)) ?? ''
       const [family, ...others] = parseMetricsText(text, new Set([metric]))
@@ -50,13 +50,13 @@ describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-memb
     expect(histogram?.sum).toBe(Number(lines.find((line) => line.startsWith(`${metric}_sum`))?.split(' ')[1]))
   })
 
-  it('is read the same whether the families that nobody wants are passed over or not', () => {
+  it('gives the same result when unwanted families are skipped', () => {
     const all = parseMetricsText(text, null)
     const wanted = new Set(all.filter((_, at) => at % 3 === 0).map((family) => family.name))
     expect(parseMetricsText(text, wanted)).toEqual(all.filter((family) => wanted.has(family.name)))
   })
 
-  it('leaves out what says 0 where that is asked for', () => {
+  it('omits zero series of sparse families', () => {
     const wanted = new Set(['grpc_server_handled_total', 'etcd_server_is_leader'])
     const [isLeader, handled] = parseMetricsText(text, wanted, new Set(['grpc_server_handled_total']))
     const used = lines.filter((line) => /^grpc_server_handled_total\{.*\} (?!0$)/.test(line))
@@ -65,7 +65,7 @@ describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-memb
     expect(isLeader?.series).toHaveLength(1)
   })
 
-  it('tells series of one family apart by their labels', () => {
+  it('distinguishes the series of a family by their labels', () => {
     const metric = 'grpc_server_handled_total'
     const [family] = parseMetricsText(text, new Set([metric]))
     expect(family?.series).toHaveLength(lines.filter((line) => line.startsWith(`${metric}{`)).length)
@@ -82,23 +82,23 @@ describe('the text format', () => {
     ['a time stamp', 'm 4.5e+06 1700000000000', { labels: {}, value: 4500000 }],
     ['NaN', 'm NaN', { labels: {}, value: Number.NaN }],
     ['negative infinity', 'm -Inf', { labels: {}, value: Number.NEGATIVE_INFINITY }],
-  ])('%s', (_, line, series) => {
+  ])('parses %s', (_, line, series) => {
     expect(parseMetricsText(`# TYPE m gauge\n${line}\n`, null)).toEqual([
       { name: 'm', type: 'gauge', series: [series] },
     ])
   })
 
-  it.each(['m{a="b 1', 'm{a} 1', 'm', 'm x', 'm{a="b"}'])('a broken line is left out: %s', (line) => {
+  it.each(['m{a="b 1', 'm{a} 1', 'm', 'm x', 'm{a="b"}'])('skips the malformed line %s', (line) => {
     const text = `# TYPE m gauge\n${line}\n# TYPE n gauge\nn 1`
     expect(parseMetricsText(text, null).map((family) => family.name)).toEqual(['n'])
   })
 
-  it('a line without a type behind a family that nobody wants is read', () => {
+  it('reads an untyped line after an unwanted family', () => {
     const text = '# TYPE a gauge\na{x="1"} 1\na_b 2\n# TYPE c gauge\nc 3\n'
     expect(parseMetricsText(text, new Set(['a_b', 'c'])).map((family) => family.name)).toEqual(['a_b', 'c'])
   })
 
-  it('a family whose name ends like a part of a histogram is its own', () => {
+  it('treats a family with a histogram suffix as a separate family', () => {
     const text = '# TYPE a histogram\na_bucket{le="+Inf"} 1\na_sum 2\na_count 1\n# TYPE b_count gauge\nb_count 7\n'
     expect(parseMetricsText(text, new Set(['b_count']))).toEqual([
       { name: 'b_count', type: 'gauge', series: [{ labels: {}, value: 7 }] },

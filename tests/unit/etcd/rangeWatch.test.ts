@@ -53,7 +53,7 @@ it('keeps a fragmented revision together', () => {
   expect(calls).toEqual(['events 4', 'events 5,5,7'])
 })
 
-it('merges watches into whole revisions in order', async () => {
+it('merges watches into complete revisions in order', async () => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed)
     const written = ['a', 'b', 'c'].map((key) =>

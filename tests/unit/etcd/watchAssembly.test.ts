@@ -33,7 +33,7 @@ function assemble(server: WatchServerModel, after: bigint, bounds: WatchLimits =
     deliver: (run, liveFrom) => {
       const revisions = run.events.map((event) => event.modRevision)
       const last = revisions.at(-1) ?? 0n
-      // Whole revisions at every delivery, not just at the end.
+      // Every delivery must contain complete revisions.
       const whole = server.history[Number(last) - 1]?.length ?? -1
       expect(revisions.filter((revision) => revision === last)).toHaveLength(whole)
       told.events.push(...run.events)
@@ -55,35 +55,38 @@ function assemble(server: WatchServerModel, after: bigint, bounds: WatchLimits =
 const names = (events: readonly KeyEvent[]) => events.map((event) => Buffer.from(event.key).toString())
 const historyAfter = (server: WatchServerModel, after: bigint) => names(server.history.slice(Number(after)).flat())
 
-describe('against a model of etcd, every event is delivered once, in order, in whole revisions', () => {
-  it.each(Array.from({ length: 60 }, (_, i) => 7000 + i))('seed %i', (seed) => {
-    const random = seededRandom(seed)
-    const server = new WatchServerModel(random, batchRevisions)
-    const write = (count: number) => {
-      for (let i = 0; i < count; i++)
-        server.write(random() < 0.1 ? 30 : 1 + Math.floor(random() * 3), Math.floor(random() * 200))
-    }
-    write(Math.floor(random() * 400))
-    const after = BigInt(Math.floor(random() * Number(server.head)))
-    const reorderBytes = random() < 0.3 ? 3_000 : 1_000_000
-    const { assembly, told } = assemble(server, after, { ...limits, reorderBytes })
-    assembly.start(server.head)
-    const isComplete = () => assembly.isLive && assembly.through === server.head
-    for (let round = 0; round < 60 || !isComplete(); round++) {
-      if (round < 60 && random() < 0.3) write(Math.floor(random() * (random() < 0.1 ? 200 : 15)))
-      for (const response of server.round()) {
-        assembly.accept(response)
-        // The bound may be exceeded by what the foremost watcher cannot go on without: one unfinished revision.
-        expect(assembly.keptBytes).toBeLessThan(reorderBytes + 30 * 260 + 300)
+describe('WatchAssembly against a model of etcd', () => {
+  it.each(Array.from({ length: 60 }, (_, i) => 7000 + i))(
+    'delivers every event once, in order and in complete revisions (seed %i)',
+    (seed) => {
+      const random = seededRandom(seed)
+      const server = new WatchServerModel(random, batchRevisions)
+      const write = (count: number) => {
+        for (let i = 0; i < count; i++)
+          server.write(random() < 0.1 ? 30 : 1 + Math.floor(random() * 3), Math.floor(random() * 200))
       }
-      expect(round, 'rounds until everything was delivered').toBeLessThan(2_000)
-    }
-    // What comes behind completeness would be a duplicate.
-    run(server, assembly, 20)
-    expect(names(told.events)).toEqual(historyAfter(server, after))
-    expect(assembly.through).toBe(server.head)
-    expect(assembly.isLive).toBe(true)
-  })
+      write(Math.floor(random() * 400))
+      const after = BigInt(Math.floor(random() * Number(server.head)))
+      const reorderBytes = random() < 0.3 ? 3_000 : 1_000_000
+      const { assembly, told } = assemble(server, after, { ...limits, reorderBytes })
+      assembly.start(server.head)
+      const isComplete = () => assembly.isLive && assembly.through === server.head
+      for (let round = 0; round < 60 || !isComplete(); round++) {
+        if (round < 60 && random() < 0.3) write(Math.floor(random() * (random() < 0.1 ? 200 : 15)))
+        for (const response of server.round()) {
+          assembly.accept(response)
+          // The limit may be exceeded by one unfinished revision, which the first watcher needs to advance.
+          expect(assembly.keptBytes).toBeLessThan(reorderBytes + 30 * 260 + 300)
+        }
+        expect(round, 'rounds until everything was delivered').toBeLessThan(2_000)
+      }
+      // Any further delivery would be a duplicate.
+      run(server, assembly, 20)
+      expect(names(told.events)).toEqual(historyAfter(server, after))
+      expect(assembly.through).toBe(server.head)
+      expect(assembly.isLive).toBe(true)
+    },
+  )
 })
 
 function run(server: WatchServerModel, assembly: WatchAssembly, rounds = 200): void {
@@ -93,7 +96,7 @@ function run(server: WatchServerModel, assembly: WatchAssembly, rounds = 200): v
 const steady = () => 0.5
 
 describe('catching up', () => {
-  it('asks for each stretch once when nothing is given up', () => {
+  it('requests each segment once if none is dropped', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 1_000; i++) server.write(1, 10)
     const { assembly, told } = assemble(server, 0n)
@@ -103,7 +106,7 @@ describe('catching up', () => {
     expect(server.created).toBeLessThanOrEqual(100)
   })
 
-  it('only what was written after the live watcher was created counts as seen live', () => {
+  it('counts only writes after the creation of the live watcher as live', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 5; i++) server.write(1, 10)
     const { assembly, told } = assemble(server, 0n)
@@ -115,7 +118,7 @@ describe('catching up', () => {
     expect(names(told.live)).toEqual(['6/0', '6/1'])
   })
 
-  it('a live watcher far behind the head is replaced by staggered ones', () => {
+  it('replaces a live watcher that is far behind with concurrent ones', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     server.write(1, 10)
     const { assembly, told } = assemble(server, 0n)
@@ -127,7 +130,7 @@ describe('catching up', () => {
     expect(names(told.events)).toEqual(historyAfter(server, 0n))
   })
 
-  it('large revisions narrow the row of watchers, so that little is asked for twice', () => {
+  it('uses fewer watchers for large revisions, so that little is requested twice', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 500; i++) server.write(1, 1_000)
     const reorderBytes = 45_000
@@ -164,7 +167,7 @@ const event = (revision: bigint): KeyEvent => ({
   leaseId: 0n,
 })
 
-describe('what proves that nothing is missing', () => {
+describe('the cursor', () => {
   const open = () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 5; i++) server.write(1, 0)
@@ -173,26 +176,26 @@ describe('what proves that nothing is missing', () => {
     return made
   }
 
-  it('the header of a response with events does not move the cursor beyond them', () => {
+  it('does not advance to the revision in a response header', () => {
     const { assembly } = open()
     assembly.accept(response({ events: [event(1n)] }))
     expect(assembly.through).toBe(1n)
   })
 
-  it.each([1n, -1n])('a progress response (watch id %s) does not either: each revision has an event', (watchId) => {
+  it.each([1n, -1n])('does not advance on a progress response (watch ID %s)', (watchId) => {
     const { assembly } = open()
     assembly.accept(response({ events: [event(1n)] }))
     assembly.accept(response({ watchId }))
     expect(assembly.through).toBe(1n)
   })
 
-  it('the answer to the creation does not', () => {
+  it('does not advance on the creation response', () => {
     const { assembly } = open()
     assembly.accept(response({ created: true }))
     expect(assembly.through).toBe(0n)
   })
 
-  it('a revision that is left out is told as missing, behind everything before it', () => {
+  it('reports a skipped revision as missing, after all earlier ones', () => {
     const { assembly, told } = open()
     assembly.accept(response({ created: true }))
     assembly.accept(response({ events: [event(1n), event(2n), event(5n), event(6n)] }))
@@ -204,7 +207,7 @@ describe('what proves that nothing is missing', () => {
     expect(assembly.through).toBe(2n)
   })
 
-  it('so is one at the seam of two watchers', () => {
+  it('reports a skipped revision at the boundary of two segments', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 200; i++) server.write(1, 10)
     const lost = server.history[19]?.splice(0) ?? []
@@ -215,7 +218,7 @@ describe('what proves that nothing is missing', () => {
     expect([told.events.at(-1)?.modRevision, told.missing]).toEqual([19n, [20n, 20n]])
   })
 
-  it('fragments are held until the revision is whole', () => {
+  it('buffers fragments until the revision is complete', () => {
     const { assembly, told } = open()
     assembly.accept(response({ events: [event(1n), event(2n)], fragment: true }))
     expect(told.events.map((e) => e.modRevision)).toEqual([1n])
@@ -224,8 +227,8 @@ describe('what proves that nothing is missing', () => {
   })
 })
 
-describe('behind a gRPC proxy, which numbers watchers itself and merges them', () => {
-  it('one watcher is opened, whatever the distance, and takes the number that it is given', () => {
+describe('behind a gRPC proxy', () => {
+  it('opens one watcher at any distance, and adopts the ID that the proxy assigns', () => {
     const sent: WatchRequest[] = []
     const delivered: bigint[] = []
     const live: (bigint | null)[] = []
@@ -256,7 +259,7 @@ describe('behind a gRPC proxy, which numbers watchers itself and merges them', (
 })
 
 describe('a canceled watcher', () => {
-  it('with a compact revision ends the watch, behind everything that could still be delivered', () => {
+  it('reports a compaction after delivering all available revisions', () => {
     const server = new WatchServerModel(steady, batchRevisions)
     for (let i = 0; i < 200; i++) server.write(1, 10)
     const { assembly, told } = assemble(server, 0n)
@@ -270,7 +273,7 @@ describe('a canceled watcher', () => {
     expect(delivered).toBeLessThan(150)
   })
 
-  it.each([1n, -1n])('without one is a refusal (watch id %s)', (watchId) => {
+  it.each([1n, -1n])('reports a rejection if there is no compact revision (watch ID %s)', (watchId) => {
     const server = new WatchServerModel(steady, batchRevisions)
     const { assembly, told } = assemble(server, 0n)
     assembly.start(5n)
@@ -280,7 +283,7 @@ describe('a canceled watcher', () => {
   })
 })
 
-describe('fragments, which cost etcd the square of their events', () => {
+describe('fragmentation', () => {
   function opened(after: bigint, fragment: boolean | null = null) {
     const asked: [bigint, boolean][] = []
     const live: (bigint | null)[] = []
@@ -305,7 +308,7 @@ describe('fragments, which cost etcd the square of their events', () => {
     return { asked, live, at, crowded }
   }
 
-  it('are asked for until the head is reached, and what is written during the change of watchers is live', () => {
+  it('requests fragments until the head, and counts writes during the watcher switch as live', () => {
     const { asked, live, at } = opened(0n)
     at(100n, { events: Array.from({ length: 100 }, (_, i) => event(BigInt(i + 1))) })
     expect(asked).toEqual([
@@ -318,7 +321,7 @@ describe('fragments, which cost etcd the square of their events', () => {
     expect(live).toEqual([101n, 101n])
   })
 
-  it('are asked for again by a watcher that fell behind with large batches', () => {
+  it('requests fragments again if a watcher falls behind with large batches', () => {
     const { asked, at } = opened(100n)
     at(101n, { events: [event(101n)], sizeBytes: 9e6 })
     at(900n, { events: [event(102n)] })
@@ -330,23 +333,23 @@ describe('fragments, which cost etcd the square of their events', () => {
   })
 
   it.each([
-    ['given up where they hold thousands of small events', null, 10_000, 1],
-    ['kept where they hold few', null, 1_000, 0],
-    ['borne where they come unasked', false, 10_000, 0],
-    ['kept where the whole was too large', true, 10_000, 0],
-  ])('are %s', (_, fragment, length, times) => {
+    ['disables fragments that contain thousands of small events', null, 10_000, 1],
+    ['keeps fragments that contain few events', null, 1_000, 0],
+    ['accepts fragments that were not requested', false, 10_000, 0],
+    ['keeps fragments if the unfragmented response was too large', true, 10_000, 0],
+  ])('%s', (_, fragment, length, times) => {
     const { at, crowded } = opened(0n, fragment)
     at(100n, { events: Array.from({ length }, () => event(1n)), sizeBytes: 2e6, fragment: true })
     expect(crowded).toHaveBeenCalledTimes(times)
   })
 
-  it('are not asked for again for a large batch of small events', () => {
+  it('does not request fragments for a large batch of small events', () => {
     const { asked, at } = opened(0n, false)
     at(900n, { events: Array.from({ length: 50_000 }, () => event(1n)), sizeBytes: 9e6 })
     expect(asked).toEqual([[1n, false]])
   })
 
-  it('are left out after a standstill, and waited for ever longer where the whole is too large', () => {
+  it('disables fragments after a stall, but extends the timeout if they are required', () => {
     let plan = usualFragments
     const plans = ['other', 'standsStill', 'tooLarge', 'standsStill', 'other'].map((cause) => {
       plan = fragmentsAfter(plan, new ScopeError('UNREACHABLE', '', { detail: { [cause]: true } }))

@@ -2,9 +2,9 @@ import type { KeyEvent } from '@/lib/etcd/wire/keyValue'
 import type { WatchRequest, WatchResponse } from '@/lib/etcd/wire/watch'
 
 /**
- * What etcd does with the watchers of one stream, as far as a reader can tell: a watcher that is behind is given at
- * most `batchRevisions` per round, each response's header carries the head, large batches come in fragments that may
- * end within a revision, requests take effect late, and now and then an old event is repeated (a bug of old servers).
+ * A model of etcd's watch server. A lagging watcher gets at most `batchRevisions` per round, and every header has the
+ * head revision. Fragments can end inside a revision, and requests take effect late. Old events are occasionally
+ * repeated, as old servers did.
  */
 
 interface Watcher {
@@ -21,7 +21,7 @@ export class WatchServerModel {
   #outbox: WatchResponse[] = []
   compactRevision = 0n
   created = 0
-  /** Events sent, those of given-up watchers included. */
+  /** The number of events sent, including those for canceled watchers. */
   sent = 0
 
   constructor(random: () => number, batchRevisions: number) {
@@ -34,7 +34,7 @@ export class WatchServerModel {
     return BigInt(this.history.length)
   }
 
-  /** One more revision with this many events. */
+  /** Appends one revision with this many events. */
   write(events: number, valueBytes: number): void {
     const modRevision = this.head + 1n
     const make = (_: unknown, i: number): KeyEvent => ({
@@ -53,7 +53,7 @@ export class WatchServerModel {
     this.#requests.push(request)
   }
 
-  /** Takes some requests, sends a round of batches, answers with some of what is under way. */
+  /** Processes some requests, sends one batch per watcher, and returns some of the pending responses. */
   round(): WatchResponse[] {
     const taken = this.#random() < 0.3 ? Math.floor(this.#requests.length / 2) : this.#requests.length
     for (const request of this.#requests.splice(0, taken)) this.#take(request)

@@ -20,7 +20,7 @@ const decodedHeader = {
   raftTerm: 7n,
 }
 
-describe('int64 survive the wire exactly', () => {
+describe('int64 fields', () => {
   it.each([
     0n,
     1n,
@@ -35,7 +35,7 @@ describe('int64 survive the wire exactly', () => {
     2n ** 63n - 1n,
     -1n,
     -(2n ** 63n),
-  ])('%s', (revision) => {
+  ])('round-trips %s exactly', (revision) => {
     const bytes = encodeAs('WatchResponse', { compact_revision: String(revision) })
     expect(decodeWatchResponse(bytes).compactRevision).toBe(revision)
     const request = decodeAs(
@@ -109,7 +109,7 @@ describe('WatchResponse', () => {
     expect(decodeWatchResponse(bytes).events[0]?.value.buffer).toBe(bytes.buffer)
   })
 
-  it('refuses a message that is cut anywhere within a field', () => {
+  it('rejects a message that is truncated anywhere within a field', () => {
     const bytes = encodeAs('WatchResponse', {
       header,
       events: [{ type: 1, kv: { key: Buffer.from('key'), mod_revision: '300', value: Buffer.from('value') } }],
@@ -124,7 +124,7 @@ describe('WatchResponse', () => {
 
 describe('WatchRequest', () => {
   const key = Buffer.from([0])
-  it('create carries range, start, watch id, progress and fragment', () => {
+  it('encodes the range, start revision, watch ID, progress and fragment of a create', () => {
     const create = { key, rangeEnd: key, startRevision: 2n ** 40n, progressNotify: true, fragment: true, watchId: 9n }
     expect(decodeAs('WatchRequest', encodeWatchRequest({ create }))).toEqual({
       create_request: {
@@ -137,7 +137,7 @@ describe('WatchRequest', () => {
       },
     })
   })
-  it('cancel and progress', () => {
+  it('encodes cancel and progress', () => {
     expect(decodeAs('WatchRequest', encodeWatchRequest({ cancel: 300n }))).toEqual({
       cancel_request: { watch_id: '300' },
     })
@@ -146,7 +146,7 @@ describe('WatchRequest', () => {
 })
 
 describe('unary messages', () => {
-  it('Range', () => {
+  it('encodes and decodes Range', () => {
     const key = Buffer.from([0xff, 0xfe])
     const request = encodeRangeRequest({
       key,
@@ -171,7 +171,7 @@ describe('unary messages', () => {
     expect(answer.kvs[1]).toMatchObject({ type: 'put', createRevision: 1n, modRevision: 2n, version: 3n, leaseId: 4n })
   })
 
-  it('Status with every field of 3.6, and without those of later versions', () => {
+  it('decodes Status from 3.4 and from 3.6', () => {
     const old = {
       header,
       version: '3.4.23',
@@ -215,7 +215,7 @@ describe('unary messages', () => {
     })
   })
 
-  it('HashKV', () => {
+  it('encodes and decodes HashKV', () => {
     expect(
       decodeHashKvResponse(encodeAs('HashKVResponse', { header, hash: 4294967295, compact_revision: '6' })),
     ).toEqual({
