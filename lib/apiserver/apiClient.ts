@@ -11,22 +11,20 @@ import { type Login, loadLogin } from './kubeconfig'
 import type { ApiLimits } from './limits'
 import { type Json, parseJson } from './parseObject'
 
-/**
- * Reads from one apiserver. It asks with GET only, so whatever the credentials allow, nothing is changed there.
- */
+/** A client for one API server. It sends only GET requests, so it changes nothing, whatever the credentials allow. */
 export interface ApiClient {
-  /** The answer's head; its body is the caller's to read or destroy. Rejects for every status but 200. */
+  /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
   open(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<IncomingMessage>
-  /** The whole answer as text; rejects above the bound. */
+  /** Returns the body as text. Rejects if it exceeds the size limit. */
   text(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<string>
   json(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<Json>
-  /** The address, once it was read; null before. */
+  /** The server URL. Null until the credentials have been read. */
   server(): string | null
 }
 
 export type Query = Readonly<Record<string, string>>
 
-/** A refused request that names the time after which it may be sent again. */
+/** A rejected request that may be retried after `afterMs`. */
 export class RetryLater extends ScopeError {
   readonly afterMs: number
 
@@ -41,7 +39,7 @@ interface Credentials {
   readonly options: RequestOptions
   /** False for the pod's own API server, and if the kubeconfig has a `proxy-url`, which `options.agent` applies. */
   readonly usesProxyVariables: boolean
-  /** Epoch ms; infinite: until they are refused. */
+  /** In epoch milliseconds. Infinity means that they are valid until they are rejected. */
   readonly goodUntilMs: number
 }
 
@@ -57,7 +55,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   let reading: Promise<Credentials> | null = null
   let server: string | null = null
 
-  /** One reading at a time, so that seventy watches that open at once run a plug-in once. */
+  /** Callers share one read, so that seventy watches that open at once run a credential plugin only once. */
   async function credentials(signal: AbortSignal): Promise<Credentials> {
     if (known !== null && clock.nowMs() < known.goodUntilMs) return known
     reading ??= readCredentials().finally(() => {
@@ -92,7 +90,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     }
   }
 
-  /** A plug-in's credentials are good as long as it says; without a word, until they are refused. */
+  /** A plugin's credentials are valid until their expiry time or, without one, until they are rejected. */
   function goodUntil(given: PluginCredential | null): number {
     if (given === null) return clock.nowMs() + limits.credentialKeepMs
     return given.expiresMs === null ? Number.POSITIVE_INFINITY : given.expiresMs - renewBeforeMs
@@ -114,7 +112,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       if (status === 200) return response
       response.destroy()
       if (status === 401) {
-        // Rotated files and revoked tokens: once with credentials that were read anew.
+        // Retries once with reloaded credentials, in case a file was rotated or a token revoked.
         if (known === used) forget()
         if (attempt === 1) continue
       }
@@ -166,7 +164,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   }
 }
 
-/** So that no request is under way with credentials that end. */
+/** Credentials are renewed this long before they expire, so that they do not expire during a request. */
 const renewBeforeMs = 10_000
 
 const bearer = (token: string) => ({ Authorization: `Bearer ${token}` })
@@ -179,7 +177,7 @@ async function wholeText(response: IncomingMessage, limitBytes: number): Promise
     bytes += chunk.length
     if (bytes > limitBytes) throw new Error(`the response exceeds ${limitBytes} bytes`)
   }
-  // Without this a cut answer would read as a short one.
+  // A truncated response would otherwise look like a complete, shorter one.
   if (!response.complete) throw new Error('the response was truncated')
   return Buffer.concat(chunks).toString('utf8')
 }

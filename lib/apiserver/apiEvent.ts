@@ -1,6 +1,4 @@
-/** What the apiserver's streams tell, in the terms of etcd's events. */
-
-/** One change of one object, as etcd's watch would tell it. `version` and `createRevision` are 0n when not known. */
+/** One change of one object, in the form of an etcd event. `version` and `createRevision` are 0n if unknown. */
 export interface ObjectEvent {
   readonly type: 'put' | 'delete'
   readonly key: Uint8Array
@@ -10,23 +8,23 @@ export interface ObjectEvent {
   readonly modRevision: bigint
   readonly createRevision: bigint
   readonly version: bigint
-  /** Leases are not served: always 0n. */
+  /** Always 0n, because the API server does not expose etcd leases. */
   readonly leaseId: bigint
 }
 
-/** The newest version of an object that a stream has told or that the record holds. */
+/** The newest received or recorded version of an object. */
 export interface KnownObject {
   readonly modRevision: bigint
   readonly createRevision: bigint
   readonly version: bigint
 }
 
-/** A kind that can be listed and watched, as discovery tells it. */
+/** A discovered resource that can be listed and watched. */
 export interface ApiResource {
   /** Empty for the core group. */
   readonly group: string
   readonly version: string
-  /** `deployments`. */
+  /** For example, `deployments`. */
   readonly plural: string
   readonly kind: string
   readonly namespaced: boolean
@@ -35,13 +33,13 @@ export interface ApiResource {
   readonly namespace?: string | undefined
 }
 
-/** The path of its objects: `/apis/apps/v1/deployments`. */
+/** Returns the path of the resource's objects, such as `/apis/apps/v1/deployments`. */
 export function pathOf({ group, version, plural, namespace }: ApiResource): string {
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
   return `${root}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`
 }
 
-/** `deployments.apps`, `pods` or `shop/pods`: what stays the same when the preferred version moves. */
+/** Returns a name that is independent of the API version, such as `deployments.apps`, `pods` or `shop/pods`. */
 export function resourceName({
   group,
   plural,

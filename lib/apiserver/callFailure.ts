@@ -1,6 +1,6 @@
 import { ScopeError, sentenceOf } from '../core/errors'
 
-/** What went wrong with a request, as one sentence that a person can act on. */
+/** Converts request failures to errors with an actionable, one-sentence message. */
 
 const tlsCodes =
   /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_|EPROTO|HOSTNAME_MISMATCH)/
@@ -25,7 +25,7 @@ export function transportFailure(server: string, error: unknown): ScopeError {
   return new ScopeError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 
-/** The answer's text is not repeated: it may quote what was asked for. */
+/** The response body is not included, because it may quote the requested data. */
 export function statusFailure(path: string, status: number): ScopeError {
   if (status === 401) {
     return new ScopeError(
@@ -45,7 +45,7 @@ export function statusFailure(path: string, status: number): ScopeError {
   return new ScopeError('UNREACHABLE', `The apiserver returned status ${status} for ${path}.`)
 }
 
-/** Revisions only grow, but for a cluster that was restored. */
+/** Revisions decrease only if the cluster was restored. */
 export function setBack(head: bigint, told: bigint): ScopeError {
   const sentence = `The apiserver's latest revision is ${head}, but revision ${told} was already received. The cluster was rolled back.`
   return new ScopeError('NOT_COVERED', sentence)

@@ -4,12 +4,12 @@ import type { ApiResource } from './apiEvent'
 import { isJson, type Json } from './parseObject'
 
 /**
- * Every kind that can be listed and watched, each group in its preferred version: from the aggregated discovery
- * documents (1.26 and later) in two requests, otherwise a request a group and version.
+ * All resources that can be listed and watched, each in its group's preferred version. Aggregated discovery (Kubernetes
+ * 1.26 and later) takes two requests. Otherwise it takes one per group and version.
  */
 export interface Discovered {
   readonly resources: readonly ApiResource[]
-  /** Groups whose discovery failed or is stale: that they lack a resource means nothing. */
+  /** Groups whose discovery failed or is stale. Their resources may exist although they are not listed. */
   readonly unknownGroups: ReadonlySet<string>
 }
 
@@ -17,7 +17,7 @@ const aggregated =
   'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,' +
   'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json'
 
-/** The same objects under a second name: the first is the one that etcd's keys are called by. */
+/** These groups serve objects that another group also serves. etcd's keys use the other group's name. */
 const secondNames = new Set(['events.k8s.io', 'extensions'])
 
 export async function discover(client: ApiClient, signal: AbortSignal): Promise<Discovered> {
@@ -37,7 +37,7 @@ function readAggregated(answer: Json, resources: ApiResource[], unknownGroups: S
   for (const group of list(answer.items)) {
     const name = isJson(group.metadata) && typeof group.metadata.name === 'string' ? group.metadata.name : ''
     const taken = new Set<string>()
-    // Versions stand in order of preference; an older one may still be the only one that serves a resource.
+    // Versions are in order of preference. An older one may be the only one that serves a resource.
     for (const version of list(group.versions)) {
       if (version.freshness === 'Stale') unknownGroups.add(name)
       for (const entry of list(version.resources)) {
@@ -85,7 +85,7 @@ function add(entry: Json, group: string, version: unknown, taken: Set<string>, r
   const { name, kind, namespaced, shortNames, verbs } = entry
   if (typeof name !== 'string' || typeof kind !== 'string' || typeof version !== 'string') return
   const can = texts(verbs)
-  // A slash: status, scale and the like, parts of objects that are watched already.
+  // A name with a slash is a subresource, such as status or scale, of an object that is already watched.
   if (name.includes('/') || taken.has(name) || !can.includes('list') || !can.includes('watch')) return
   taken.add(name)
   resources.push({ group, version, plural: name, kind, namespaced: namespaced === true, shortNames: texts(shortNames) })

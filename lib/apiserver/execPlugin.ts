@@ -2,17 +2,17 @@ import { spawn } from 'node:child_process'
 import { ScopeError } from '../core/errors'
 import { isJson, type Json } from './parseObject'
 
-/** A credential plug-in of a kubeconfig, run as kubectl runs it: cloud providers and single sign-on come as such. */
+/** The result of a kubeconfig credential plugin, as used by cloud providers and single sign-on. */
 
 export interface PluginCredential {
   readonly token: string | null
   readonly cert: string | null
   readonly key: string | null
-  /** Null: good until the apiserver refuses it. */
+  /** If null, the credential is valid until the API server rejects it. */
   readonly expiresMs: number | null
 }
 
-/** Where a kubeconfig has no hint of its own. */
+/** Installation hints for kubeconfigs without an `installHint`. */
 const hints: Readonly<Record<string, string>> = {
   aws: 'Install the AWS CLI.',
   'aws-iam-authenticator':
@@ -22,7 +22,9 @@ const hints: Readonly<Record<string, string>> = {
 }
 const mostBytes = 1024 * 1024
 
-/** Rejects with UNAUTHENTICATED that names the plug-in, how it ended, and its last words or what to install. */
+/**
+ * Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED, and includes its last error line or an install hint.
+ */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
   const failed = (words: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${words}`)
@@ -72,7 +74,7 @@ function ended(exec: Json, command: string): Promise<{ code: number | null; out:
   })
 }
 
-/** The last line that it printed for people, without what could be a key or a token. */
+/** Returns the last line of stderr, with anything that could be a key or token removed. */
 function lastWords(told: string): string {
   const line =
     told

@@ -1,4 +1,4 @@
-/** The Kubernetes apiserver as a source: discovery, lists and watches in the order of revisions. It only reads. */
+/** The Kubernetes API server as a read-only source: discovery, lists, and watches in revision order. */
 export { type ApiClient, createApiClient } from './apiClient'
 export { type ApiResource, ownPrefix, resourceName } from './apiEvent'
 export { discover } from './discovery'

@@ -7,25 +7,25 @@ import { isJson, type Json } from './parseObject'
 
 export interface Login {
   readonly config: KubeConfig
-  /** The plug-in that gives the credentials. */
+  /** The credential plugin, if there is one. */
   readonly exec: Json | null
-  /** For whom somebody asks who may ask in the name of others. */
+  /** Impersonation headers. */
   readonly headers: Readonly<Record<string, string | string[]>>
 }
 
 /**
- * The credentials of one cluster, read by the Kubernetes client library: certificates, tokens, token files, OIDC,
- * proxies, in-cluster accounts. Read anew whenever they are refused, since files and plug-ins rotate.
+ * Loads a cluster's credentials with the Kubernetes client library: certificates, tokens, token files, OIDC, proxies
+ * and in-cluster accounts. They are reloaded whenever they are rejected, because files and plugin tokens rotate.
  */
 export async function loadLogin(settings: KubernetesSettings): Promise<Login> {
-  // 70 MB that only a collector with such a cluster needs.
+  // The library uses 70 MB, so it is loaded only if a cluster needs it.
   const { KubeConfig: Loaded } = await import('./credentialLibrary')
   const config = new Loaded()
   if (settings.kubeconfig === null) {
     config.loadFromCluster(settings.accountRoot)
     return { config, exec: null, headers: {} }
   }
-  // As the library loads a file, but in the encodings that the settings take.
+  // Equivalent to the library's file loader, but supports the same encodings as other configuration files.
   const text = readTextFile({ subject: 'The kubeconfig', path: settings.kubeconfig }, '.')
   config.loadFromString(text)
   config.makePathsAbsolute(dirname(settings.kubeconfig))
@@ -33,7 +33,7 @@ export async function loadLogin(settings: KubernetesSettings): Promise<Login> {
   return completed(config, settings.kubeconfig, text)
 }
 
-/** What kubectl reads and the library leaves out. */
+/** Adds the settings that kubectl supports and the library ignores. */
 function completed(config: KubeConfig, file: string, text: string): Login {
   const written = parse(text, { maxAliasCount: 50 }) as unknown
   const entries = isJson(written) && Array.isArray(written.users) ? written.users.filter(isJson) : []
@@ -43,7 +43,7 @@ function completed(config: KubeConfig, file: string, text: string): Login {
   const exec = isJson(current?.exec) ? completeExec(current.exec, config, dirname(file)) : null
   config.users = config.users.map((user) => {
     if (user.name !== current?.name) return user
-    // With both, the file has the newer one. Editors end it with a line break, which no header may hold.
+    // If both are set, the file has the newer token. Editors add a line break, which is not valid in a header.
     const token =
       typeof entry.tokenFile === 'string'
         ? readTextFile({ subject: 'The token file', path: entry.tokenFile }, dirname(file)).trim()
@@ -53,7 +53,9 @@ function completed(config: KubeConfig, file: string, text: string): Login {
   return { config, exec, headers: impersonationOf(entry) }
 }
 
-/** The library knows the user alone: without the groups, whoever is acted for may do less than with kubectl. */
+/**
+ * The library impersonates only the user. Without the groups, the user may have fewer permissions than with kubectl.
+ */
 function impersonationOf(entry: Json): Login['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
   const extra = isJson(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []
@@ -69,7 +71,7 @@ function impersonationOf(entry: Json): Login['headers'] {
   }
 }
 
-/** Plug-ins are told in the environment which form of answer is wanted; a path in the command is the file's. */
+/** Sets KUBERNETES_EXEC_INFO for the plugin, and resolves a relative command against the kubeconfig's directory. */
 function completeExec(exec: Json, config: KubeConfig, folder: string): Json {
   const command = String(exec.command ?? '')
   const cluster = config.getCurrentCluster()
@@ -98,7 +100,7 @@ function completeExec(exec: Json, config: KubeConfig, folder: string): Json {
   }
 }
 
-/** Plug-ins are told the certificate itself, wherever the kubeconfig has it. */
+/** Plugins receive the CA certificate inline, even if the kubeconfig refers to a file. */
 function caDataOf({ caData, caFile }: { caData?: string; caFile?: string }, folder: string): string | undefined {
   if (caData || !caFile) return caData
   return Buffer.from(readTextFile({ subject: 'The certificate authority', path: caFile }, folder)).toString('base64')

@@ -1,42 +1,44 @@
-/** Every bound of the apiserver source, with its unit and its reason. Tests replace them. */
+/** The limits of the API server source. Tests override them. */
 export interface ApiLimits {
-  /** Objects a page of a list, as client-go asks for. */
+  /** Objects per list page. client-go uses the same number. */
   readonly pageObjects: number
-  /** The largest answer to a list or to discovery. */
+  /** The maximum size of a list or discovery response. */
   readonly answerBytes: number
-  /** The longest line of a watch: an object of etcd's greatest request (1.5 MiB) as JSON, with room. */
+  /** The maximum length of a watch line. It allows for etcd's largest object (1.5 MiB) as JSON, with a margin. */
   readonly lineBytes: number
-  /** Until an answer begins. */
+  /** The timeout for the response headers. */
   readonly answerMs: number
-  /** A credential plug-in that takes longer than this is reported; it may open a browser, so it is not short. */
+  /** The timeout for a credential plugin. It is long, because the plugin may open a browser. */
   readonly credentialMs: number
-  /** Credentials are used this long before they are read again, as client-go does with token files. */
+  /** How long credentials are cached, as client-go does for token files. */
   readonly credentialKeepMs: number
-  /** The apiserver ends each watch after this long (at least; up to twice as long). */
+  /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
-  /** The same where no bookmarks come: only its end says how far it told, and the server forgets after five minutes. */
+  /**
+   * The duration without bookmarks. Only the watch's end shows progress, and the server keeps five minutes of history.
+   */
   readonly unmarkedWatchSeconds: number
-  /** A watch that ended by itself after this long has told all that was written before it was opened. */
+  /** A watch that ends normally after this long has delivered everything that was written before it opened. */
   readonly backlogMs: number
-  /** Bookmarks come each minute: a watch that is silent for longer is a dead connection. */
+  /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
   readonly silenceMs: number
-  /** Between two looks at discovery; a change of a CRD or of an APIService looks at once. */
+  /** The discovery interval. A change of a CRD or an APIService triggers discovery earlier. */
   readonly discoverEveryMs: number
-  /** A burst of such changes is one look. */
+  /** The delay after such a change, which merges a burst of them into one discovery. */
   readonly discoverSoonMs: number
-  /** Between two words on how far each resource is told. */
+  /** How often the frontier of each resource is reported. */
   readonly frontiersEveryMs: number
-  /** How long a revision that no stream has told of holds up those above it, while every stream is open. */
+  /** How long a revision that no stream has delivered blocks later ones, if all streams are open. */
   readonly holdMs: number
-  /** The same while a stream is not open. */
+  /** How long it blocks them if a stream is not open. */
   readonly holdUnopenedMs: number
-  /** How long a deleting revision waits for more of its deletes: one expired lease takes many objects. */
+  /** How long a revision of deletes waits for further deletes. One expired lease deletes many objects. */
   readonly settleMs: number
-  /** Held and not yet taken; above it holds are cut short and streams are paused. */
+  /** The limit of the merge buffer. Above it, revisions are released early and streams are paused. */
   readonly heldBytes: number
-  /** Requests at once while discovering and listing. */
+  /** The maximum number of concurrent discovery and list requests. */
   readonly requests: number
-  /** A stream that has been failing for this long is named in the cluster's state. */
+  /** A stream that has been failing for this long is reported in the cluster's status. */
   readonly troubleMs: number
 }
 

@@ -1,8 +1,8 @@
 import { unreadable } from './parseObject'
 
 /**
- * The lines of a stream. What stands behind the last line end was cut off and is not given: it will be asked for
- * again. Rejects when a line is longer than the bound.
+ * Yields the lines of a stream. An unterminated last line is dropped, because it was truncated and will be requested
+ * again. Rejects if a line exceeds `limitBytes`.
  */
 export async function* linesOf(chunks: AsyncIterable<Buffer>, limitBytes: number): AsyncGenerator<string> {
   let parts: Buffer[] = []

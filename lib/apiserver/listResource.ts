@@ -15,8 +15,8 @@ export interface ListPage {
 }
 
 /**
- * A resource's objects as they are at one revision, in pages in the order of their keys. Rejects with NOT_COVERED when
- * the revision is compacted, also between pages.
+ * Lists a resource's objects at one revision, in pages in key order. Rejects with NOT_COVERED if the revision is
+ * compacted, even between pages.
  */
 export async function* listResource(
   client: ApiClient,
@@ -29,7 +29,7 @@ export async function* listResource(
   const pinned = { resourceVersion: String(at), resourceVersionMatch: 'Exact' }
   const apiVersion = resource.group === '' ? resource.version : `${resource.group}/${resource.version}`
   for (let next: string | null = ''; next !== null; ) {
-    // A page after the first names its revision by its token alone.
+    // After the first page, only the continue token specifies the revision.
     const place: Readonly<Record<string, string>> = next === '' ? pinned : { continue: next }
     const text = await client.text(path, { limit: String(limits.pageObjects), ...place }, signal)
     const answer = parseJson(text, `the list of ${path}`)
@@ -48,7 +48,7 @@ export async function* listResource(
   }
 }
 
-/** The newest revision, as a list of this resource that hardly reads anything tells it. */
+/** Returns the head revision, from a list of at most one object. */
 export async function headOf(client: ApiClient, resource: ApiResource, signal: AbortSignal): Promise<bigint> {
   return revisionOf(await client.json(pathOf(resource), { limit: '1' }, signal))
 }

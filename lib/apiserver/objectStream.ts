@@ -5,18 +5,18 @@ import { type ServedObject, storedValueOf, type WatchLine } from './parseObject'
 type Change = Extract<WatchLine, { type: 'ADDED' | 'MODIFIED' | 'DELETED' }>
 
 /**
- * What one resource's watch has told so far: up to where it is complete, and the newest version of each object, which
- * tells a repeat from news and counts versions where the creation was seen. Pure.
+ * The state of one resource's watch, without I/O. It tracks the revision up to which the stream is complete, and the
+ * newest version of each object. That detects duplicates, and counts versions of objects whose creation was seen.
  */
 export class ObjectStream {
   #resource: ApiResource
-  /** Where its keys begin: `/registry/deployments/`. */
+  /** The prefix of its etcd keys, such as `/registry/deployments/`. */
   readonly keyPrefix: string
-  /** By the key behind the prefix. */
+  /** Keyed by the part of the key after the prefix. */
   readonly #known: Map<string, KnownObject>
-  /** Everything up to here was told. */
+  /** The stream is complete up to this revision. */
   #frontier: bigint
-  /** Of the newest revision that was told; more of it may come. */
+  /** The newest revision received. More of its events may follow. */
   #newest: bigint
   readonly #toldOfNewest = new Set<string>()
   readonly #isRecorded: (key: Uint8Array) => boolean
@@ -40,17 +40,17 @@ export class ObjectStream {
     return this.#resource
   }
 
-  /** The preferred version of a kind moves when a cluster is upgraded; its objects and revisions stay what they are. */
+  /** Updates the API version, which can change in a cluster upgrade. Objects and revisions are unaffected. */
   servedAs(resource: ApiResource): void {
     this.#resource = resource
   }
 
-  /** A watch from here misses nothing and repeats at most one revision. */
+  /** A watch that starts here misses nothing and repeats at most one revision. */
   get frontier(): bigint {
     return this.#frontier
   }
 
-  /** Whether any object is alive. */
+  /** True if the resource has no live objects. */
   get isEmpty(): boolean {
     return this.#known.size === 0
   }
@@ -60,7 +60,7 @@ export class ObjectStream {
     return this.#known.get(name)?.createRevision || null
   }
 
-  /** Null for what was told before, by this watch or the one before it. */
+  /** Converts a watch event. Returns null for a duplicate from this or an earlier watch. */
   take({ type, object, text }: Change): ObjectEvent | null {
     const { revision } = object
     const name = keyTail(object)
@@ -79,7 +79,7 @@ export class ObjectStream {
     return { type: 'put', key, value: storedValueOf(text), modRevision: revision, ...version, leaseId: 0n }
   }
 
-  /** An object of a list that the stream goes on from; its name is put down as alive. Null when it was told before. */
+  /** Converts a listed object and adds its name to `alive`. Returns null if this version is already known. */
   takeListed(object: ListedObject, alive: Set<string>): ObjectEvent | null {
     const name = keyTail(object)
     alive.add(name)
@@ -91,7 +91,7 @@ export class ObjectStream {
     return { type: 'put', key, value: object.value, ...known, leaseId: 0n }
   }
 
-  /** Objects that the list at `revision` no longer has. */
+  /** Yields deletes for the known objects that are missing from the list at `revision`. */
   *endOthers(alive: ReadonlySet<string>, revision: bigint): Generator<ObjectEvent> {
     for (const name of [...this.#known.keys()]) {
       if (alive.has(name)) continue
@@ -101,7 +101,7 @@ export class ObjectStream {
     }
   }
 
-  /** The word of a bookmark, or of a list, that everything up to `revision` was told. */
+  /** Marks the stream as complete up to `revision`, after a bookmark or a list. */
   bookmark(revision: bigint): void {
     if (revision > this.#frontier) this.#frontier = revision
     if (revision <= this.#newest) return
@@ -109,7 +109,7 @@ export class ObjectStream {
     this.#toldOfNewest.clear()
   }
 
-  /** One revision may take several objects, so an event completes only what lies below it. */
+  /** One revision can change several objects, so an event completes only the revisions before its own. */
   #reach(revision: bigint): void {
     if (revision <= this.#newest) return
     this.#newest = revision
@@ -130,7 +130,7 @@ export function keyTail({ namespace, name }: Pick<ServedObject, 'namespace' | 'n
 }
 
 function versionOf(type: 'ADDED' | 'MODIFIED', revision: bigint, known: KnownObject | undefined) {
-  // Without a version before it, an ADDED is the creation; what was there when the record began counts from nowhere.
+  // ADDED for an unknown object is its creation. Objects that predate the recording have no version count.
   if (known === undefined) {
     return type === 'ADDED' ? { createRevision: revision, version: 1n } : { createRevision: 0n, version: 0n }
   }

@@ -1,7 +1,7 @@
 import { ScopeError } from '../core/errors'
 import { memberOf, withoutMember } from './rawJson'
 
-/** Objects and events from the apiserver's JSON. What cannot be read is refused without repeating any of it. */
+/** Parses objects and watch events from the API server's JSON. Errors never quote the input. */
 
 export interface ServedObject {
   readonly namespace: string | null
@@ -24,7 +24,7 @@ export function unreadable(what: string): ScopeError {
   return new ScopeError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
 }
 
-/** JSON.parse quotes what it cannot read, which may be a Secret: its message goes no further. */
+/** Hides the JSON.parse error, because it quotes the input, which may be a Secret. */
 export function parseJson(text: string, what: string): Json {
   let parsed: unknown
   try {
@@ -68,7 +68,7 @@ export function servedObject(object: Json): ServedObject {
   return { namespace, name: metadata.name, revision: revisionOf(object) }
 }
 
-/** Of an object or a list. */
+/** Returns the resourceVersion of an object or a list. */
 export function revisionOf(object: Json): bigint {
   const metadata = object.metadata
   const text = isJson(metadata) ? metadata.resourceVersion : undefined
@@ -77,12 +77,12 @@ export function revisionOf(object: Json): bigint {
   return BigInt(text)
 }
 
-/** As etcd holds it: without the resourceVersion, which is the key's revision. */
+/** Removes the resourceVersion, as etcd stores it. It is the key's revision. */
 export function storedValueOf(text: string): Buffer {
   return Buffer.from(withoutMember(text, ['metadata', 'resourceVersion']))
 }
 
-/** The items of a list leave out what the list says already. */
+/** Adds `kind` and `apiVersion`, which the items of a list omit. */
 export function withKind(item: Json, text: string, kind: { readonly apiVersion: string; readonly kind: string }) {
   if (typeof item.kind === 'string' && typeof item.apiVersion === 'string') return text
   const head = `"kind":${JSON.stringify(kind.kind)},"apiVersion":${JSON.stringify(kind.apiVersion)}`

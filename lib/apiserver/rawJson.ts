@@ -1,17 +1,17 @@
 /**
- * Finds parts of a JSON text without changing a byte of the rest: numbers beyond 2^53, the order of fields and the
- * spelling of floats stay as the apiserver wrote them. Only for texts that `JSON.parse` has accepted.
+ * Locates parts of a JSON text without reformatting it, so that numbers above 2^53, field order and float notation stay
+ * as the API server wrote them. The text must already have been accepted by `JSON.parse`.
  */
 
 export interface Member {
-  /** Where the name's quote stands. */
+  /** The offset of the name's opening quote. */
   readonly nameAt: number
   readonly from: number
-  /** Behind the value. */
+  /** The offset just after the value. */
   readonly to: number
 }
 
-/** A member of the object that begins at `at`; null when it has none of that name. The last one counts, as in JSON.parse. */
+/** Finds a member of the object that starts at `at`, or returns null. The last duplicate wins, as in JSON.parse. */
 export function memberOf(text: string, at: number, name: string): Member | null {
   const quoted = JSON.stringify(name)
   let found: Member | null = null
@@ -40,7 +40,7 @@ export function* elementsOf(text: string, at: number): Generator<{ readonly from
   }
 }
 
-/** The object without the member at `path`, its comma included. */
+/** Removes the member at `path`, together with its comma. */
 export function withoutMember(text: string, path: readonly string[]): string {
   let at = skipSpace(text, 0)
   let member: Member | null = null
@@ -81,7 +81,7 @@ function containerEnd(text: string, from: number): number {
   return text.length
 }
 
-/** Behind the closing quote: one that an even number of backslashes stands before. */
+/** Returns the offset after the closing quote, which is the first one preceded by an even number of backslashes. */
 function stringEnd(text: string, quote: number): number {
   for (let end = text.indexOf('"', quote + 1); end !== -1; end = text.indexOf('"', end + 1)) {
     let escapes = 0

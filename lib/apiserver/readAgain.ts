@@ -11,9 +11,9 @@ import type { ObjectStream } from './objectStream'
 import type { SourceItem } from './sourceItem'
 
 /**
- * Re-lists resources that no watch can bring up to date: new ones, removed ones, and those whose next revision the server
- * has dropped, as every restart does. All are listed at one revision, at which missing objects are deleted. A gap is
- * declared before the first difference. ADR 0007 says which resources it covers.
+ * Re-lists resources that a watch cannot bring up to date: new ones, removed ones, and those whose next revision the
+ * server has dropped, as it does at every restart. All are listed at one revision, at which missing objects are
+ * deleted. A gap is reported before the first difference. ADR 0007 specifies which resources it covers.
  */
 const everChanging = new Set(['events', 'leases'])
 
@@ -39,28 +39,28 @@ export interface ReadAgainContext<W extends Unheard> {
   /** The revision that created a resource's definition, if it was recorded. */
   readonly birthOf: (name: string) => bigint | null
   readonly told: () => bigint
-  /** How many resources are watched in all. */
+  /** The total number of watched resources. */
   readonly watched: () => number
   readonly readHead: () => Promise<bigint>
   readonly onGap: (gap: Extract<SourceItem, { kind: 'gap' }>) => void
   readonly push: (of: W, event: ObjectEvent) => Promise<void>
   readonly onTrouble: (of: W, error: ScopeError) => void
-  /** The stream is complete up to where it was listed. */
+  /** Called when the stream is complete up to the listed revision. */
   readonly onRead: (of: W) => void
 }
 
-/** Tries until everything is read or the signal aborts. Rejects when the cluster was set back. */
+/** Retries until all resources are listed or the signal aborts. Rejects if the cluster was rolled back. */
 export async function readAgain<W extends Unheard>(flock: readonly W[], context: ReadAgainContext<W>): Promise<void> {
   const { signal, clock, backoff, told } = context
   let waiting = [...flock]
   while (waiting.length > 0 && !signal.aborted) {
     let first: ScopeError | null = null
     try {
-      // Other watches go on meanwhile, so only what was delivered before can contradict the head.
+      // Other watches continue meanwhile, so only revisions that were delivered earlier can contradict the head.
       const delivered = told()
       const pinned = await context.readHead()
       if (pinned < delivered) throw setBack(pinned, delivered)
-      // Last, since a gap of all is theirs too.
+      // Constantly changing resources are listed last, because a gap for all resources covers them too.
       const isCalm = (one: W) => !everChanging.has(one.stream.resource.plural)
       const listed = [...waiting.filter(isCalm), ...waiting.filter((one) => !isCalm(one))]
       const lost = new Map(listed.map((one) => [one, lostOf(one, pinned, context.birthOf)]))
@@ -78,7 +78,7 @@ export async function readAgain<W extends Unheard>(flock: readonly W[], context:
       const isTold = (one: W) =>
         one.stream.resource.plural === 'events' || (one.stream.frontier === 0n && context.birthOf(one.name) !== null)
       if (!listed.every(isTold) && listed.length * 2 < context.watched()) declare(listed)
-      // One after the other: a restarted server is asked by everybody at once.
+      // Lists one at a time, because all clients query a restarted server at once.
       for (const each of listed) {
         first = await readOne(each, pinned, { ...context, push })
         if (first !== null) break
@@ -97,7 +97,7 @@ export async function readAgain<W extends Unheard>(flock: readonly W[], context:
   }
 }
 
-/** What failed; null when it is read. */
+/** Returns the error, or null on success. */
 async function readOne<W extends Unheard>(of: W, pinned: bigint, context: ReadAgainContext<W>) {
   const { stream } = of
   const alive = new Set<string>()
@@ -111,7 +111,7 @@ async function readOne<W extends Unheard>(of: W, pinned: bigint, context: ReadAg
       }
     }
   } catch (error) {
-    // Another try, at a newer revision, and under another version or as gone once discovery has found that out.
+    // The caller retries at a newer revision. By then, discovery may have found a new version or removed the resource.
     return problemOf(error)
   }
   for (const event of stream.endOthers(alive, pinned)) await context.push(of, event)
@@ -123,7 +123,7 @@ function problemOf(error: unknown): ScopeError {
   return error instanceof ScopeError ? error : new ScopeError('UNREACHABLE', sentenceOf(error))
 }
 
-/** What a list at `pinned` cannot tell of a stream, as it stood before that. */
+/** The revisions of a stream that a list at `pinned` cannot recover. */
 interface Loss {
   readonly of: Unheard
   readonly fromRevision: bigint

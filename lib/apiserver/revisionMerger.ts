@@ -2,16 +2,15 @@ import { maxBigInt } from '../core/int64'
 import type { ApiLimits } from './limits'
 
 /**
- * Puts the streams of many resources into the one order of their revisions. Each stream is in order by itself, and
- * says how far it is complete (its frontier: what it has told, and bookmarks).
+ * Merges the streams of many resources into revision order. Each stream is ordered, and has a frontier up to which it
+ * is complete, based on its events and bookmarks.
  *
- * A revision goes on when nothing below it is missing: because every revision below was seen (etcd counts them without
- * holes, one object each), or because every stream's frontier is past the hole. Holes are also what no stream ever
- * tells: the apiserver's own leases, resources that may not be read. So a hole holds up what is above it only until the
- * streams that are not past it have been silent for a while; what then still arrives below is late, and the record
- * takes it at its own place.
+ * A revision is released when no earlier one is missing: either all earlier revisions were seen, since etcd numbers
+ * them consecutively, or every frontier has passed the hole. Some revisions appear in no stream, such as the API
+ * server's own leases and unreadable resources. A hole therefore blocks only until the streams that have not passed it
+ * have been silent for a while. An event that arrives afterwards is late, and is stored at its own revision.
  *
- * Invariant: `take` gives whole revisions in ascending order, and every pushed event exactly once, here or as late.
+ * Invariant: `take` returns complete revisions in ascending order, and each event exactly once, in order or as late.
  */
 export type MergerLimits = Pick<ApiLimits, 'holdMs' | 'holdUnopenedMs' | 'settleMs' | 'heldBytes'>
 
@@ -21,21 +20,21 @@ export interface Mergeable {
 }
 
 export interface Taken<E> {
-  /** Below what was taken before. */
+  /** Events at or below a revision that was already released. */
   readonly late: readonly E[]
-  /** Ascending, all above what was taken before. */
+  /** Events in ascending order, all after the previously released revisions. */
   readonly events: readonly E[]
-  /** Everything up to here was given, or is not told by any stream. */
+  /** Every revision up to this one was released or appears in no stream. */
   readonly through: bigint
-  /** When to ask again although nothing arrives; null when only an arrival can help. */
+  /** When to call `take` again if nothing arrives. Null if only a new event can release anything. */
   readonly wakeAtMs: number | null
 }
 
 interface Stream {
   frontier: bigint
-  /** When it last told anything. */
+  /** When it last delivered an event or advanced. */
   heardMs: number
-  /** Since when it is not open; null while it is. */
+  /** When it was closed, or null while it is open. */
   unopenedMs: number | null
 }
 
@@ -50,7 +49,7 @@ interface Held<E> {
 export class RevisionMerger<E extends Mergeable> {
   readonly #limits: MergerLimits
   readonly #streams = new Map<string, Stream>()
-  /** Ascending by revision from `#first` on. */
+  /** Sorted by revision, starting at index `#first`. */
   #held: Held<E>[] = []
   #first = 0
   #bytes = 0
@@ -102,7 +101,7 @@ export class RevisionMerger<E extends Mergeable> {
     this.#held.splice(at, 0, held)
   }
 
-  /** The stream has told everything up to `revision`. */
+  /** Marks the stream as complete up to `revision`. */
   advance(stream: string, revision: bigint, nowMs: number): void {
     const known = this.#streams.get(stream)
     if (known !== undefined) known.frontier = maxBigInt(known.frontier, revision)
@@ -137,7 +136,7 @@ export class RevisionMerger<E extends Mergeable> {
     return { late, events, through: this.#through, wakeAtMs }
   }
 
-  /** When it may go on: in the past when nothing keeps it. */
+  /** Returns when the revision can be released. The time is in the past if nothing blocks it. */
   #dueMs(next: Held<E>, proven: bigint, nowMs: number): number {
     if (proven >= next.revision) return next.arrivedMs
     if (next.revision > this.#through + 1n && proven < next.revision - 1n) return this.#afterHoleMs(next, nowMs)
@@ -145,7 +144,7 @@ export class RevisionMerger<E extends Mergeable> {
     return next.arrivedMs + (whole ? 0 : this.#limits.settleMs)
   }
 
-  /** A stream that is behind but tells something is waited for; one that is silent, or stays away, only for so long. */
+  /** Waits for a lagging stream as long as it is active. The wait for a silent or closed stream is bounded. */
   #afterHoleMs({ revision, arrivedMs }: Held<E>, nowMs: number): number {
     const { holdMs, holdUnopenedMs } = this.#limits
     let dueMs = arrivedMs
@@ -168,7 +167,7 @@ export class RevisionMerger<E extends Mergeable> {
     return least ?? this.#through
   }
 
-  /** Index of the first entry at or above the revision; most arrive near the end. */
+  /** Returns the index of the first entry at or above the revision. */
   #placeOf(revision: bigint): number {
     let low = this.#first
     let high = this.#held.length
@@ -180,7 +179,7 @@ export class RevisionMerger<E extends Mergeable> {
     return low
   }
 
-  /** Removing one by one from the front would be quadratic. */
+  /** Drops released entries in bulk, because removing them one by one would be quadratic. */
   #compact(): void {
     if (this.#first < 1_024 && this.#first < this.#held.length) return
     this.#held = this.#held.slice(this.#first)

@@ -1,31 +1,31 @@
 import type { ScopeError } from '../core/errors'
 import type { ObjectEvent } from './apiEvent'
 
-/** What the streams of one cluster tell together, in order. */
+/** The items of a cluster's merged streams, in order. */
 export type SourceItem =
   | {
       readonly kind: 'events'
-      /** Whole revisions, ascending, above everything given before. */
+      /** Complete revisions in ascending order, all after the previous item. */
       readonly events: readonly ObjectEvent[]
       readonly through: bigint
       readonly receivedAtMs: number
-      /** Written before its stream was opened: `receivedAtMs` is only a bound then. */
+      /** True if the events were written before their stream opened. `receivedAtMs` is then only a bound. */
       readonly catchingUp: boolean
     }
   /** Nothing up to `through` is missing. */
   | { readonly kind: 'progress'; readonly through: bigint }
-  /** Changes of revisions that were passed already, in the order of each object. */
+  /** Changes in revisions that were already passed. They are in order for each object. */
   | { readonly kind: 'late'; readonly events: readonly ObjectEvent[]; readonly receivedAtMs: number }
-  /** What lies between is not told whole; declared before what is read behind it. */
+  /** The revisions in this range are incomplete. A gap precedes the events of the re-list. */
   | {
       readonly kind: 'gap'
       readonly fromRevision: bigint
       readonly toRevision: bigint
       readonly reason: string
-      /** Of the resources that it is about: the others are told whole. */
+      /** The key prefixes of the affected resources. All other resources are complete. */
       readonly keyPrefixes: readonly string[]
     }
-  /** Each resource is told whole up to here; in place, so that whoever kept what came before may rely on it. */
+  /** The revision up to which each resource is complete. It can be saved once all earlier items are stored. */
   | { readonly kind: 'frontiers'; readonly frontiers: ReadonlyMap<string, bigint> }
   | {
       readonly kind: 'connection'

@@ -7,10 +7,10 @@ export interface Received extends ObjectEvent {
   readonly catchingUp: boolean
 }
 
-/** Events that arrived this close to each other share a time, which is when the last of them did. */
+/** Events that arrive within this interval share the receive time of the last one. */
 const sameMomentMs = 250
 
-/** What the merger let go as items; events of one item are all live or all caught up. Only the last reaches `through`. */
+/** Converts released events to items, each entirely live or entirely catching up. Only the last reaches `through`. */
 export function* itemsOf(taken: Taken<Received>, told: bigint): Generator<SourceItem> {
   const { late, events, through } = taken
   if (late.length > 0) {
@@ -32,7 +32,7 @@ export function* itemsOf(taken: Taken<Received>, told: bigint): Generator<Source
   if (through > last) yield { kind: 'progress', through }
 }
 
-/** Cut where the kind or the moment changes, never within a revision. */
+/** Splits where `catchingUp` changes or the receive times are too far apart, but never within a revision. */
 function* groupsOf(events: readonly Received[]): Generator<readonly Received[]> {
   let start = 0
   for (let i = 1; i < events.length; i++) {

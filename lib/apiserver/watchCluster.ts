@@ -14,29 +14,29 @@ import { itemsOf, type Received } from './takenItems'
 import { watchResource } from './watchResource'
 
 /**
- * All watches of one cluster as one stream in the order of revisions, which goes on while kinds come and go, and while
- * the server forgets what some of them have not heard yet. It ends when the signal aborts; it rejects when the cluster
- * was set back in time.
+ * Merges all watches of one cluster into one stream in revision order. It continues when resources are added or
+ * removed, and when the server drops undelivered revisions. It ends when the signal aborts, and rejects if the cluster
+ * was rolled back.
  */
 export interface WatchClusterOptions {
   readonly client: ApiClient
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly limits: ApiLimits
-  /** Everything up to here is recorded. */
+  /** History is recorded up to this revision. */
   readonly through: bigint
-  /** The newest revision when this began: what lies below was not seen live. */
+  /** The head revision at the start. Revisions up to it are not live. */
   readonly head: bigint
-  /** Each begins where its frontier stands; at 0 with a list. */
+  /** Each stream resumes at its frontier. A stream whose frontier is 0 starts with a list. */
   readonly streams: readonly ObjectStream[]
-  /** Of resources that are no longer served: what they still hold ends. */
+  /** Streams of resources that are no longer served. Their remaining objects are deleted. */
   readonly gone: readonly ObjectStream[]
-  /** The streams of now: those that are watched already, told under which version, and new ones. And the newest revision. */
+  /** Runs discovery. Returns the head revision and the current streams, both new and already watched. */
   readonly rediscover: (
     watched: ReadonlyMap<string, ObjectStream>,
   ) => Promise<{ readonly streams: readonly ObjectStream[]; readonly head: bigint }>
   readonly readHead: (signal: AbortSignal) => Promise<bigint>
-  /** One sentence while some resource cannot be read. */
+  /** Receives a message while a resource cannot be read, and null otherwise. */
   readonly onTrouble: (sentence: string | null) => void
   readonly log: (message: string) => void
   readonly random?: () => number
@@ -48,18 +48,18 @@ interface Watch {
   readonly abort: AbortController
   running: Promise<void>
   isOpen: boolean
-  /** No longer served: it ends with what it holds. */
+  /** The resource is no longer served, so its remaining objects are deleted. */
   isGone: boolean
   readonly absentAt: bigint
   watchedMs: number | null
-  /** Waits for a list, or is in one. */
+  /** It is waiting for a re-list, or being re-listed. */
   isUnheard: boolean
-  /** Its path is not served; discovery says whether it is gone or has another. */
+  /** Its path returned 404. Discovery determines whether it was removed or has a new version. */
   isAstray: boolean
   trouble: { readonly sinceMs: number; readonly error: ScopeError } | null
 }
 
-/** Resources whose objects say that kinds come or go. */
+/** A change to one of these resources can add or remove other resources. */
 const definitions = new Set(['customresourcedefinitions', 'apiservices'])
 /** A definition has the same name as its resource. */
 const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
@@ -72,7 +72,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const watches = new Map<string, Watch>()
   const asides: SourceItem[] = []
   const failures: unknown[] = []
-  /** Those that a list must bring up to date, since no watch can; gathered, because they come in flocks. */
+  /** Watches that need a re-list. They are batched, because many usually need one at the same time. */
   let unheard: Watch[] = []
   let unheardMs: number | null = null
   let connected = false
@@ -160,7 +160,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  /** Its next word is a list. `sinceMs`: how long it is known already that no other will come. */
+  /** Queues a re-list. `sinceMs` backdates the request, which shortens the wait. */
   function hearNothing(watch: Watch, sinceMs: number): void {
     watch.isUnheard = true
     unheard.push(watch)
@@ -221,7 +221,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       lostWords = ''
       asides.push({ kind: 'connection', state: 'open', error: null })
     } else if (error !== null && error.message !== lostWords && [...watches.values()].every((one) => !one.isOpen)) {
-      // A cut and then a refusal: each is told, since the second says why it does not come back.
+      // Each distinct error is reported, because a denial after a disconnect explains why it does not recover.
       connected = false
       lostWords = error.message
       asides.push({ kind: 'connection', state: 'lost', error })
@@ -229,7 +229,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  /** Objects that are left without a word on their end get it by a last list, which finds nothing. */
+  /** Removes a watch. If it still has objects, a final empty re-list first deletes them. */
   function leave(watch: Watch): void {
     watch.abort.abort()
     if (watch.isUnheard || !watch.stream.isEmpty) {
@@ -245,7 +245,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   async function lookAround(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
-      // Watches go on during discovery, so only what was delivered before it can contradict its head.
+      // Watches continue during discovery, so only revisions that were delivered earlier can contradict its head.
       const delivered = told
       const { streams, head } = await options.rediscover(watched)
       if (head < delivered) throw setBack(head, delivered)
@@ -263,7 +263,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       }
     } catch (error) {
       if (error instanceof ScopeError && error.code === 'NOT_COVERED') failures.push(error)
-      // What is watched goes on; the next look may find more.
+      // Existing watches continue, and discovery is retried.
       else if (!signal.aborted) {
         options.log(`discovery failed: ${sentenceOf(error)}`)
         if ([...watches.values()].some(({ isAstray }) => isAstray)) discoverAtMs = clock.nowMs() + limits.troubleMs
@@ -279,20 +279,20 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     for (const resume of waiting) resume()
   }
 
-  /** What each stream has told of what was given; taken in the same turn as that. */
+  /** Returns each stream's frontier, capped at `through`. It must be called in the same tick as `merger.take`. */
   function frontiersAt(through: bigint): ReadonlyMap<string, bigint> {
     const known = [...watches].filter(([, { stream }]) => stream.frontier > 0n)
     return new Map(known.map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
   }
 
-  /** After a restart of the server each watch finds out by itself: those that are still away may belong to the flock. */
+  /** Each watch notices a server restart separately, so the re-list waits longer while some are still disconnected. */
   function readAtMs(): number {
     if (unheardMs === null) return Number.POSITIVE_INFINITY
     const areAway = [...watches.values()].some((watch) => !watch.isOpen && !watch.isUnheard && !watch.isAstray)
     return unheardMs + (areAway ? limits.holdUnopenedMs : limits.holdMs)
   }
 
-  /** Starts what is due; answers when the next thing is. */
+  /** Starts the re-lists and discovery that are due, and returns the next due time. */
   function tend(now: number): number {
     if (now >= readAtMs()) {
       const flock = unheard
@@ -326,7 +326,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       const taken = merger.take(now)
       const frontiers = now >= frontiersAtMs ? frontiersAt(taken.through) : null
       letGo()
-      // A gap is declared before anything that was read behind it.
+      // A gap must precede the events of its re-list.
       yield* asides.splice(0)
       yield* itemsOf(taken, told)
       told = taken.through
@@ -350,7 +350,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   }
 }
 
-/** Which resources are not being read, and why the first of them is not. */
+/** Lists the resources that cannot be read, with the error of the first. */
 function troubleOf(watches: ReadonlyMap<string, Watch>, sinceMs: number): string | null {
   const bad = [...watches].flatMap(([name, { trouble }]) =>
     trouble !== null && trouble.sinceMs <= sinceMs ? [{ name, error: trouble.error }] : [],

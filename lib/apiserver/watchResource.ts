@@ -10,16 +10,16 @@ import type { ObjectStream } from './objectStream'
 import { parseWatchLine } from './parseObject'
 
 /**
- * Keeps one resource's watch open: after each end, cut or refusal the next one begins at the stream's frontier, so
- * that nothing is lost; what the server repeats is told once.
+ * Receives the output of one resource's watch. After any end or failure, the next watch starts at the stream's
+ * frontier, so no event is lost. Repeated events are delivered only once.
  */
 export interface WatchSink {
-  /** Resolves when there is room for more: the stream is not read before. */
+  /** Resolves when there is capacity for more. The stream is not read until then. */
   event(event: ObjectEvent, bytes: number): Promise<void>
-  /** The frontier has moved. */
+  /** Called when the frontier advances. */
   advanced(): void
   opened(): void
-  /** Null: the server ended it in its own time, and the next one is asked for at once. */
+  /** `error` is null if the server ended the watch normally. */
   ended(error: ScopeError | null): void
 }
 
@@ -32,19 +32,19 @@ export interface WatchContext {
   readonly random: () => number
 }
 
-/** `expired`: the server no longer has what follows the frontier. `gone`: it no longer serves the resource. */
+/** `expired` means that the revisions after the frontier were dropped. `gone` means that the resource is not served. */
 export type WatchEnd = 'expired' | 'gone' | 'stopped'
 
 export async function watchResource(stream: ObjectStream, sink: WatchSink, context: WatchContext): Promise<WatchEnd> {
   const { clock, signal, backoff } = context
-  // Events have no watch cache and with it no bookmarks; of others it shows.
+  // Events have no watch cache, and therefore no bookmarks. For other resources, this is learned from the stream.
   const habits = { hasBookmarks: stream.resource.plural !== 'events' }
   while (!signal.aborted) {
     const from = stream.frontier
     try {
       await watchOnce(stream, sink, context, habits)
       sink.ended(null)
-      // A server that ends each watch at once must not be asked in a circle.
+      // Backs off if the watch made no progress, to avoid a busy loop.
       if (stream.frontier > from) backoff.reset()
       else await clock.sleep(backoff.next(), signal)
     } catch (error) {
@@ -68,7 +68,7 @@ async function watchOnce(
 ): Promise<void> {
   const { client, limits, signal, random } = context
   const path = pathOf(stream.resource)
-  // Spread, so that not all watches of a cluster end in the same second.
+  // The timeout is randomized, so that the watches of a cluster do not all end at once.
   const seconds = habits.hasBookmarks ? limits.watchSeconds : limits.unmarkedWatchSeconds
   const timeoutSeconds = Math.ceil(seconds * (1 + random()))
   const response = await client.open(
@@ -112,7 +112,7 @@ async function takeLine(line: string, stream: ObjectStream, sink: WatchSink): Pr
   return parsed.type
 }
 
-/** An error inside the stream: the answer's status was sent long before. */
+/** Converts an error that arrives inside the stream, after the HTTP status was sent. */
 function errorOf(
   { code, reason, retryAfterMs }: Extract<ReturnType<typeof parseWatchLine>, { type: 'ERROR' }>,
   path: string,

@@ -5,8 +5,6 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { runPlugin } from '@/lib/apiserver/execPlugin'
 import { loadLogin } from '@/lib/apiserver/kubeconfig'
 
-/** Credentials as kubectl's own client reads them. */
-
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-login-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
@@ -35,7 +33,7 @@ const login = (user: object, cluster?: object) =>
   loadLogin({ kubeconfig: kubeconfig(user, cluster), context: null } as Parameters<typeof loadLogin>[0])
 
 describe('a kubeconfig', () => {
-  it('says for whom somebody asks, groups and more included', async () => {
+  it('produces impersonation headers for groups, UID and extras', async () => {
     const user = {
       token: 't',
       as: 'jane',
@@ -50,7 +48,7 @@ describe('a kubeconfig', () => {
     })
   })
 
-  it('tells its plug-in the certificate, also where that is a file', async () => {
+  it('passes the CA certificate from a file to its plugin', async () => {
     writeFileSync(path.join(folder, 'ca.crt'), 'a certificate')
     const exec = { apiVersion: 'client.authentication.k8s.io/v1', command: 'x', provideClusterInfo: true }
     const { exec: completed } = await login({ exec }, { 'certificate-authority': 'ca.crt' })
@@ -61,8 +59,8 @@ describe('a kubeconfig', () => {
   })
 })
 
-describe('a credential plug-in', () => {
-  it('gives a token and when it ends', async () => {
+describe('a credential plugin', () => {
+  it('returns a token and its expiry time', async () => {
     const status = { token: 'a-token\n', expirationTimestamp: '2027-01-01T00:00:00Z' }
     const command = plugin('good', `printf %s '${JSON.stringify({ status })}'`)
     expect(await runPlugin({ command })).toEqual({
@@ -75,17 +73,17 @@ describe('a credential plug-in', () => {
 
   it.each([
     [
-      'its exit and last words',
+      'has the exit code and last error line',
       'echo first >&2; echo "Token has expired, run aws sso login" >&2; exit 255',
       /exit code 255, "Token has expired, run aws sso login"/,
     ],
-    ['no key that it printed', 'echo "bad key AKIAIOSFODNN7EXAMPLEAKIAIOSFODNN7" >&2; exit 1', /"bad key …"/],
-    ['that its answer is none', 'echo hello', /not a valid ExecCredential/],
-  ])('that fails says %s', async (_, script, words) => {
+    ['hides a printed key', 'echo "bad key AKIAIOSFODNN7EXAMPLEAKIAIOSFODNN7" >&2; exit 1', /"bad key …"/],
+    ['reports invalid output', 'echo hello', /not a valid ExecCredential/],
+  ])('fails with a message that %s', async (_, script, words) => {
     await expect(runPlugin({ command: plugin('bad', script) })).rejects.toThrow(words)
   })
 
-  it('that is missing says what to install', async () => {
+  it('suggests what to install if it is missing', async () => {
     await expect(runPlugin({ command: '/none/gke-gcloud-auth-plugin' })).rejects.toThrow(/gcloud components install/)
     await expect(runPlugin({ command: '/none/x', installHint: 'Get x.' })).rejects.toThrow(/was not found.* Get x\./)
   })

@@ -14,8 +14,8 @@ function line(type: 'ADDED' | 'MODIFIED' | 'DELETED', revision: number, name = '
 const stream = (known: [string, { modRevision: bigint; createRevision: bigint; version: bigint }][] = []) =>
   new ObjectStream(pods, '/registry/pods/', 100n, known)
 
-describe('one resource’s watch', () => {
-  it('gives keys as etcd has them and values without the revision', () => {
+describe('ObjectStream', () => {
+  it('produces etcd keys, and values without the resourceVersion', () => {
     expect(stream().take(line('ADDED', 101))).toEqual({
       type: 'put',
       key: Buffer.from('/registry/pods/shop/web'),
@@ -27,7 +27,7 @@ describe('one resource’s watch', () => {
     })
   })
 
-  it('counts versions from a creation that was seen, and from no other', () => {
+  it('counts versions only if the creation was seen', () => {
     const own = stream([['shop/old', { modRevision: 50n, createRevision: 0n, version: 0n }]])
     expect(own.take(line('ADDED', 101))).toMatchObject({ version: 1n, createRevision: 101n })
     expect(own.take(line('MODIFIED', 102))).toMatchObject({ version: 2n, createRevision: 101n })
@@ -36,7 +36,7 @@ describe('one resource’s watch', () => {
     expect(own.take(line('ADDED', 105))).toMatchObject({ version: 1n, createRevision: 105n })
   })
 
-  it('is complete below the newest revision it told, since one revision may take several objects', () => {
+  it('keeps the frontier below the newest revision, which may have more events', () => {
     const own = stream()
     own.take(line('DELETED', 110, 'a'))
     expect(own.frontier).toBe(109n)
@@ -44,25 +44,25 @@ describe('one resource’s watch', () => {
     expect(own.frontier).toBe(110n)
   })
 
-  it('tells what the server repeats once, and what the first time cut off', () => {
+  it('drops repeated events but delivers the rest of an interrupted revision', () => {
     const own = stream([
       ['shop/a', { modRevision: 90n, createRevision: 90n, version: 1n }],
       ['shop/b', { modRevision: 90n, createRevision: 90n, version: 1n }],
     ])
     expect(own.take(line('DELETED', 110, 'a'))).not.toBeNull()
-    // The watch was cut here and begins again at 109.
+    // The watch was interrupted here and restarts at 109.
     expect(own.take(line('DELETED', 110, 'a'))).toBeNull()
     expect(own.take(line('DELETED', 110, 'b'))).not.toBeNull()
   })
 
-  it('leaves out what the record has, as a watch from before its cursor repeats it', () => {
+  it('drops events that are already recorded', () => {
     const own = stream([['shop/web', { modRevision: 120n, createRevision: 101n, version: 3n }]])
     expect(own.take(line('MODIFIED', 120))).toBeNull()
     expect(own.take(line('MODIFIED', 121))).toMatchObject({ version: 4n })
   })
 })
 
-it('finds no difference in objects outside the scope when it lists again', () => {
+it('ignores objects outside the scope during a re-list', () => {
   const own = new ObjectStream(pods, '/registry/pods/', 100n, [], (key) => !String(key).endsWith('/excluded'))
   own.take(line('ADDED', 101, 'excluded'))
   expect([...own.endOthers(new Set(), 200n)]).toEqual([])

@@ -8,9 +8,9 @@ import { watchCluster } from '@/lib/apiserver/watchCluster'
 import { systemClock } from '@/lib/core/clock'
 
 /**
- * An hour of an apiserver on which little happens, in a moment. As real ones do, it sends bookmarks each minute for all
- * but Events, ends each watch after the time that was asked for, and etcd forgets what is older than five minutes: a
- * watch of Events from there is refused, since no cache stands in front of them.
+ * Simulates one hour of a mostly idle API server with fake timers. Like a real one, it sends bookmarks every minute
+ * except for Events, and ends each watch at the requested timeout. etcd compacts after five minutes, so a watch of
+ * Events from an older revision fails, because Events have no watch cache.
  */
 
 beforeEach(() => {
@@ -43,7 +43,7 @@ class QuietServer {
     for (const watch of this.#watches) this.#tell(watch)
   }
 
-  /** Like the socket of a request: silent for so long, it calls back. */
+  /** Returns a stream that behaves like a response socket, including its idle timeout. */
   open(path: string, query: Readonly<Record<string, string>>, signal: AbortSignal): PassThrough {
     const plural = path.split('/').at(-1) ?? ''
     const body = new PassThrough()
@@ -105,12 +105,12 @@ const resource = (plural: string) => ({
   shortNames: [],
 })
 
-describe('an hour in which little happens', () => {
+describe('a mostly idle hour', () => {
   it.each([
-    ['nothing but leases', [], 0],
-    ['an Event now and then', [3, 14, 33, 52], 0],
+    ['only leases', [], 0],
+    ['occasional Events', [3, 14, 33, 52], 0],
     ['watches that overtake a slow discovery', [], 25_000],
-  ])('%s: nothing is missing, and nothing is delivered twice', async (_what, eventMinutes, discoveryMs) => {
+  ])('loses and repeats nothing with %s', async (_what, eventMinutes, discoveryMs) => {
     const server = new QuietServer()
     const stop = new AbortController()
     const items: SourceItem[] = []

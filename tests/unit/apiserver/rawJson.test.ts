@@ -4,7 +4,7 @@ import { parseWatchLine, storedValueOf } from '@/lib/apiserver/parseObject'
 import { elementsOf, withoutMember } from '@/lib/apiserver/rawJson'
 import { readRecordedStreams } from '../../support/recordedStreams'
 
-describe('the resourceVersion is cut out, and nothing else is touched', () => {
+describe('withoutMember', () => {
   it.each([
     ['in the middle', '{"metadata":{"a":1,"resourceVersion":"7","b":2}}', '{"metadata":{"a":1,"b":2}}'],
     ['first', '{"metadata":{"resourceVersion":"7","b":2}}', '{"metadata":{"b":2}}'],
@@ -14,20 +14,20 @@ describe('the resourceVersion is cut out, and nothing else is touched', () => {
     ['no metadata', '{"a":{"resourceVersion":"7"}}', '{"a":{"resourceVersion":"7"}}'],
     ['spaces', '{ "metadata" : { "resourceVersion" : "7" , "b" : 2 } }', '{ "metadata" : { "b" : 2 } }'],
     [
-      'the same words elsewhere',
+      'the same name elsewhere',
       '{"spec":{"resourceVersion":"7"},"metadata":{"annotations":{"x":"\\"resourceVersion\\":\\"7\\",{"},"resourceVersion":"7"}}',
       '{"spec":{"resourceVersion":"7"},"metadata":{"annotations":{"x":"\\"resourceVersion\\":\\"7\\",{"}}}',
     ],
     [
-      'numbers that a double does not hold',
+      'numbers that a double cannot represent',
       '{"metadata":{"resourceVersion":"7"},"n":9223372036854775807,"f":1.0}',
       '{"metadata":{},"n":9223372036854775807,"f":1.0}',
     ],
-  ])('%s', (_name, text, expected) => {
+  ])('removes only the resourceVersion: %s', (_name, text, expected) => {
     expect(withoutMember(text, ['metadata', 'resourceVersion'])).toBe(expected)
   })
 
-  it('holds for recorded objects', () => {
+  it('removes only the resourceVersion from recorded objects', () => {
     for (const lines of readRecordedStreams().values()) {
       for (const line of lines.slice(0, 60)) {
         const parsed = parseWatchLine(line)
@@ -40,7 +40,7 @@ describe('the resourceVersion is cut out, and nothing else is touched', () => {
   })
 })
 
-it('elements are found whatever stands in them', () => {
+it('finds array elements with any content', () => {
   const text = '[ {"a":"]},{"} , 1,"x\\\\" , [[]],{}]'
   expect([...elementsOf(text, 0)].map(({ from, to }) => text.slice(from, to))).toEqual([
     '{"a":"]},{"}',
@@ -52,7 +52,7 @@ it('elements are found whatever stands in them', () => {
   expect([...elementsOf('[ ]', 0)]).toEqual([])
 })
 
-describe('lines', () => {
+describe('linesOf', () => {
   const split = async (chunks: string[], limit = 100) => {
     async function* give() {
       for (const chunk of chunks) yield Buffer.from(chunk, 'latin1')
@@ -63,27 +63,27 @@ describe('lines', () => {
   }
 
   it.each([
-    ['in one chunk', ['a\nbc\n'], ['a', 'bc']],
-    ['over chunks, a letter cut in two', ['a\nb\xc3', '\xa9c', '\n\nd\n'], ['a', 'béc', 'd']],
-    ['what is cut off is not told', ['a\nbc'], ['a']],
+    ['splits one chunk', ['a\nbc\n'], ['a', 'bc']],
+    ['joins chunks that split a character', ['a\nb\xc3', '\xa9c', '\n\nd\n'], ['a', 'béc', 'd']],
+    ['drops a truncated last line', ['a\nbc'], ['a']],
   ])('%s', async (_name, chunks, expected) => {
     expect(await split(chunks)).toEqual(expected)
   })
 
-  it('one that is too long is refused', async () => {
+  it('rejects a line that is too long', async () => {
     await expect(split(['a\n', 'b'.repeat(60), 'b'.repeat(60)])).rejects.toThrow('exceeds 100 bytes')
   })
 })
 
-describe('what cannot be read', () => {
+describe('parseWatchLine', () => {
   it.each([
-    ['no JSON', '{"type":"ADDED","object":{"data":{"password":"c4n4ry'],
-    ['no name', '{"type":"ADDED","object":{"metadata":{"resourceVersion":"7"},"x":"c4n4ry"}}'],
-    ['no revision', '{"type":"ADDED","object":{"metadata":{"name":"a"},"x":"c4n4ry"}}'],
-    ['a revision that is none', '{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"c4n4ry"}}}'],
+    ['invalid JSON', '{"type":"ADDED","object":{"data":{"password":"c4n4ry'],
+    ['a missing name', '{"type":"ADDED","object":{"metadata":{"resourceVersion":"7"},"x":"c4n4ry"}}'],
+    ['a missing revision', '{"type":"ADDED","object":{"metadata":{"name":"a"},"x":"c4n4ry"}}'],
+    ['an invalid revision', '{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"c4n4ry"}}}'],
     ['an unknown type', '{"type":"c4n4ry","object":{}}'],
-    ['no object', '{"type":"ADDED"}'],
-  ])('%s: is refused without repeating it', (_name, text) => {
+    ['a missing object', '{"type":"ADDED"}'],
+  ])('rejects %s without quoting the input', (_name, text) => {
     let message = ''
     try {
       parseWatchLine(text)

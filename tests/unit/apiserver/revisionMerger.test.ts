@@ -11,7 +11,7 @@ interface Told extends Mergeable {
 const put = (revision: number, name = `p${revision}`): Told => ({ type: 'put', modRevision: BigInt(revision), name })
 const del = (revision: number, name = `d${revision}`): Told => ({ type: 'delete', modRevision: BigInt(revision), name })
 
-/** Two open streams, everything through 10 told, at time 0. */
+/** Creates a merger at time 0, with two open streams that are complete up to revision 10. */
 function merger(): RevisionMerger<Told> {
   const made = new RevisionMerger<Told>(10n, limits)
   for (const stream of ['pods', 'leases']) {
@@ -23,15 +23,15 @@ function merger(): RevisionMerger<Told> {
 
 const names = (events: readonly Told[]) => events.map(({ name }) => name)
 
-describe('a revision goes on', () => {
-  it('at once when the one below it was told', () => {
+describe('releasing revisions', () => {
+  it('releases a revision immediately after its predecessor', () => {
     const made = merger()
     made.push('pods', put(11), 1, 5)
     made.push('leases', put(12), 1, 6)
     expect(made.take(6)).toEqual({ late: [], events: [put(11), put(12)], through: 12n, wakeAtMs: null })
   })
 
-  it('in order, whichever stream is quicker', () => {
+  it('releases in order, whichever stream is faster', () => {
     const made = merger()
     made.push('leases', put(12), 1, 5)
     expect(names(made.take(5).events)).toEqual([])
@@ -39,7 +39,7 @@ describe('a revision goes on', () => {
     expect(names(made.take(40).events)).toEqual(['p11', 'p12'])
   })
 
-  it('at once when every stream is past the hole below it', () => {
+  it('releases immediately once every stream has passed the hole', () => {
     const made = merger()
     made.push('pods', put(15), 1, 5)
     expect(made.take(5).events).toEqual([])
@@ -48,14 +48,14 @@ describe('a revision goes on', () => {
     expect(names(made.take(6).events)).toEqual(['p15'])
   })
 
-  it('after the hold when nothing ever tells of the hole', () => {
+  it('releases after the hold time if no stream fills the hole', () => {
     const made = merger()
     made.push('pods', put(15), 1, 500)
     expect(made.take(1_499)).toMatchObject({ events: [], through: 10n, wakeAtMs: 1_500 })
     expect(made.take(1_500)).toMatchObject({ events: [put(15)], through: 15n, wakeAtMs: null })
   })
 
-  it('not while a stream that is behind still tells', () => {
+  it('waits while a lagging stream is still active', () => {
     const made = merger()
     made.push('pods', put(100), 1, 0)
     made.advance('leases', 20n, 900)
@@ -65,7 +65,7 @@ describe('a revision goes on', () => {
     expect(names(made.take(2_800).events)).toEqual(['p100'])
   })
 
-  it('later while a stream is not open, but not for good', () => {
+  it('waits longer, but not forever, for a closed stream', () => {
     const made = merger()
     made.setOpen('leases', false, 0)
     made.push('pods', put(15), 1, 0)
@@ -75,7 +75,7 @@ describe('a revision goes on', () => {
     expect(made.take(10_001).wakeAtMs).toBe(11_001)
   })
 
-  it('only whole: an expired lease deletes many objects in one', () => {
+  it('waits for all deletes of one revision', () => {
     const made = merger()
     made.push('leases', del(11, 'a'), 1, 0)
     expect(made.take(50)).toMatchObject({ events: [], wakeAtMs: 100 })
@@ -85,7 +85,7 @@ describe('a revision goes on', () => {
     expect(names(made.take(61).events)).toEqual(['a', 'b', 'p12'])
   })
 
-  it('whatever is missing once too much is held', () => {
+  it('releases early when the buffer is full', () => {
     const made = merger()
     made.push('pods', put(15), 600, 0)
     made.push('pods', put(17), 600, 0)
@@ -95,8 +95,8 @@ describe('a revision goes on', () => {
   })
 })
 
-describe('what comes below', () => {
-  it('is late, and everything that was pushed comes out once', () => {
+describe('late events', () => {
+  it('returns an event below the released revision once, as late', () => {
     const made = merger()
     made.push('pods', put(15), 1, 0)
     expect(names(made.take(2_000).events)).toEqual(['p15'])
@@ -107,7 +107,7 @@ describe('what comes below', () => {
 })
 
 describe('without events', () => {
-  it('bookmarks of every stream move the end', () => {
+  it('advances to the lowest bookmark of all streams', () => {
     const made = merger()
     made.advance('pods', 30n, 0)
     expect(made.take(0).through).toBe(10n)
@@ -115,7 +115,7 @@ describe('without events', () => {
     expect(made.take(0).through).toBe(25n)
   })
 
-  it('a stream that left no longer holds up the others', () => {
+  it('does not wait for a removed stream', () => {
     const made = merger()
     made.advance('pods', 30n, 0)
     made.removeStream('leases')
@@ -123,13 +123,13 @@ describe('without events', () => {
   })
 })
 
-describe('any order of arrival', () => {
-  it.each([1, 2, 3, 4, 5])('whole revisions come out ascending, each event once (seed %i)', (seed) => {
+describe('random arrival order', () => {
+  it.each([1, 2, 3, 4, 5])('returns complete revisions in order, and each event once (seed %i)', (seed) => {
     const random = seededRandom(seed)
     const streams = ['a', 'b', 'c'].map((name) => ({ name, due: [] as Told[] }))
     const all = new Set<string>()
     for (let revision = 11; revision < 400; revision++) {
-      if (random() < 0.1) continue // told by nobody
+      if (random() < 0.1) continue // No stream has this revision.
       const stream = streams[Math.floor(random() * 3)]
       const many = random() < 0.1 ? 3 : 1
       for (let i = 0; i < many; i++) {
