@@ -1,27 +1,27 @@
 import { etcdError } from './etcdError'
 import { textOfKey } from './keyspace'
 
-/** Users, roles and tokens of a cluster, and who may do what. Keys are latin1 text, which sorts as bytes do. */
+/** A cluster's users, roles, tokens and permission checks. Keys are latin1 strings, which sort like bytes. */
 
 export interface Permission {
-  /** As in authpb: read, write, both. */
+  /** As in authpb: 0 is read, 1 is write, and 2 is both. */
   readonly type: 0 | 1 | 2
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
 }
 
 interface User {
-  /** Null: it can only log in with a certificate. */
+  /** Null if the user can log in only with a certificate. */
   password: string | null
   readonly roles: Set<string>
 }
 
-/** Who calls; null without a token. */
+/** The user name of the caller, or null without a token. */
 export type Caller = string | null
 
 const read = 0
 const write = 1
-/** The end of a range that has none. */
+/** The end of an unbounded range. */
 const toEnd = null
 
 export class Auth {
@@ -59,7 +59,7 @@ export class Auth {
     return token
   }
 
-  /** As when their time is up: the next call with one is refused. */
+  /** Simulates expiry. The next call with an existing token is rejected. */
   expireTokens(): void {
     this.#tokens.clear()
   }
@@ -121,7 +121,7 @@ function intervalOf({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): In
   return { from, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? toEnd : textOfKey(rangeEnd) }
 }
 
-/** Several grants that touch are as good as one. */
+/** Adjacent or overlapping grants count as one. */
 function covers(granted: readonly Interval[], wanted: Interval): boolean {
   let reached = wanted.from
   for (const { from, end } of [...granted].sort((a, b) => (a.from < b.from ? -1 : 1))) {

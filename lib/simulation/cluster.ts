@@ -6,45 +6,45 @@ import { Leases } from './leases'
 import { type Applied, type Entry, Member, type MemberPlace, type MemberState, type Outcome } from './member'
 
 /**
- * Several members that agree: one leader a term, entries decided while a majority is there, elections when it is not.
- * Consensus itself is not played through message by message; what a client can see of it is.
+ * A simulated Raft cluster with one leader per term. It commits entries while it has a quorum, and holds an election
+ * when the leader is lost. It models what clients can observe, not the individual Raft messages.
  */
 
 export interface ClusterOptions {
   readonly members: readonly MemberPlace[]
   readonly clock: Clock
-  /** 0 to 1: elections take their time by it. */
+  /** Returns a number from 0 to 1. It determines the timing of elections. */
   readonly random: () => number
-  /** As `--initial-cluster-token`: part of every id. */
+  /** Like `--initial-cluster-token`, it is an input to all IDs. */
   readonly token?: string
   readonly electionTimeoutMs?: number
-  /** What the members had when they were last stopped, all at once. */
+  /** The members' state when the cluster was last shut down. */
   readonly past?: Past | null
 }
 
-/** Where a cluster goes on. */
+/** The state from which a cluster resumes. */
 export interface Past {
   readonly keyspace: Keyspace
   readonly index: bigint
   readonly term: bigint
 }
 
-/** An election as it was, for whoever compares with it what was seen. */
+/** The ground truth of an election, which tests compare with what was observed. */
 export interface Election {
   readonly atMs: number
   readonly term: bigint
   readonly leaderId: bigint
-  /** The one before handed over, because it was told to; otherwise it was lost. */
+  /** True if the previous leader handed over, and false if it was lost. */
   readonly wasAsked: boolean
 }
 
-/** How long etcd tries to get an entry or a read decided: 5 s and two election time-outs. */
+/** etcd's timeout for a proposal or a read: 5 s plus two election timeouts. */
 const requestTimeoutMs = 7_000
-/** From a leader's election to its first entry at the others. */
+/** The delay between an election and the new leader's first entry. */
 const firstEntryMs = 3
-/** Entries that a member may miss before it is sent a snapshot instead; etcd keeps 5,000 for it. */
+/** A member that misses more entries than this gets a snapshot. etcd also keeps 5,000. */
 const keptEntries = 5_000
-/** More than a month of a restless cluster. */
+/** Enough for more than a month of an unstable cluster. */
 const keptElections = 10_000
 
 export class Cluster {
@@ -95,22 +95,22 @@ export class Cluster {
     this.#wake()
   }
 
-  /** Has the entry decided and applied at the member that was asked; rejects with what `run` threw there. */
+  /** Commits an entry and waits until `member` has applied it. Rejects with any error that `run` threw there. */
   async propose<T>(member: Member, run: (state: MemberState) => Applied<T>): Promise<T> {
     await this.#reachesLeader(member)
     const outcome = await new Promise<Outcome>((answer) => this.#decide(run, { member, answer }))
     if ('error' in outcome) throw outcome.error
-    // `run` made it.
+    // The response was returned by `run`, so it is a T.
     return outcome.response as T
   }
 
-  /** Resolves when the member has applied all that was decided when it was asked: what it reads then is not stale. */
+  /** Resolves when the member has applied everything committed before the call, so that a read is not stale. */
   async readIndex(member: Member): Promise<void> {
     await this.#reachesLeader(member)
     await member.applied(this.#lastIndex)
   }
 
-  /** Ends the member's process. A leader that is asked to stop hands over first. */
+  /** Stops the member's process. In a graceful stop, a leader first transfers leadership. */
   stop(member: Member, how: 'asked' | 'killed' = 'asked'): void {
     const heir = this.#reachable().find((other) => other !== member && !other.place.isLearner)
     if (how === 'asked' && this.#leader === member && heir !== undefined) this.moveLeader(heir)
@@ -124,7 +124,7 @@ export class Cluster {
     this.#rejoin(member)
   }
 
-  /** Cuts the member off from its peers; clients still reach it. */
+  /** Partitions the member from its peers. Clients can still reach it. */
   isolate(member: Member): void {
     member.isConnected = false
     this.#review()
@@ -142,7 +142,7 @@ export class Cluster {
     this.#lead(to, true)
   }
 
-  /** Every member starts again from the backup. With the same token every id stays as it was. */
+  /** Restarts all members from the backup. With the same token, all IDs stay the same. */
   restore(backup: Keyspace, token: string): void {
     const places = this.members.map(({ place }) => place)
     this.id = clusterIdOf(places, token)
@@ -172,7 +172,7 @@ export class Cluster {
 
   #decide(run: Entry['run'], asked: Entry['asked']): void {
     this.#lastIndex++
-    const entry = { index: this.#lastIndex, term: this.#term, decidedMs: this.clock.nowMs(), run, asked }
+    const entry: Entry = { index: this.#lastIndex, term: this.#term, decidedMs: this.clock.nowMs(), run, asked }
     this.#entries.push(entry)
     if (this.#entries.length > 2 * keptEntries) this.#entries = this.#entries.slice(-keptEntries)
     for (const member of this.#reachable()) member.take(entry)
@@ -210,7 +210,7 @@ export class Cluster {
     for (const member of this.members) if (!member.isConnected) void this.#forgetLeader(member)
   }
 
-  /** Nobody is heard of: the leader is given up after the election time-out. */
+  /** A partitioned member forgets its leader after the election timeout. */
   async #forgetLeader(member: Member): Promise<void> {
     await this.clock.sleep(this.#electionTimeoutMs, this.#ending.signal)
     if (!member.isConnected) member.leaderId = 0n
@@ -220,7 +220,7 @@ export class Cluster {
     this.#electing = true
     const { random } = this.#options
     const signal = this.#ending.signal
-    // Entries are no longer decided, but the others notice only when their time-out has passed.
+    // Commits stop now, but the other members notice only after their election timeout.
     this.#leader = null
     await this.clock.sleep(this.#electionTimeoutMs * (1 + random()), signal)
     for (const member of this.members) if (member.isRunning) member.leaderId = 0n
@@ -235,7 +235,7 @@ export class Cluster {
     const candidates = this.#reachable().filter(({ place }) => !place.isLearner)
     const elected = candidates[Math.floor(random() * candidates.length)]
     if (elected === undefined || !this.#hasQuorum) return void this.#elect()
-    // A split vote costs a term that nobody leads.
+    // A split vote adds a term without a leader.
     this.#term += random() < 0.1 ? 2n : 1n
     this.#lead(elected, false)
   }
@@ -248,13 +248,13 @@ export class Cluster {
     this.leases.extendAll()
     const term = this.#term
     void this.clock.sleep(firstEntryMs, this.#ending.signal).then(() => {
-      // The first entry of a term is empty; until it is applied, members go on naming the term before.
+      // The first entry of a term is empty. Members report the previous term until they apply it.
       if (this.#term === term && this.#leader === leader) this.#decide(() => ({ commit: null, response: null }), null)
     })
     this.#wake()
   }
 
-  /** Back among the others: it is sent what it missed, or the whole state when that is no longer kept. */
+  /** Sends a returning member the entries that it missed, or a snapshot if they are no longer kept. */
   #rejoin(member: Member): void {
     if (!member.isRunning || !member.isConnected) return
     const missed = this.#entries.filter((entry) => entry.index > member.committedIndex)

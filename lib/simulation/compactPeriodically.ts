@@ -2,8 +2,8 @@ import type { Cluster } from './cluster'
 import { EtcdError } from './etcdError'
 
 /**
- * As `--auto-compaction-mode=periodic`: at most twice `keptMs` of the past is there at any time. What an earlier run
- * left goes soon after the start, so that many short runs do not add up.
+ * Simulates `--auto-compaction-mode=periodic`, which keeps at most twice `keptMs` of history. History from an earlier
+ * run is compacted soon after the start, so that many short runs do not accumulate.
  */
 export async function compactPeriodically(cluster: Cluster, keptMs: number, signal: AbortSignal): Promise<void> {
   const head = () => cluster.leader?.state.keyspace.revision ?? 0n
@@ -12,7 +12,7 @@ export async function compactPeriodically(cluster: Cluster, keptMs: number, sign
     await cluster.clock.sleep(waitMs, signal)
     const { leader } = cluster
     if (signal.aborted) return
-    // Without a leader nothing can be compacted; the next time will do.
+    // Compaction needs a leader, so it waits for the next interval.
     if (leader === null) continue
     const revision = due
     due = head()
@@ -31,7 +31,7 @@ async function compact(cluster: Cluster, revision: bigint): Promise<void> {
       return { commit: null, response: null }
     })
   } catch (error) {
-    // Compacted by a client in the same moment, or the leader was lost.
+    // A client compacted at the same time, or the leader was lost.
     if (!(error instanceof EtcdError)) throw error
   }
 }

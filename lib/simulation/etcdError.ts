@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js'
 
-/** An error as etcd answers it: the gRPC code and the words, both of which clients go by. */
+/** An error with etcd's gRPC code and message. Clients depend on both. */
 export class EtcdError extends Error {
   readonly code: status
   readonly details: string

@@ -1,17 +1,17 @@
 import { status } from '@grpc/grpc-js'
 
-/** What stands between a member and its clients: by default nothing. Hostile worlds put their own in its place. */
+/** Hooks for injecting faults between a member and its clients. */
 export interface Faults {
-  /** Awaited before a call is looked at; what it throws is the answer. */
+  /** Awaited before a call is handled. An error that it throws becomes the response. */
   beforeCall(path: string): Promise<void>
-  /** Awaited before the answer goes out. */
+  /** Awaited before the response is sent. */
   beforeAnswer(path: string): Promise<void>
-  /** How an error reaches the client. */
+  /** Transforms an error before it reaches the client. */
   disguise(refusal: Refusal): Refusal
-  /** `etcd grpc-proxy` numbers watches itself and keeps progress requests to itself. */
+  /** `etcd grpc-proxy` assigns its own watch IDs, and does not forward progress requests. */
   readonly numbersWatches: boolean
   readonly ignoresProgress: boolean
-  /** Asked at each watch response: true sends its events once more, as etcd did before 3.4.24 and 3.5.8. */
+  /** Called for each watch response. If true, its events are sent twice, as etcd did before 3.4.24 and 3.5.8. */
   repeatsEvents(): boolean
 }
 
@@ -29,7 +29,7 @@ export const noFaults: Faults = {
   repeatsEvents: () => false,
 }
 
-/** As `etcd grpc-proxy` behaves: errors keep their words and lose their code. */
+/** Behaves like `etcd grpc-proxy`. Errors keep their message and lose their code. */
 export const grpcProxyHabits: Faults = {
   ...noFaults,
   disguise: ({ details }) => ({ code: status.UNKNOWN, details }),

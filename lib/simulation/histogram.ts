@@ -1,7 +1,7 @@
-/** etcd's buckets for times of the disk: 1 ms to 8 s, each twice the one before. */
+/** etcd's buckets for disk latency. They double from 1 ms to 8 s. */
 const boundsSeconds = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i)
 
-/** Durations as Prometheus counts them. */
+/** A Prometheus histogram of durations. */
 export class Histogram {
   #counts: number[] = []
   #count = 0
@@ -19,7 +19,7 @@ export class Histogram {
     this.#sumSeconds += seconds
   }
 
-  /** As when the process that counts is a new one. */
+  /** Simulates a process restart. */
   reset(): void {
     this.#counts = boundsSeconds.map(() => 0)
     this.#count = 0

@@ -2,9 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hexOfId } from '../core/int64'
 import type { Node } from './services/node'
 
-/** What etcd serves over HTTP on its client port: `/health`, `/version`, `/metrics`. */
+/** The HTTP endpoints on etcd's client port: `/health`, `/version` and `/metrics`. */
 
-/** The life of the member's process. */
 export interface ProcessLife {
   readonly startedMs: number
 }

@@ -10,8 +10,8 @@ import { bind, type MemberServer, serve } from './memberServer'
 import { Watchers } from './watchers'
 
 /**
- * An etcd of several members in this process, speaking the real protocol to real clients. Time, randomness and faults
- * are passed in: in real time it stands in for etcd, in played time it is the world that the recorder is tried in.
+ * An in-process etcd cluster that speaks the real protocol to real clients. Time, randomness and faults are injected.
+ * With a real clock it replaces etcd in the demo. With a simulated clock it drives the fault tests of the recorder.
  */
 
 export type { Election } from './cluster'
@@ -22,22 +22,22 @@ export type { Member } from './member'
 export { readPast } from './memberDisk'
 
 export interface SimulationOptions extends Omit<ClusterOptions, 'members'> {
-  /** Names of the members; the first leads. */
+  /** The member names. The first member is the initial leader. */
   readonly names: readonly string[]
-  /** Client ports, one a member; left out: whichever are free. */
+  /** One client port per member. Defaults to free ports. */
   readonly ports?: readonly number[]
   readonly version?: string
-  /** Where each member keeps its state in a folder of its name, as `readPast` finds it; left out: in memory alone. */
+  /** Each member saves its state in a subfolder with its name, for `readSavedState`. If omitted, nothing is saved. */
   readonly folder?: string
-  /** Told once a member cannot write there any more. */
+  /** Called once when a member can no longer write to its folder. */
   readonly onDiskFailure?: (name: string, error: unknown) => void
-  /** How much of the past stays, as `--auto-compaction-retention`; left out: all of it. */
+  /** How much history is kept, like `--auto-compaction-retention`. If omitted, all of it is kept. */
   readonly keptMs?: number
-  /** Above this a member refuses writes, as with `--quota-backend-bytes`. */
+  /** A member rejects writes above this size, like `--quota-backend-bytes`. */
   readonly quotaBytes?: number
-  /** By default etcd's request limit and what gRPC may add to it. */
+  /** The size above which watch responses are fragmented. Defaults to etcd's request limit plus gRPC overhead. */
   readonly fragmentBytes?: number
-  /** What stands before each member; nothing by default. */
+  /** The faults to inject for each member. Defaults to none. */
   readonly faultsOf?: (name: string) => Faults
 }
 
@@ -47,11 +47,11 @@ export interface SimulatedEtcd {
   readonly endpoints: readonly string[]
   /** Resets the connections of one member's clients. */
   cut(member: Member): void
-  /** False: clients no longer reach the member, which goes on among the others. */
+  /** If false, clients cannot reach the member, but it stays connected to its peers. */
   setReachable(member: Member, isReachable: boolean): void
   stop(member: Member, how?: 'asked' | 'killed'): void
   start(member: Member): void
-  /** Every member starts again from an earlier state; with the same token, as the same cluster. */
+  /** Restarts all members from an earlier state. With the same token, the cluster ID stays the same. */
   restore(backup: Keyspace, token: string): void
   close(): Promise<void>
 }
@@ -64,7 +64,7 @@ export async function startSimulatedEtcd(options: SimulationOptions): Promise<Si
   const members = names.map((name, i) => ({
     name,
     clientUrl: endpoints[i] ?? '',
-    // Nobody listens there: what members say to each other stays within this process.
+    // Nothing listens at this URL, because the members communicate within this process.
     peerUrl: `http://${name}.simulated:2380`,
   }))
   const cluster = new Cluster({ ...options, members })

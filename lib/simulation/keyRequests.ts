@@ -15,7 +15,7 @@ import {
   txnResponse,
 } from './wire/messages'
 
-/** The KV service's requests on one member's keyspace: what is refused, what is written, what is answered. Pure. */
+/** Validates and executes KV requests against one member's keyspace, without I/O. */
 
 type Compare = Message<typeof compare>
 type RangeRequest = Message<typeof rangeRequest>
@@ -66,8 +66,8 @@ interface Written {
 }
 
 /**
- * A transaction has one revision, in which a key should change once. As in etcd a deletion "to the end" escapes this:
- * its range end is the smallest key, so that it seems to hold nothing.
+ * Rejects a transaction that changes a key twice. As in etcd, an open-ended delete escapes this check, because its
+ * range end is the smallest key and the range appears empty.
  */
 function checkOverlaps(ops: readonly RequestOp[]): Written {
   const deletes = ops.flatMap(({ deleteRange }) => {
@@ -94,7 +94,7 @@ function checkOverlaps(ops: readonly RequestOp[]): Written {
   return { puts, deletes }
 }
 
-/** True when the range of the request holds the key. */
+/** True if the request's range contains the key. */
 export function contains(range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }, text: string): boolean {
   const from = textOfKey(range.key)
   if (range.rangeEnd.length === 0) return text === from
@@ -138,7 +138,7 @@ function signOf(difference: bigint): number {
   return difference < 0n ? -1 : difference > 0n ? 1 : 0
 }
 
-/** What one request wrote, and its answer. */
+/** The commit and the response of one request. */
 export interface Done<Response> {
   readonly commit: Commit | null
   readonly response: Response
@@ -170,13 +170,13 @@ export function writeDelete(keyspace: Keyspace, request: DeleteRequest): Done<In
   return { commit, response: { ...response, header: { revision: keyspace.revision } } }
 }
 
-/** The branches that the comparisons choose, all of them before anything is written. */
+/** The branches that the comparisons select. All are evaluated before anything is written. */
 interface Plan {
   readonly succeeded: boolean
   readonly steps: readonly { readonly op: RequestOp; readonly inner: Plan | null }[]
 }
 
-/** Everything that could fail is looked at here: a transaction happens whole or not at all. */
+/** Checks everything that can fail in advance, so that the transaction is atomic. */
 function planTxn(keyspace: Keyspace, txn: TxnRequest): Plan {
   const succeeded = txn.compare.every((one) => holds(keyspace, one))
   const steps = (succeeded ? txn.success : txn.failure).map((op) => {
@@ -226,7 +226,7 @@ function runDelete(
 
 function holds(keyspace: Keyspace, comparison: Compare): boolean {
   const found = [...keyspace.range(comparison.key, comparison.rangeEnd)]
-  // A missing key has revisions and version 0, but no value that anything could be compared with.
+  // A missing key has revisions and a version of 0, but a comparison of its value always fails.
   if (found.length === 0) return comparison.target !== comparedBy.value && matches(comparison, null)
   return found.every((version) => matches(comparison, version))
 }

@@ -3,11 +3,11 @@ import type { KeyEvent } from '../etcd'
 import { etcdError } from './etcdError'
 
 /**
- * etcd's keyspace as one member holds it: every version of every key since the last compaction, revisions, leases.
- * Pure: no time, no network. A transaction that writes takes one revision, whatever it writes.
+ * One member's MVCC keyspace: all versions of all keys since the last compaction, and the leases. It uses no clock or
+ * I/O. Each transaction that writes anything takes exactly one revision.
  */
 
-/** One value in the history; `delete` has neither value nor version. */
+/** One version of a key. A `delete` has neither a value nor a version number. */
 export type Version = KeyEvent
 
 export interface Lease {
@@ -33,7 +33,7 @@ interface MutableLease extends Lease {
 
 const empty = new Uint8Array(0)
 
-/** Keys are kept as latin1 text: a bijection on bytes that sorts as they do. */
+/** Keys are stored as latin1 strings, which map one-to-one to bytes and sort in the same order. */
 export function textOfKey(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
 }
@@ -41,7 +41,7 @@ export function textOfKey(key: Uint8Array): string {
 export class Keyspace {
   /** An etcd that was never written to is at revision 1. */
   revision = 1n
-  /** etcd says -1 until the first compaction. */
+  /** etcd reports -1 until the first compaction. */
   compactRevision = -1n
   readonly #keys = new Map<string, History>()
   /** Every key with a history, in order. */
@@ -50,7 +50,7 @@ export class Keyspace {
   readonly #leases = new Map<bigint, MutableLease>()
   #valueBytes = 0
 
-  /** From what `kept` told and the commits that followed it; `leases` are seconds by id. */
+  /** Rebuilds a keyspace from `retainedCommits` and later commits. `leases` maps IDs to TTLs in seconds. */
   static load(commits: readonly Commit[], leases: ReadonlyMap<bigint, number>, compactRevision: bigint): Keyspace {
     const keyspace = new Keyspace()
     for (const [id, ttlSeconds] of leases) keyspace.grant(id, ttlSeconds)
@@ -64,7 +64,7 @@ export class Keyspace {
     return keyspace
   }
 
-  /** Shares the versions, which never change. */
+  /** The copy shares the versions, which are immutable. */
   clone(): Keyspace {
     const copy = new Keyspace()
     copy.revision = this.revision
@@ -77,7 +77,7 @@ export class Keyspace {
     return copy
   }
 
-  /** Keys and values of all versions: what the database file would hold at least. */
+  /** The size of all versions of all keys, which is a lower bound for the database file. */
   get sizeBytes(): number {
     return this.#valueBytes
   }
@@ -86,7 +86,7 @@ export class Keyspace {
     return this.#order.length
   }
 
-  /** Runs `work` as one transaction; null when it wrote nothing. */
+  /** Runs `work` as one transaction. Returns null if it wrote nothing. */
   write(work: (transaction: Transaction) => void): Commit | null {
     const transaction = new Transaction(this, this.revision + 1n)
     work(transaction)
@@ -97,7 +97,7 @@ export class Keyspace {
     return commit
   }
 
-  /** Keys in [key, end) alive at the revision, in order; without one, as they are now. */
+  /** Yields the live keys in [key, rangeEnd) in order, at `revision` or else at the current revision. */
   *range(key: Uint8Array, rangeEnd: Uint8Array, revision: bigint | null = null): Generator<Version> {
     for (const text of this.#textsIn(key, rangeEnd)) {
       const version = this.#at(text, revision)
@@ -105,7 +105,7 @@ export class Keyspace {
     }
   }
 
-  /** The key as it is now, the writes of a running transaction included. */
+  /** Returns the key's current version, including the writes of a running transaction. */
   newest(text: string): Version | null {
     const version = this.#at(text, null)
     return version?.type === 'put' ? version : null
@@ -116,16 +116,18 @@ export class Keyspace {
     if (revision > 0n && revision < this.compactRevision) throw etcdError('compacted')
   }
 
-  /** What was written from `revision` on, oldest first, at most `limit` revisions. */
+  /** Returns at most `limit` commits from `revision` on, oldest first. */
   commitsFrom(revision: bigint, limit = Number.POSITIVE_INFINITY): readonly Commit[] {
     const first = this.#commits[0]
     if (first === undefined) return []
-    // Every revision has one commit, so that its place can be counted.
+    // Each revision has exactly one commit, so its index can be computed.
     const from = revision <= first.revision ? 0 : Number(revision - first.revision)
     return this.#commits.slice(from, from + limit)
   }
 
-  /** All that is left, oldest first: of the time before the compaction only what was in force at it. */
+  /**
+   * Returns all retained history, oldest first. Before the compact revision, only versions that were live at it remain.
+   */
   kept(): readonly Commit[] {
     const first = this.#commits[0]?.revision ?? this.revision + 1n
     const older = new Map<bigint, Version[]>()
@@ -150,7 +152,7 @@ export class Keyspace {
       let keep = versions.findIndex((version) => version.modRevision > revision)
       if (keep === -1) keep = versions.length
       const inForce = versions[keep - 1]
-      // What is in force at the compacted revision stays readable there.
+      // The version that is current at the compact revision stays readable.
       if (inForce?.type === 'put') keep--
       if (keep === 0) continue
       for (const version of versions.slice(0, keep)) this.#valueBytes -= sizeOf(version)
@@ -162,7 +164,7 @@ export class Keyspace {
     this.#commits = first === -1 ? [] : this.#commits.slice(first)
   }
 
-  /** Equal on members that hold the same; not the number that etcd itself would give. */
+  /** Members with equal data have equal hashes. The value differs from real etcd's. */
   hash(revision: bigint): number {
     const pinned = revision === 0n ? this.revision : revision
     if (pinned > this.revision) throw etcdError('futureRevision')
@@ -183,7 +185,7 @@ export class Keyspace {
     this.#leases.set(id, { id, ttlSeconds, keys: new Set() })
   }
 
-  /** Deletes its keys in one revision. */
+  /** Deletes the lease's keys in one revision. */
   revoke(id: bigint): Commit | null {
     const lease = this.#leases.get(id)
     if (lease === undefined) throw etcdError('leaseNotFound')
@@ -203,7 +205,7 @@ export class Keyspace {
     return [...this.#leases.values()]
   }
 
-  /** For the transaction alone. */
+  /** Only for use by `Transaction` and `load`. */
   add(text: string, version: Version): void {
     const before = this.newest(text)
     if (before !== null && before.leaseId !== 0n) this.#leases.get(before.leaseId)?.keys.delete(text)
@@ -251,12 +253,12 @@ export class Transaction {
     this.revision = revision
   }
 
-  /** What an answer within the transaction names: its own revision once it has written anything. */
+  /** The revision for a response within the transaction. It is the transaction's own once it has written anything. */
   get reached(): bigint {
     return this.events.length > 0 ? this.revision : this.revision - 1n
   }
 
-  /** Answers what stood there before. */
+  /** Returns the previous version. */
   put(key: Uint8Array, value: Uint8Array, leaseId: bigint): Version | null {
     if (leaseId !== 0n && this.#keyspace.lease(leaseId) === null) throw etcdError('leaseNotFound')
     const text = textOfKey(key)
@@ -267,7 +269,7 @@ export class Transaction {
     return before
   }
 
-  /** Answers what stood there; null when nothing did, and then nothing is written. */
+  /** Returns the previous version. If there is none, it returns null and writes nothing. */
   delete(text: string): Version | null {
     const before = this.#keyspace.newest(text)
     if (before === null) return null

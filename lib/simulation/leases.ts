@@ -2,14 +2,14 @@ import type { Clock } from '../core/clock'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 
-/** Whoever leads at the moment. */
+/** Access to the current leader. */
 interface Leading {
-  /** Null while nobody does. */
+  /** Null while there is no leader. */
   keyspace(): Keyspace | null
   revoke(id: bigint): Promise<void>
 }
 
-/** When each lease runs out. The leader alone counts; a new one begins every lease anew, as etcd's does. */
+/** Tracks lease expiry. As in etcd, only the leader does this, and a new leader restarts every lease's TTL. */
 export class Leases {
   readonly #leading: Leading
   readonly #clock: Clock
@@ -24,12 +24,12 @@ export class Leases {
     this.#ended = ended
   }
 
-  /** Leases that will run out one day. */
+  /** The number of leases that are waiting to expire. */
   get count(): number {
     return this.#expiresMs.size
   }
 
-  /** Answers the seconds that it has now. */
+  /** Restarts the lease's TTL, and returns it in seconds. */
   renew(id: bigint): number {
     const lease = this.#leading.keyspace()?.lease(id) ?? null
     if (lease === null) throw etcdError('leaseNotFound')
@@ -61,7 +61,7 @@ export class Leases {
         continue
       }
       this.#expiresMs.delete(id)
-      // Revoked by a client in the same moment, or the leader was lost: the next one begins the lease anew.
+      // This fails if a client has just revoked the lease, or the leader was lost. A new leader restarts the TTL.
       await this.#leading.revoke(id).catch(() => undefined)
     }
     this.#counting = false

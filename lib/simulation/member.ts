@@ -1,14 +1,14 @@
 import type { Clock } from '../core/clock'
 import { type Commit, Keyspace } from './keyspace'
 
-/** What consensus has decided, in order; each member runs it on its own state. */
+/** A committed Raft entry. Each member applies the entries to its own state, in order. */
 export interface Entry {
   readonly index: bigint
   readonly term: bigint
   readonly decidedMs: number
-  /** Deterministic: the same on every member. What it throws is the answer to whoever asked. */
+  /** It must be deterministic. An error that it throws is returned to the proposer. */
   readonly run: (state: MemberState) => Applied<unknown>
-  /** Member that was asked, and how it is told. */
+  /** The member that received the request, and the callback for the result. */
   readonly asked: { readonly member: Member; readonly answer: (result: Outcome) => void } | null
 }
 
@@ -19,7 +19,7 @@ export interface Applied<T> {
 
 export type Outcome = { readonly response: unknown } | { readonly error: unknown }
 
-/** The replicated state that is not the keyspace: alarms, by `member id/type`. */
+/** The replicated state. Alarms are keyed by `member id/type`. */
 export interface MemberState {
   readonly keyspace: Keyspace
   readonly alarms: Map<string, { readonly memberId: bigint; readonly type: number }>
@@ -33,30 +33,30 @@ export interface MemberPlace {
 }
 
 /**
- * One member: its copy of the state, how far it has applied, whom it takes for the leader. It may lag, be cut off from
- * its peers, or be stopped; the cluster decides what that means for the others.
+ * One member's copy of the state, its applied index and its view of the leader. It can lag, be partitioned or be
+ * stopped. `Cluster` decides how that affects the other members.
  */
 export class Member {
   readonly place: MemberPlace
   id: bigint
   state: MemberState = { keyspace: new Keyspace(), alarms: new Map() }
-  /** 0n while it knows none. */
+  /** 0n while it has no leader. */
   leaderId = 0n
-  /** Of the last applied entry, as in every header that it writes. */
+  /** The term of the last applied entry. It appears in every response header. */
   term = 0n
   appliedIndex = 0n
-  /** What it knows to be decided: more than it has applied, while it lags. */
+  /** It is ahead of `appliedIndex` while the member lags. */
   committedIndex = 0n
   isRunning = true
-  /** False: it neither hears nor reaches the other members. */
+  /** False while it is partitioned from its peers. */
   isConnected = true
-  /** From decision to application. */
+  /** The delay between committing and applying an entry. */
   lagMs = 0
-  /** Told of every revision as it is applied here. */
+  /** Called for each revision that this member applies. */
   onCommit: (commit: Commit) => void = () => undefined
-  /** Told of every entry, whatever it did; null: it changed no key. */
+  /** Called for each applied entry. `commit` is null if it changed no key. */
   onApplied: (entry: Entry, commit: Commit | null) => void = () => undefined
-  /** Told when its past was replaced: a snapshot from the leader, or a restored backup. */
+  /** Called when its state is replaced by a snapshot from the leader or by a restored backup. */
   onReplaced: () => void = () => undefined
   readonly #clock: Clock
   readonly #ended: AbortSignal
@@ -72,7 +72,7 @@ export class Member {
     this.#ended = ended
   }
 
-  /** Entries come in order; each is applied once its time has come. */
+  /** Queues a committed entry, which is applied after `lagMs`. Entries must arrive in order. */
   take(entry: Entry): void {
     this.#queue.push(entry)
     this.committedIndex = entry.index
@@ -84,13 +84,13 @@ export class Member {
     this.#nap.abort()
   }
 
-  /** Resolves once everything up to the index is applied here. */
+  /** Resolves once this member has applied the entry at `index`. */
   applied(index: bigint): Promise<void> {
     if (this.appliedIndex >= index) return Promise.resolve()
     return new Promise((done) => this.#waiting.push({ index, done }))
   }
 
-  /** Takes over another member's state whole; the term stays as it was until the next entry, as in etcd. */
+  /** Replaces the state with a snapshot. As in etcd, the term is unchanged until the next entry. */
   replaceState(state: MemberState, index: bigint): void {
     for (const { asked } of this.#queue) asked?.answer({ error: new Error('the entry was superseded by a snapshot') })
     this.#queue = []

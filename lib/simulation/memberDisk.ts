@@ -11,18 +11,18 @@ import { decode, encode, type Init, type Message, many, one } from './wire/codec
 import { event } from './wire/messages'
 
 /**
- * What one member keeps on disk, in the order of etcd: a log that has every entry before anybody is told of it, and the
- * state, which takes them in batches and is written anew at each compaction. Together they hold all that was applied,
- * however the process ended. Both are synced, so that their times are those of this machine's disk.
+ * A member's storage, modelled on etcd. Each entry is written to a log before it is acknowledged. A state file receives
+ * the entries in batches, and is rewritten at each compaction. Together they contain everything that was applied,
+ * however the process ended. Both are synced, so their latency is that of the real disk.
  */
 
 const lease = { id: one(1, 'int64'), ttl: one(2, 'int64') }
 
-/** One applied entry. The first of a state changes no key: it says what was compacted, and which leases there are. */
+/** One applied entry. The first entry of a state file changes no key, and holds the compact revision and the leases. */
 const savedEntry = {
   index: one(1, 'int64'),
   term: one(2, 'int64'),
-  /** 0: it changed no key. */
+  /** 0 if the entry changed no key. */
   revision: one(3, 'int64'),
   events: many(4, event),
   leases: many(5, lease),
@@ -31,11 +31,11 @@ const savedEntry = {
 
 /** etcd's `--backend-batch-interval`. */
 const commitEveryMs = 100
-/** What stands in the state too is dropped from the log above this size. */
+/** Above this size, entries that are also in the state file are dropped from the log. */
 const logBytesKept = 1024 * 1024
-/** Of the state, when it is written whole. */
+/** The number of commits per write when the state file is rewritten. */
 const commitsAtOnce = 200
-/** Length and checksum before each entry: a torn end is told from a whole one. */
+/** Each entry starts with its length and checksum, which detect a torn write. */
 const headBytes = 8
 
 export class MemberDisk {
@@ -48,15 +48,15 @@ export class MemberDisk {
   #logBytes = 0
   #isSynced = true
   #state: FileHandle | null = null
-  /** What the state was written whole of, last. */
+  /** The keyspace and compact revision at the last rewrite of the state file. */
   #written: { readonly keyspace: Keyspace; readonly compactRevision: bigint } | null = null
-  /** In the log and not in the state. */
+  /** Entries that are in the log but not yet in the state file. */
   #uncommitted: Buffer[] = []
   #committedMs = 0
   #working: Promise<void> | null = null
   #hasFailed = false
 
-  /** `onFailure` is told once; the member then goes on without a disk. */
+  /** `onFailure` is called once. The member then continues without a disk. */
   constructor(folder: string, member: Member, onFailure: (error: unknown) => void) {
     this.#folder = folder
     this.#member = member
@@ -76,7 +76,7 @@ export class MemberDisk {
     await this.#state?.close()
   }
 
-  /** As of a new process. */
+  /** Simulates a process restart. */
   forgetTimes(): void {
     this.fsync.reset()
     this.commit.reset()
@@ -130,7 +130,7 @@ export class MemberDisk {
     if (this.#logBytes > logBytesKept) this.#beginLog()
   }
 
-  /** Beside the old one and then in its place, so that one of them is always whole. */
+  /** Writes a temporary file and renames it, so that a complete state file always exists. */
   async #writeState(): Promise<void> {
     const { state, appliedIndex: index, term } = this.#member
     const { keyspace } = state
@@ -161,7 +161,10 @@ export class MemberDisk {
     this.#beginLog()
   }
 
-  /** With what the state does not hold yet. Nothing is applied meanwhile, and nothing is synced. */
+  /**
+   * Starts a new log with the entries that the state file lacks. It blocks, so nothing is applied meanwhile, and does
+   * not sync.
+   */
   #beginLog(): void {
     if (this.#log === null) return
     closeSync(this.#log)
@@ -197,14 +200,14 @@ const syncData = promisify(fdatasync)
 const stateName = 'state'
 const logName = 'log'
 
-/** What the members' folders hold, by the one that got farthest; null when there is nothing to go on with. */
+/** Loads the state of the most advanced member. Returns null if no member has saved any. */
 export async function readPast(folders: readonly string[]): Promise<Past | null> {
   const pasts = await Promise.all(folders.map(readMember))
   return pasts.reduce((best, past) => ((past?.index ?? -1n) > (best?.index ?? -1n) ? past : best), null)
 }
 
 async function readMember(folder: string): Promise<Past | null> {
-  // Without a state the member never began; without a log it was killed between the two.
+  // Without a state file, the member never started. Without a log, it was killed between writing the two.
   const state = await readFile(join(folder, stateName)).catch(() => Buffer.alloc(0))
   const log = await readFile(join(folder, logName)).catch(() => Buffer.alloc(0))
   const entries = [...entriesOf(state)]
@@ -212,7 +215,8 @@ async function readMember(folder: string): Promise<Past | null> {
   const { compactRevision = 0n } = entries[0] ?? {}
   for (const entry of entriesOf(log)) {
     const reached = entries.at(-1)?.index ?? 0n
-    // The log begins with what the state has already. Killed while it took over the others' state, it has a hole.
+    // The log starts with entries that the state has. It has a hole if the member was killed while installing a
+    // snapshot.
     if (entry.index > reached + 1n) break
     if (entry.index > reached) entries.push(entry)
   }

@@ -10,30 +10,30 @@ import type { Method, Node } from './services/node'
 import { watchService } from './services/watch'
 
 /**
- * One member's client port: gRPC and plain HTTP on the same one, told apart by their first bytes, as in etcd.
+ * One member's client port. As in etcd, it serves gRPC and plain HTTP, which are distinguished by their first bytes.
  *
- * Node's HTTP/2 refuses the authority that etcdctl 3.4 sends with Status, HashKV and Alarm when its endpoints are
- * written with `http://`; without it they work, and 3.5 works either way.
+ * Node's HTTP/2 rejects the authority that etcdctl 3.4 sends for Status, HashKV and Alarm if its endpoints start with
+ * `http://`. They work without the scheme, and etcdctl 3.5 works either way.
  */
 
 export interface MemberServer {
-  /** Resets every open connection; the member goes on. */
+  /** Resets all open connections. The member keeps running. */
   cut(): void
-  /** While the process is down, connections are reset at once: the port stays ours. */
+  /** While the member is down, connections are reset immediately. The port stays bound. */
   setDown(isDown: boolean): void
   close(): Promise<void>
 }
 
-/** HTTP/2 begins with these. */
+/** Every HTTP/2 connection starts with these bytes. */
 const http2Preface = 'PRI '
 const messageLimitBytes = 64 * 1024 * 1024
 
-/** A bound port, before there is anybody behind it: members name each other's addresses from the start. */
+/** Binds a port before its server exists, because members need each other's addresses from the start. */
 export function bind(port: number): Promise<{ readonly listener: Listener; readonly port: number }> {
   const listener = createServer({ noDelay: true })
   return new Promise((resolve, reject) => {
     listener.once('error', reject)
-    // Given a port, a TCP server's address is one with a port.
+    // The address of a server that listens on a TCP port is always an AddressInfo.
     listener.listen(port, '127.0.0.1', () => resolve({ listener, port: (listener.address() as AddressInfo).port }))
   })
 }

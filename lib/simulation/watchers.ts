@@ -4,16 +4,16 @@ import { textOfKey, type Version } from './keyspace'
 import type { Member } from './member'
 
 /**
- * The watchers of one member. Those that are up to date are told of each revision as it is applied; the others are
- * brought up in rounds, at most so many revisions each, under a header that names the head, as etcd does it.
+ * The watchers of one member. Synced watchers receive each revision as it is applied. As in etcd, unsynced watchers
+ * catch up in batches of limited size, with the head revision in the header.
  */
 
 export interface Watcher {
   readonly key: Uint8Array
   readonly rangeEnd: Uint8Array
-  /** 0n: from now on. */
+  /** 0n starts after the current revision. */
   readonly startRevision: bigint
-  /** `revision` is what the header says: while catching up the head, not the last event's. */
+  /** `revision` is for the header. While catching up, it is the head and not the revision of the last event. */
   tell(events: readonly Version[], revision: bigint): void
   compacted(compactRevision: bigint, revision: bigint): void
 }
@@ -25,7 +25,7 @@ export class Watchers {
   readonly #member: Member
   readonly #clock: Clock
   readonly #ended: AbortSignal
-  /** Next revision that each wants. */
+  /** The next revision that each watcher needs. */
   readonly #synced = new Map<Watcher, bigint>()
   readonly #behind = new Map<Watcher, bigint>()
   #catchingUp = false
@@ -67,7 +67,7 @@ export class Watchers {
     void this.#catchUp()
   }
 
-  /** False when it was gone already. */
+  /** Returns false if it was already removed. */
   remove(watcher: Watcher): boolean {
     return this.#synced.delete(watcher) || this.#behind.delete(watcher)
   }
@@ -79,7 +79,7 @@ export class Watchers {
   async #catchUp(): Promise<void> {
     if (this.#catchingUp) return
     this.#catchingUp = true
-    // The first round comes with the store's ticker, not with the request.
+    // The first batch follows the store's ticker, not the request.
     await this.#clock.sleep(roundMs / 2, this.#ended)
     while (this.#behind.size > 0 && !this.#ended.aborted) {
       for (const [watcher, next] of this.#behind) this.#round(watcher, next)

@@ -19,7 +19,7 @@ interface Broken {
 
 const table: readonly Broken[] = [
   {
-    what: 'goes on from the head instead of the last event',
+    what: 'resumes from the head instead of the last event',
     seed: 1_000_000,
     trouble: 'recorderRestarted',
     found: /^epoch 1: event \d+ is recorded as \d+\.0 .*, and was \d+\.0 /,
@@ -30,7 +30,7 @@ const table: readonly Broken[] = [
         const head = cluster.leader?.state.keyspace.revision ?? 0n
         return cursor.revision === 0n ? cursor : { ...cursor, revision: head }
       },
-      // Told where the recorder believes the record to end, the store itself would refuse.
+      // Drops `after`, because the store would otherwise reject the batch itself.
       append: ({ after: _, ...batch }) => writer.append(batch),
     }),
   },
@@ -42,7 +42,7 @@ const table: readonly Broken[] = [
     breakWriter: (writer) => ({
       ...writer,
       append(batch) {
-        // One in the middle would be refused by the store itself.
+        // The store would itself reject a change that is missing from the middle.
         const split = batch.changes.findIndex(
           ({ ordinal, revision }, i, all) => ordinal > 0 && all[i + 1]?.revision !== revision,
         )
@@ -67,7 +67,7 @@ const table: readonly Broken[] = [
     what: 'begins an epoch without a reason',
     seed: 1_000_003,
     trouble: 'recorderRestarted',
-    found: /^the cluster had 1 lives, the record has the epochs 1 .*, 2 \(a whim\)/,
+    found: /^the cluster had 1 incarnations, but the history has the epochs 1 .*, 2 \(a whim\)/,
     breakWriter: (writer) => {
       let isFirst = true
       return {
@@ -83,10 +83,10 @@ const table: readonly Broken[] = [
     },
   },
   {
-    what: 'draws a member as down that answered',
+    what: 'marks a responding member as down',
     seed: 1_000_004,
     trouble: 'slowStore',
-    found: /^m1 is drawn as down/,
+    found: /^m1 is shown as down/,
     breakWriter: (writer) => ({
       ...writer,
       observeMembers: (cluster, members, ...rest) =>
@@ -99,7 +99,7 @@ const table: readonly Broken[] = [
   },
 ]
 
-it.each(table)('a recorder that $what is found out', async ({ seed, trouble, found, breakWriter }) => {
+it.each(table)('detects a recorder that $what', async ({ seed, trouble, found, breakWriter }) => {
   // A single compaction may remove nothing, and any change to the recorder's timing changes what a seed does.
   const troubles = Array.from({ length: 6 }, () => trouble)
   const world = await runWorld(shelf, seed, { breakWriter }, (played) => playSchedule(played, troubles))

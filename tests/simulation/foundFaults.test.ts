@@ -10,14 +10,14 @@ beforeAll(async () => {
 afterAll(() => shelf.close())
 
 interface Found {
-  /** What the recorder did wrong in this world. */
+  /** What the recorder did wrong in this scenario. */
   readonly fault: string
   readonly seed: number
   readonly plan?: WorldPlan
   readonly troubles: Schedule['troubles']
 }
 
-/** Faults that seeds have found, each with its world: none may come back. */
+/** Bugs that random seeds have found, each with the scenario that reproduces it. */
 const found: readonly Found[] = [
   {
     fault: 'nothing was recorded for a reader where only root may call Status',
@@ -26,35 +26,35 @@ const found: readonly Found[] = [
     troubles: ['cutConnections'],
   },
   {
-    fault: 'nothing was recorded behind the habits of a gRPC proxy',
+    fault: 'nothing was recorded behind a gRPC proxy',
     seed: 2_000_005,
     plan: { isProxy: true },
     troubles: ['compactedWhileAway'],
   },
   {
-    fault: 'a restore under the same cluster id was taken for the past that it replaced',
+    fault: 'a restore with the same cluster ID was mistaken for the recorded history',
     seed: 2_000_012,
     troubles: ['restoredAsItself'],
   },
   {
-    fault: 'members whose addresses nobody had asked yet were drawn as down',
+    fault: 'members that had not been polled yet were shown as down',
     seed: 2_000_002,
     plan: { configured: ['m1'] },
     troubles: ['recorderRestarted'],
   },
   {
-    fault: 'a clock that was ahead for some seconds dated what came after it',
+    fault: 'a clock that was briefly ahead shifted the times of later changes',
     seed: 2_000_003,
     troubles: ['wrongClock'],
   },
   {
-    fault: 'a key that one transaction deleted and put again ended the record',
+    fault: 'a key that one transaction deleted and put again stopped the recording',
     seed: 2_000_004,
     troubles: ['deletedAndPutAgain'],
   },
 ]
 
-it.each(found)('never again: $fault', async ({ seed, plan = {}, troubles }) => {
+it.each(found)('does not regress: $fault', async ({ seed, plan = {}, troubles }) => {
   const world = await runWorld(shelf, seed, plan, (played) => playSchedule(played, troubles))
   const { faults, log } = await judge(shelf, world)
   expect(faults, log.join('\n')).toEqual([])

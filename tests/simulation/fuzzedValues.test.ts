@@ -8,10 +8,10 @@ import { seededRandom } from '../support/seededRandom'
 const inputs = byRun(8_000, 40_000)
 const seed = 20_261_122
 
-// Small values of every kind: a mutation in a large one mostly hits text, which proves less.
+// Only small values are used, because a mutation in a large one mostly hits text, which proves less.
 const recorded = readRecordedHistory().filter((event) => event.op === 'put' && event.value.length < 2_000)
 
-/** Real values with some bytes flipped, cut, repeated or replaced, and pure noise. */
+/** Returns a real value with some bytes flipped, cut, repeated or replaced, or else random bytes. */
 function mutate(value: Buffer, random: () => number): Buffer {
   const at = () => Math.floor(random() * value.length)
   const kind = random()
@@ -25,7 +25,7 @@ function mutate(value: Buffer, random: () => number): Buffer {
   return copy
 }
 
-it(`${inputs} mutated values neither throw, hang nor fill the memory (seed ${seed})`, () => {
+it(`handles ${inputs} mutated values without throwing, hanging or exhausting memory (seed ${seed})`, () => {
   const random = seededRandom(seed)
   const describer = createDescriber({ prefixes: [], fingerprintKey: Buffer.alloc(32) })
   const encodings = new Map<string, number>()
@@ -38,7 +38,7 @@ it(`${inputs} mutated values neither throw, hang nor fill the memory (seed ${see
     const value = mutate(event.value, random)
     const start = performance.now()
     const presented = presentValue(event.key, value, 1n)
-    // Printing costs most and depends on the decoded value alone: a sample is enough.
+    // Printing is the slowest step and depends only on the decoded value, so a sample is enough.
     if (i % 100 === 0) printValue(presented)
     const described = describer.describe({
       op: 'put',
@@ -54,15 +54,15 @@ it(`${inputs} mutated values neither throw, hang nor fill the memory (seed ${see
     if ((described.summary?.length ?? 0) > 300) throw new Error(`summary too long: ${described.summary}`)
     encodings.set(presented.encoding, (encodings.get(presented.encoding) ?? 0) + 1)
   }
-  // Both sides of the fence were visited, and no single value took long (a generous bound for a busy machine).
+  // Both valid and invalid values occurred, and none was slow. The bound allows for a busy machine.
   expect(encodings.get('kubernetes')).toBeGreaterThan(inputs / 10)
   expect(encodings.get('binary')).toBeGreaterThan(inputs / 10)
   expect(slowestMs).toBeLessThan(2_000)
-  // What is thrown away is taken again: a value that made one allocate for what it claims to hold would show here.
+  // Freed memory is reused, so this would catch a decoder that allocates whatever length a value claims.
   expect(peakBytes).toBeLessThan(512 * 1024 * 1024)
 })
 
-it('deep nesting is refused, not followed', () => {
+it('rejects deep nesting', () => {
   // A CustomResourceDefinition whose schema nests `not` 5,000 times.
   let schema = Buffer.alloc(0)
   const field = (id: number, body: Buffer) => {

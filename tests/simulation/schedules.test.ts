@@ -9,11 +9,11 @@ beforeAll(async () => {
 })
 afterAll(() => shelf.close())
 
-/** `SIMULATION_SEED=17` plays that one alone, `17-40` a row of them. */
+/** `SIMULATION_SEED=17` runs one seed, and `17-40` runs a range. */
 const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('24', '999')]
 const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i)
 
-it.each(seeds)('seed %i: the record is what happened', async (seed) => {
+it.each(seeds)('records exactly what happened (seed %i)', async (seed) => {
   const { faults, log } = await judgeSeed(shelf, seed)
   expect(faults, `SIMULATION_SEED=${seed}\n${log.join('\n')}`).toEqual([])
 })

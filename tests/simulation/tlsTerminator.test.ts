@@ -13,21 +13,21 @@ import { recordedCluster, recordedState } from '../support/recordReading'
 import { seededRandom } from '../support/seededRandom'
 import { startTcpProxy } from '../support/tcpProxy'
 
-/** etcd without TLS behind an ingress that speaks it and a load balancer, in real time. */
+/** Tests a plaintext etcd behind a TLS-terminating ingress and a load balancer, in real time. */
 
 const stops: (() => Promise<unknown>)[] = []
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** Speaks TLS to clients and passes plain HTTP/2 on to a port of this machine. */
+/** Terminates TLS and forwards plain HTTP/2 to a local port. */
 async function startTlsTerminator(certificates: Certificates, port: number): Promise<string> {
   const sockets = new Set<Socket>()
   const [cert, key] = await Promise.all([readFile(certificates.serverCertFile), readFile(certificates.serverKeyFile)])
   const server = createServer({ cert, key, ALPNProtocols: ['h2'] }, (client) => {
     const behind = connect(port, '127.0.0.1')
     for (const socket of [client, behind]) sockets.add(socket)
-    // Whichever ends, the other one does.
+    // If either socket closes, the other does too.
     pipeline(client, behind, client, () => undefined)
   })
   stops.push(async () => {
@@ -35,11 +35,11 @@ async function startTlsTerminator(certificates: Certificates, port: number): Pro
     await new Promise((resolve) => server.close(resolve))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  // Given a port, a TCP server's address is one with a port.
+  // The address of a server that listens on a TCP port is always an AddressInfo.
   return `https://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** Answers the revision that the last of so many puts got. */
+/** Writes `puts` keys and returns the last revision. */
 async function write({ cluster }: SimulatedEtcd, puts: number): Promise<bigint> {
   const { leader } = cluster
   if (leader === null) throw new Error('nobody leads')
@@ -52,7 +52,7 @@ async function write({ cluster }: SimulatedEtcd, puts: number): Promise<bigint> 
   return leader.state.keyspace.revision
 }
 
-it('through a proxy that ends TLS and a load balancer everything is recorded, over lost connections too', async () => {
+it('records everything through a TLS terminator and a load balancer, across lost connections', async () => {
   const etcd = await startSimulatedEtcd({
     names: ['m1', 'm2', 'm3'],
     clock: systemClock,

@@ -6,7 +6,7 @@ import { byRun } from '../support/longRun'
 import { recordedCluster, recordedState } from '../support/recordReading'
 import { openShelf, runWorld, type Shelf, type World } from './support/runWorld'
 
-/** Members and proxies that do not tell what the cluster holds: the record is exact all the same, or says where not. */
+/** Tests members that misreport the cluster's data. The history must be exact or have a gap. */
 
 let shelf: Shelf
 beforeAll(async () => {
@@ -14,7 +14,7 @@ beforeAll(async () => {
 })
 afterAll(() => shelf.close())
 
-/** Puts the value, or deletes the key when it is null; answers the revision. */
+/** Puts the value, or deletes the key if it is null. Returns the revision. */
 async function write({ etcd: { cluster } }: World, key: string, value: string | null): Promise<bigint> {
   const { leader } = cluster
   if (leader === null) throw new Error('nobody leads')
@@ -27,7 +27,7 @@ async function write({ etcd: { cluster } }: World, key: string, value: string | 
   })
 }
 
-/** The watches of this member leave these revisions out, live and when they catch up. */
+/** Makes this member's watches skip these revisions, both live and while catching up. */
 function leaveOut(member: Member, revisions: ReadonlySet<bigint>): void {
   const { keyspace } = member.state
   const commitsFrom = keyspace.commitsFrom.bind(keyspace)
@@ -49,9 +49,9 @@ const stateOf = (member: Member | null) =>
   )
 
 it.each([
-  { what: 'several revisions are a gap', seed: 3_000_000, unseen: [4n, 5n], gaps: [[4n, 5n]] },
-  { what: 'a single one is told by the difference that it made', seed: 3_000_001, unseen: [4n], gaps: [] },
-])('where no watch brings revisions the keyspace is read behind them: $what', async ({ seed, unseen, gaps }) => {
+  { what: 'several revisions become a gap', seed: 3_000_000, unseen: [4n, 5n], gaps: [[4n, 5n]] },
+  { what: 'a single revision is recovered from the difference', seed: 3_000_001, unseen: [4n], gaps: [] },
+])('resyncs if every watch skips revisions: $what', async ({ seed, unseen, gaps }) => {
   const { result, cluster } = await runWorld(shelf, seed, {}, async (world) => {
     await write(world, 'deleted-unseen', 'x')
     await world.recorder.recorded(await write(world, 'changed', 'before'), 1)
@@ -68,7 +68,7 @@ it.each([
   expect(await recordedState(shelf.reader, row, 1, result.head)).toEqual(result.state)
 })
 
-it('a member that alone has other data is left, and the record goes on at another without a new epoch', async () => {
+it('switches away from a diverged member without a new epoch', async () => {
   const { result, cluster } = await runWorld(shelf, 3_000_002, {}, async (world) => {
     const [diverged, sound] = world.etcd.cluster.members
     if (diverged === undefined || sound === undefined) throw new Error('too few members')
@@ -78,7 +78,7 @@ it('a member that alone has other data is left, and the record goes on at anothe
     await world.recorder.stop()
     other.write((transaction) => transaction.put(Buffer.from('stray'), Buffer.from('x'), 0n))
     diverged.state = { ...diverged.state, keyspace: other }
-    // It begins at the first address.
+    // The recorder starts at the first endpoint, which is the diverged member.
     world.recorder.start()
     const head = await write(world, 'app', 'third')
     await world.recorder.recorded(head, 1)
@@ -90,7 +90,7 @@ it('a member that alone has other data is left, and the record goes on at anothe
   expect(row.snapshot?.document).toMatchObject({ endpoint: result.endpoint })
 })
 
-it('a record that begins at the one member that lacks data goes on with what the others hold, in a new epoch', async () => {
+it('starts a new epoch with the majority if the history began at a diverged member', async () => {
   const { result, cluster } = await runWorld(shelf, 3_000_003, {}, async (world) => {
     const [diverged, sound] = world.etcd.cluster.members
     if (diverged === undefined || sound === undefined) throw new Error('too few members')
@@ -110,7 +110,7 @@ it('a record that begins at the one member that lacks data goes on with what the
   expect(row.snapshot?.document).toMatchObject({ endpoint: result.endpoint })
 })
 
-/** From here on the member has so many revisions more than the others; `isTold`: its watches bring them. */
+/** Adds revisions to this member only. With `notifyWatchers`, its watches deliver them. */
 function goAhead(member: Member, revisions: number, isTold: boolean): void {
   const keyspace = member.state.keyspace.clone()
   member.state = { ...member.state, keyspace }
@@ -120,7 +120,7 @@ function goAhead(member: Member, revisions: number, isTold: boolean): void {
   }
 }
 
-describe('one member is ahead alone, with revisions that the others do not have', () => {
+describe('one member has extra revisions', () => {
   it.each([
     { seed: 3_100_000, place: 2, everyMs: null },
     { seed: 3_100_002, place: 1, everyMs: 300 },
@@ -132,7 +132,7 @@ describe('one member is ahead alone, with revisions that the others do not have'
         { seed: 3_100_003, place: 0, everyMs: null },
       ],
     ),
-  ])('it is not followed, and the record lags behind nobody: $seed', async ({ seed, place, everyMs }) => {
+  ])('follows the majority without lagging (seed $seed)', async ({ seed, place, everyMs }) => {
     const { result, cluster } = await runWorld(shelf, seed, {}, async (world) => {
       const { members } = world.etcd.cluster
       const [diverged, sound] = [members[place], members[(place + 1) % members.length]]
@@ -143,7 +143,7 @@ describe('one member is ahead alone, with revisions that the others do not have'
       const lags: number[] = []
       for (let elapsedMs = 0; elapsedMs < 90_000; elapsedMs += everyMs ?? 5_000) {
         if (everyMs !== null) await write(world, 'busy', `${elapsedMs}`)
-        // Whoever is connected to it looks for another, and so does whoever comes upon it.
+        // Forces reconnects, so that the recorder also encounters the diverged member on a new connection.
         if (world.random() < 0.1) for (const member of members) world.etcd.cut(member)
         await systemClock.sleep(everyMs ?? 5_000)
         const row = await recordedCluster(shelf.reader, `seed-${seed}`)
@@ -163,11 +163,11 @@ describe('one member is ahead alone, with revisions that the others do not have'
   it.each([
     { seed: 3_100_020, place: 1, afterMs: 0 },
     { seed: 3_100_021, place: 0, afterMs: 0 },
-    // The majority was there for long enough to say who differs.
+    // The majority is up long enough to identify the diverged member.
     { seed: 3_100_022, place: 0, afterMs: 4_500 },
     { seed: 3_100_023, place: 0, afterMs: 6_000 },
   ])(
-    'of two that differ nobody knows which is right: recording goes on all the same: $seed',
+    'keeps recording if two members differ and there is no majority (seed $seed)',
     async ({ seed, place, afterMs }) => {
       const { result, cluster } = await runWorld(shelf, seed, {}, async (world) => {
         const { members } = world.etcd.cluster
@@ -195,7 +195,7 @@ describe('one member is ahead alone, with revisions that the others do not have'
     { seed: 3_100_010, everyMs: 20_000 },
     { seed: 3_100_011, everyMs: 500 },
   ])(
-    'and it was the one that was watched: what the others hold is recorded in a new epoch: $seed',
+    'starts a new epoch with the majority if that member was being watched (seed $seed)',
     async ({ seed, everyMs }) => {
       const { result, cluster } = await runWorld(shelf, seed, {}, async (world) => {
         const [watched, sound] = world.etcd.cluster.members

@@ -20,7 +20,7 @@ import {
 } from '../wire/messages'
 import { type Method, type Node, propose, unary } from './node'
 
-/** The Auth service. Every login and every change is an entry of the log, as in etcd. */
+/** The Auth service. As in etcd, every login and every change is a Raft entry. */
 
 type Answered = Shape & { readonly header: { readonly kind: typeof header } }
 
@@ -28,7 +28,7 @@ export function authService(node: Node): readonly Method[] {
   const { auth } = node
   const logged = () => propose(node, () => ({ commit: null, response: null }))
 
-  /** For root alone once auth is enabled. */
+  /** Defines a method that requires the root role once authentication is enabled. */
   function managed<Q extends Shape, A extends Answered>(
     name: string,
     shapes: readonly [Q, A],
@@ -41,7 +41,7 @@ export function authService(node: Node): readonly Method[] {
     })
   }
 
-  /** A change of users, roles or permissions. */
+  /** Defines a method that changes users, roles or permissions. */
   function changing<Q extends Shape>(name: string, shape: Q, work: (request: Message<Q>) => void): Method {
     return managed(name, [shape, headerOnly], (request) => {
       work(request)
@@ -115,7 +115,7 @@ export function authService(node: Node): readonly Method[] {
   ]
 }
 
-/** Where the permission for exactly that range stands; the end when there is none. */
+/** Returns the index of the permission for exactly this range, or the array's length if there is none. */
 function placeOf(permissions: readonly Permission[], wanted: Pick<Permission, 'key' | 'rangeEnd'>): number {
   const found = permissions.findIndex(
     ({ key, rangeEnd }) =>

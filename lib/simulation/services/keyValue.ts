@@ -25,7 +25,7 @@ import {
 } from '../wire/messages'
 import { type Method, type Node, propose, unary } from './node'
 
-/** The KV service. Reads wait for what was decided before them, unless they ask for this member's own word. */
+/** The KV service. Unless a read is serializable, it waits for all entries that were committed before it. */
 
 const noSpace = 1
 const corrupt = 2
@@ -70,14 +70,14 @@ export function keyValueService(node: Node): readonly Method[] {
   ]
 }
 
-/** A full cluster still deletes; a corrupt one takes nothing. */
+/** NOSPACE still allows deletes. CORRUPT rejects all writes. */
 function checkAlarms({ member }: Node, refusedFrom: typeof noSpace | typeof corrupt): void {
   const raised = [...member.state.alarms.values()].map(({ type }) => type)
   if (raised.includes(corrupt)) throw etcdError('corrupt')
   if (refusedFrom === noSpace && raised.includes(noSpace)) throw etcdError('noSpace')
 }
 
-/** The write that finds no room raises the alarm that refuses all others. */
+/** The first write above the quota raises the NOSPACE alarm, which rejects all later ones. */
 async function checkQuota(node: Node): Promise<void> {
   const { member, quotaBytes } = node
   if (member.state.keyspace.sizeBytes <= quotaBytes) return

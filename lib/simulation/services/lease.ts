@@ -15,7 +15,7 @@ import {
 } from '../wire/messages'
 import { headerOf, type Method, type Node, propose, refusalOf, unary } from './node'
 
-/** The Lease service. Expiry is counted in `leases.ts`; a lease that ran out is revoked like one that was given up. */
+/** The Lease service. `leases.ts` tracks expiry, and revokes an expired lease as a client would. */
 
 const longestTtlSeconds = 9_000_000_000n
 
@@ -27,7 +27,7 @@ export function leaseService(node: Node, random: () => number): readonly Method[
       const { id } = decode(keepAliveRequest, bytes)
       const renewed = async () => {
         await cluster.readIndex(member)
-        // 0 tells the client that there is no such lease any more.
+        // A TTL of 0 tells the client that the lease no longer exists.
         const ttl = member.state.keyspace.lease(id) === null ? 0 : cluster.leases.renew(id)
         call.write(encode(keepAliveResponse, { header: headerOf(node), id, ttl: BigInt(ttl) }))
       }
@@ -40,7 +40,7 @@ export function leaseService(node: Node, random: () => number): readonly Method[
     unary(node, '/etcdserverpb.Lease/LeaseGrant', [leaseGrantRequest, leaseGrantResponse], async (request) => {
       if (request.ttl > longestTtlSeconds) throw etcdError('leaseTtlTooLarge')
       const id = request.id === 0n ? newId() : request.id
-      // Shorter than an election a lease could not be kept.
+      // A lease cannot be shorter than an election.
       const ttl = request.ttl < 2n ? 2n : request.ttl
       await propose(node, ({ keyspace }) => {
         keyspace.grant(id, Number(ttl))

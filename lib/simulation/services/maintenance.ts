@@ -13,12 +13,12 @@ import {
 } from '../wire/messages'
 import { type Method, type Node, propose, unary } from './node'
 
-/** The Maintenance and Cluster services. Status is this member's own word; alarms go through consensus, even to read. */
+/** The Maintenance and Cluster services. Status is served locally. Alarm calls go through Raft, even to read. */
 
 const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT']
 const activate = 1
 const deactivate = 2
-/** An empty etcd's database file. */
+/** The size of an empty etcd's database file. */
 const emptyDatabaseBytes = 20_480
 
 /** Versions in which Status needs root. */
@@ -86,7 +86,7 @@ export function maintenanceService(node: Node): readonly Method[] {
   ]
 }
 
-/** As protobuf prints it in Go: defaults are left out, so that an alarm of member 0 names none. */
+/** Formats an alarm like Go's protobuf text format. It omits defaults, so member ID 0 does not appear. */
 function alarmText({ memberId, type }: { readonly memberId: bigint; readonly type: number }): string {
   const member = memberId === 0n ? '' : `memberID:${memberId} `
   return `${member}alarm:${alarmNames[type] ?? type} `

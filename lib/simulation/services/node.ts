@@ -9,31 +9,31 @@ import type { Watchers } from '../watchers'
 import { decode, encode, type Init, type Message, type Shape } from '../wire/codec'
 import type { header } from '../wire/messages'
 
-/** What every service of one member stands on. */
+/** The state that all services of one member share. */
 export interface Node {
   readonly cluster: Cluster
   readonly member: Member
   readonly watchers: Watchers
   readonly auth: Auth
   readonly faults: Faults
-  /** Null: it keeps nothing, and so has no times of a disk to tell. */
+  /** Null if the member has no storage, and therefore no disk latency metrics. */
   readonly disk: MemberDisk | null
   /** etcd's `--quota-backend-bytes`. */
   readonly quotaBytes: number
   /** Server version, e.g. `3.5.21`. */
   readonly version: string
-  /** Watch responses above this size are sent in parts, to watchers that asked for it. */
+  /** Watch responses above this size are fragmented, for watchers that requested it. */
   readonly fragmentBytes: number
 }
 
-/** One method of a service as grpc-js takes it; messages are bytes to it. */
+/** A service method in the form that grpc-js expects. Its messages are raw bytes. */
 export interface Method {
   readonly path: string
   readonly streams: boolean
   readonly handle: UntypedHandleCall
 }
 
-/** `revision`: as of the answer; null: the member's newest. */
+/** Builds a response header. `revision` defaults to the member's current revision. */
 export function headerOf({ cluster, member }: Node, revision: bigint | null = null): Init<typeof header> {
   return {
     clusterId: cluster.id,
@@ -52,7 +52,7 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
   const handle = (call: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const work = async () => {
       await node.faults.beforeCall(path)
-      // What is written lives on: on its own, not in a block of memory that it shares with what came beside it.
+      // Copies the request, so that stored values do not retain a buffer that is shared with other requests.
       const own = Uint8Array.from(call.request)
       const given = await answer(decode(request, own), callerOf(node, call.metadata))
       const answered = encode(response, { ...given, header: headerOf(node, revisionOf(given)) })
@@ -67,7 +67,7 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
   return { path, streams: false, handle }
 }
 
-/** A write names its own revision; others may follow before the answer is written. */
+/** A write reports its own revision, because other writes may be applied before the response is sent. */
 function revisionOf(answer: { readonly header?: unknown }): bigint | null {
   const { header: named } = answer
   const revision = typeof named === 'object' && named !== null && 'revision' in named ? named.revision : null
@@ -84,7 +84,7 @@ export function refusalOf(error: unknown): { code: status; details: string } {
   return { code: status.UNKNOWN, details: error instanceof Error ? error.message : String(error) }
 }
 
-/** Decided by the cluster and applied here: what `run` answered. */
+/** Commits an entry, and returns the response of `run` on this member. */
 export function propose<T>({ cluster, member }: Node, run: (state: MemberState) => Applied<T>): Promise<T> {
   return cluster.propose(member, run)
 }

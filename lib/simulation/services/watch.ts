@@ -6,7 +6,7 @@ import { decode, encode, type Init, type Message } from '../wire/codec'
 import { type event, watchRequest, watchResponse } from '../wire/messages'
 import { callerOf, headerOf, type Method, type Node, refusalOf } from './node'
 
-/** The Watch service: many watchers on one stream, with fragments, progress, and the end that a compaction brings. */
+/** The Watch service: multiple watchers per stream, fragments, progress, and cancellation by compaction. */
 
 type Stream = ServerDuplexStream<Buffer, Buffer>
 type Create = NonNullable<Message<typeof watchRequest>['create']>
@@ -14,7 +14,7 @@ type Create = NonNullable<Message<typeof watchRequest>['create']>
 const progressIntervalMs = 10 * 60_000
 const noPuts = 0
 const noDeletes = 1
-/** Names no watcher: said to all of the stream. */
+/** The watch ID of a response that applies to the whole stream. */
 const everyWatcher = -1n
 
 export function watchService(node: Node): readonly Method[] {
@@ -23,7 +23,7 @@ export function watchService(node: Node): readonly Method[] {
 }
 
 interface OpenWatcher extends Watcher {
-  /** Something was told since the last progress was due. */
+  /** Events were sent since the last progress interval. */
   told: boolean
   readonly wantsProgress: boolean
 }
@@ -127,7 +127,7 @@ async function serve(node: Node, call: Stream): Promise<void> {
   const [needsLeader] = call.metadata.get('hasleader')
   let progressMs = cluster.clock.nowMs()
   while (!ended.signal.aborted) {
-    // etcd looks after each election time-out, and ends streams that asked for it once three looks found no leader.
+    // etcd checks once per election timeout, and ends `hasleader` streams after three checks without a leader.
     await cluster.clock.sleep(needsLeader === 'true' ? 1_000 : progressIntervalMs, ended.signal)
     if (needsLeader === 'true' && member.leaderId === 0n) return fail(etcdError('noLeader'))
     if (cluster.clock.nowMs() - progressMs < progressIntervalMs) continue

@@ -2,11 +2,11 @@ import { Reader, wireBytes } from '../../etcd/wire/reader'
 import { Writer } from '../../etcd/wire/writer'
 
 /**
- * Messages as tables of fields, read and written in both directions. lib/etcd only reads answers and writes questions,
- * each by hand because its hot path counts; a server needs every message of the protocol, and none of them is hot.
+ * A table-driven protobuf codec. lib/etcd hand-codes its few messages for speed. The simulated server needs all
+ * messages of the protocol in both directions, and speed does not matter here.
  */
 
-/** `message`: a sub-message that is left encoded; null when it is absent. */
+/** `message` is a sub-message that stays encoded. It is null if absent. */
 type Scalar = 'bool' | 'enum' | 'int64' | 'string' | 'bytes' | 'message'
 
 interface Field {
@@ -43,7 +43,7 @@ type FieldValue<F extends Field> = F['kind'] extends Scalar
       : Message<F['kind']> | null
     : never
 
-/** A message that was read: scalars have their defaults, absent sub-messages are null. */
+/** A decoded message. Absent scalars have their defaults, and absent sub-messages are null. */
 export type Message<S extends Shape> = { readonly [N in keyof S]: FieldValue<S[N]> }
 
 type FieldInit<F extends Field> = F['kind'] extends Scalar
@@ -54,7 +54,7 @@ type FieldInit<F extends Field> = F['kind'] extends Scalar
       : Init<F['kind']> | null
     : never
 
-/** A message to write: what is left out has its default. */
+/** A message to encode. Omitted fields have their defaults. */
 export type Init<S extends Shape> = { readonly [N in keyof S]?: FieldInit<S[N]> | undefined }
 
 export function one<const K extends Scalar | Shape>(id: number, kind: K) {
@@ -91,7 +91,7 @@ export function decode<S extends Shape>(shape: S, bytes: Uint8Array): Message<S>
       reader.leave(outer)
     } else list.push(readValue(reader, kind))
   }
-  // Each name of the shape was set above to a value of its field's type.
+  // Every field of the shape was set above to a value of its type.
   return message as Message<S>
 }
 
@@ -124,7 +124,7 @@ export function encode<S extends Shape>(shape: S, message: Init<S>): Buffer {
   return writer.finish()
 }
 
-/** In a list an item stands even when it is empty. */
+/** An item of a repeated field is written even if it is empty. */
 function writeItem(writer: Writer, field: Field, item: unknown): void {
   if (item instanceof Uint8Array) writer.message(field.id, item)
   else if (typeof item === 'string') writer.message(field.id, Buffer.from(item, 'utf8'))

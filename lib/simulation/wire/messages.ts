@@ -1,6 +1,6 @@
 import { many, one } from './codec'
 
-/** etcd's messages (etcdserverpb, mvccpb, authpb) as far as its own client and npm's `etcd3` use them. */
+/** The etcd messages (etcdserverpb, mvccpb, authpb) that etcd's own client and npm's `etcd3` use. */
 
 export const header = {
   clusterId: one(1, 'int64'),
@@ -54,7 +54,7 @@ export const putResponse = { ...answered, prevKv: one(2, keyValue) }
 export const deleteRequest = { key: one(1, 'bytes'), rangeEnd: one(2, 'bytes'), prevKv: one(3, 'bool') }
 export const deleteResponse = { ...answered, deleted: one(2, 'int64'), prevKvs: many(3, keyValue) }
 
-/** A transaction inside one is left encoded: a table cannot name itself. */
+/** A nested transaction stays encoded, because a field table cannot refer to itself. */
 export const requestOp = {
   range: one(1, rangeRequest),
   put: one(2, putRequest),

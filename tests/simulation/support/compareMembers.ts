@@ -4,13 +4,13 @@ import { recordedCluster } from '../../support/recordReading'
 import type { Witness } from './witness'
 
 /**
- * What the record says of members and leaders, beside what was: nobody is drawn as down who answered, nobody who was
- * away for long is drawn as there; each change of leader was one, and the newest leader is known.
+ * Compares the recorded member states and leader changes with the ground truth. A responding member is never down, and
+ * a long outage is always recorded. Every recorded leader change happened, and the latest leader is known.
  */
 
-/** A look that began while the member was away may end this much later. */
+/** A poll that started during an outage may end this much later. */
 const lookMs = 4_000
-/** Away for so long a member must show as down. */
+/** An outage of this length must be recorded as down. */
 const plainlyAwayMs = 12_000
 
 export async function compareMembers(
@@ -23,33 +23,33 @@ export async function compareMembers(
   const told = await reader.memberStates(cluster, 0, Number.MAX_SAFE_INTEGER)
   const down = told.filter(({ state }) => state === 'down')
   for (const stretch of down) {
-    // Gone again before anybody looked, it may as well have stayed away.
+    // Outages with no poll between them count as one.
     let reachedMs = stretch.fromMs
     for (const one of absences) {
       const goesOn = one.memberId === stretch.memberId && one.fromMs <= reachedMs
       if (goesOn) reachedMs = Math.max(reachedMs, one.toMs + lookMs)
     }
     if (stretch.toMs > reachedMs || reachedMs === stretch.fromMs)
-      faults.push(`${stretch.name} is drawn as down from ${textOf(stretch.fromMs)} to ${textOf(stretch.toMs)}`)
+      faults.push(`${stretch.name} is shown as down from ${textOf(stretch.fromMs)} to ${textOf(stretch.toMs)}`)
   }
   for (const { memberId, fromMs, toMs, isPlain } of absences) {
     if (!isPlain || toMs - fromMs < plainlyAwayMs) continue
     const isTold = down.some((one) => one.memberId === memberId && one.fromMs < toMs && one.toMs > fromMs)
-    if (!isTold) faults.push(`${memberId} was away from ${textOf(fromMs)} to ${textOf(toMs)}, and nothing says so`)
+    if (!isTold) faults.push(`${memberId} was down from ${textOf(fromMs)} to ${textOf(toMs)}, but that is not recorded`)
   }
 
   const changes = await reader.leaderChanges(cluster, 0, Number.MAX_SAFE_INTEGER)
   for (const change of changes) {
     const election = elections.find((one) => one.term === change.term && hexOfId(one.leaderId) === change.toMemberId)
     const what = `the change to ${change.toName} in term ${change.term}`
-    if (election === undefined) faults.push(`${what} never was`)
-    else if (change.atMs < election.atMs) faults.push(`${what} is told before it was`)
-    else if (change.planned && !election.wasAsked) faults.push(`${what} was not asked for, and is called planned`)
+    if (election === undefined) faults.push(`${what} never happened`)
+    else if (change.atMs < election.atMs) faults.push(`${what} is dated before it happened`)
+    else if (change.planned && !election.wasAsked) faults.push(`${what} was not a transfer, but is marked as planned`)
   }
   const newest = elections.at(-1)
   const leading = told.filter(({ state }) => state === 'leader').sort((a, b) => a.toMs - b.toMs)
   if (newest !== undefined && lives.length === 1 && leading.at(-1)?.memberId !== hexOfId(newest.leaderId)) {
-    faults.push(`the newest leader is ${hexOfId(newest.leaderId)}, and ${leading.at(-1)?.memberId} is drawn as it`)
+    faults.push(`the newest leader is ${hexOfId(newest.leaderId)}, but ${leading.at(-1)?.memberId} is recorded`)
   }
   return faults
 }

@@ -4,16 +4,16 @@ import { allChanges, recordedCluster, recordedEvents, recordedState } from '../.
 import type { Life, Witness } from './witness'
 
 /**
- * The record beside what truly happened: every event once, in order, whole; what is missing lies in a gap, and each gap
- * reaches from what was recorded last to a revision that was compacted; behind it the state is exact again; one epoch a
- * life. Answers what is wrong, a sentence each; nothing when all is right.
+ * Compares the recorded history with the ground truth, and returns one message per violation. Every event must be
+ * recorded once and in order, unless it is in a gap. A gap must run from the last recorded revision to a compaction,
+ * and the state after it must be exact. Each incarnation of the cluster must have one epoch.
  */
 export async function compareRecord(reader: RecordReader, name: string, { lives }: Witness): Promise<string[]> {
   const cluster = await recordedCluster(reader, name)
   const faults: string[] = []
   if (cluster.epochs.length !== lives.length) {
     const reasons = cluster.epochs.map(({ epoch, reason }) => `${epoch} (${reason ?? 'the first'})`).join(', ')
-    return [`the cluster had ${lives.length} lives, the record has the epochs ${reasons}`]
+    return [`the cluster had ${lives.length} incarnations, but the history has the epochs ${reasons}`]
   }
   for (const [i, life] of lives.entries()) {
     const epoch = cluster.epochs[i]
@@ -31,7 +31,7 @@ export async function compareRecord(reader: RecordReader, name: string, { lives 
   return faults
 }
 
-/** What is said to be observed live came in at most so much later. */
+/** The maximum delay of an event whose time is marked as observed. */
 const observedWithinMs = 5_000
 
 async function compareLife(

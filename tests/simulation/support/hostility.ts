@@ -2,15 +2,15 @@ import { systemClock } from '@/lib/core/clock'
 import { etcdError, type Faults, grpcProxyHabits, noFaults } from '@/lib/simulation'
 
 /**
- * What stands between the recorder and one member, and changes while the schedule plays: answers that come late, calls
- * that are refused, the habits of a proxy.
+ * The faults between the recorder and one member, which a schedule changes as it runs: late responses, rejected calls
+ * and gRPC proxy behaviour.
  */
 export class Hostility implements Faults {
-  /** Added before an answer, at random up to this long. */
+  /** The maximum random delay before a response. */
   lateMs = 0
-  /** Share of calls that are refused as overloaded members refuse them. */
+  /** The fraction of calls that fail with a timeout, as on an overloaded member. */
   refusedShare = 0
-  /** Share of watch responses whose events come twice. */
+  /** The fraction of watch responses whose events are sent twice. */
   repeatedShare = 0
   readonly #habits: Faults
   readonly #random: () => number
@@ -33,7 +33,7 @@ export class Hostility implements Faults {
   }
 
   async beforeCall(path: string): Promise<void> {
-    // A member answers for itself whatever the others do.
+    // Maintenance calls are served locally, so they do not time out.
     if (path.startsWith('/etcdserverpb.Maintenance/')) return
     if (this.refusedShare > 0 && this.#random() < this.refusedShare) throw etcdError('timeout')
   }

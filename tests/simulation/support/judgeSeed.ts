@@ -5,13 +5,13 @@ import { runSeed } from './schedule'
 import type { Witness } from './witness'
 
 export interface Verdict {
-  /** A sentence each; none when the record is what happened. */
+  /** One message per violation. Empty if the history matches the ground truth. */
   readonly faults: readonly string[]
-  /** What the world did and what the collector said, in played seconds. */
+  /** The injected faults and the collector's log, with simulated timestamps. */
   readonly log: readonly string[]
 }
 
-/** Plays the schedule of a seed and compares all that was recorded of it with what happened. */
+/** Runs a seed's schedule, and compares everything that was recorded with the ground truth. */
 export async function judgeSeed(shelf: Shelf, seed: number): Promise<Verdict> {
   return await judge(shelf, await runSeed(shelf, seed))
 }

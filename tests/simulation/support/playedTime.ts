@@ -2,22 +2,21 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { Socket } from 'node:net'
 
 /**
- * Time as a play: everything in this process that asks for the time or sets a timer, libraries included, gets a time
- * that stands still while anything moves and then jumps to the next timer. Nothing moves when no byte is on its way
- * between two sockets of ours, and no immediate waits; so minutes pass in milliseconds, and slowness of the machine
- * cannot be told from inside.
+ * Virtual time for the whole process, including libraries. Time is frozen while there is any activity, and then jumps
+ * to the next timer. The process is idle when no bytes are in flight between its sockets and no immediate is pending.
+ * Minutes therefore pass in milliseconds, and a slow machine does not affect the result.
  */
 
 export interface PlayedTime {
-  /** Plays until `work` has settled. Rejects when nothing would ever happen again, or beyond `limitMs` of played time. */
+  /** Advances time until `work` settles. Rejects on a deadlock, or after `limitMs` of virtual time. */
   play<T>(work: Promise<T>, limitMs: number): Promise<T>
-  /** Sets the wall clock alone ahead or back; durations go on as they were. */
+  /** Shifts only the wall clock. Monotonic time is unaffected. */
   shiftWallClock(ms: number): void
-  /** The process stands still for so long: what was due meanwhile happens late, and all at once. */
+  /** Simulates a process stall. Timers that were due in the meantime fire late, all at once. */
   standStill(ms: number): void
-  /** Played milliseconds since the start. */
+  /** Virtual milliseconds since the start. */
   elapsedMs(): number
-  /** Gives the process its own time back. */
+  /** Restores the real clock and timers. */
   end(): void
 }
 
@@ -29,7 +28,7 @@ interface Timer {
 }
 
 const stillTurns = 3
-/** When bytes stay unread, because a reader has paused, stillness is believed only after more turns. */
+/** If a paused reader leaves bytes unread, it takes more event loop turns to conclude that the process is idle. */
 const patientTurns = 40
 
 export function playTime(options: { readonly startMs: number; readonly random: () => number }): PlayedTime {
@@ -193,7 +192,7 @@ function trafficOf(socket: Socket): number {
   return socket.bytesRead + socket.bytesWritten
 }
 
-/** Timers by their time, those of one moment in the order in which they were set. */
+/** Timers sorted by due time, and then by the order in which they were set. */
 class Timers {
   #sorted: Timer[] = []
 
@@ -219,7 +218,7 @@ class Timers {
     return this.#sorted[0] ?? null
   }
 
-  /** One after the other: what an earlier one clears does not run. */
+  /** Yields one timer at a time, so that a timer that an earlier one clears does not run. */
   *takeUntil(ms: number): Generator<Timer> {
     for (let first = this.#sorted[0]; first !== undefined && first.atMs <= ms; first = this.#sorted[0]) {
       this.#sorted.shift()
@@ -228,7 +227,7 @@ class Timers {
   }
 }
 
-/** What `setTimeout` gives: Node's libraries call these on it. */
+/** The return value of `setTimeout`, with the methods that Node's libraries call. */
 class PlayedTimer {
   readonly #timer: Timer
   readonly #timers: Timers

@@ -12,57 +12,57 @@ import { seededRandom } from '../../support/seededRandom'
 import { Hostility } from './hostility'
 import { type PlayedTime, playTime } from './playedTime'
 
-/** One played world: a simulated etcd, the whole recorder as the product composes it, and time that only they move. */
+/** One simulation: a simulated etcd and the production collector, running in virtual time. */
 
 export interface World {
   readonly etcd: SimulatedEtcd
   readonly time: PlayedTime
   readonly random: () => number
-  /** By the members' names. */
+  /** Keyed by member name. */
   readonly hostility: ReadonlyMap<string, Hostility>
   readonly recorder: Recorder
   readonly store: StoreTrouble
-  /** A line for whoever has to understand the seed. */
+  /** Adds a line to the log that is shown if the seed fails. */
   note(line: string): void
 }
 
 export interface Recorder {
   start(): void
   stop(): Promise<void>
-  /** Resolves once the record reaches the revision in an epoch that began after so many others. */
+  /** Resolves once the cursor has reached `revision`, in `epoch` or a later one. */
   recorded(revision: bigint, epoch: number): Promise<void>
 }
 
-/** How the world is made; what is left out is the plain case. */
+/** The configuration of a simulation. Omitted fields have their defaults. */
 export interface WorldPlan {
   readonly version?: string
   readonly isProxy?: boolean
   readonly fragmentBytes?: number
   readonly user?: 'reader' | 'root'
-  /** Names of the members whose addresses the recorder is given. */
+  /** The names of the members whose endpoints are configured. */
   readonly configured?: readonly string[]
   readonly settings?: Partial<ClusterSettings>
-  /** Puts a fault into the recorder, to see that it is found. */
+  /** Injects a bug into the recorder, to verify that the checks detect it. */
   readonly breakWriter?: (writer: RecordWriter, etcd: SimulatedEtcd) => RecordWriter
 }
 
 export interface PlayedWorld<T> {
   readonly result: T
-  /** Under which name the store has it. */
+  /** The cluster's name in the store. */
   readonly cluster: string
   readonly log: readonly string[]
 }
 
-/** A database for many worlds, each a cluster of its own: opening one costs more than playing one. */
+/** A database that many simulations share, one cluster each, because opening one takes longer than a simulation. */
 export interface Shelf {
   readonly writer: RecordWriter
   readonly reader: RecordReader
   close(): Promise<void>
 }
 
-/** What ails the store while the schedule plays. */
+/** The store faults that a schedule can inject. */
 export interface StoreTrouble {
-  /** Every write of changes is refused, as on a full disk. */
+  /** Every write of changes fails, as on a full disk. */
   isFull: boolean
   slowMs: number
 }
@@ -70,10 +70,10 @@ export interface StoreTrouble {
 export const memberNames = ['m1', 'm2', 'm3']
 const startMs = Date.UTC(2026, 0, 5, 12)
 const limitMs = 30 * 60_000
-/** Once everything is whole again, the record must have caught up by then. */
+/** After all faults have ended, recording must catch up within this time. */
 const recordedWithinMs = 60_000
 
-/** In memory where the system has such a folder: what fsync costs is no part of these tests. */
+/** Uses a memory file system if there is one, because these tests do not cover fsync. */
 const scratch = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 
 export async function openShelf(server?: string): Promise<Shelf> {
@@ -104,7 +104,7 @@ export async function runWorld<T>(
   const time = playTime({ startMs, random })
   let last = ''
   const note = (message: string) => {
-    // Said again and again it tells nothing more.
+    // Consecutive duplicates are dropped.
     if (message !== last) log.push(`${(time.elapsedMs() / 1_000).toFixed(3)} ${message}`)
     last = message
   }
@@ -174,7 +174,7 @@ function createRecorder(
         const cursor = await store.cursor(cluster)
         if (cursor.epoch >= epoch && cursor.revision >= revision) return
         if (performance.now() > endMs) {
-          throw new Error(`The record stands at ${cursor.epoch}:${cursor.revision}, below ${epoch}:${revision}.`)
+          throw new Error(`The cursor is at ${cursor.epoch}:${cursor.revision}, below ${epoch}:${revision}.`)
         }
         await systemClock.sleep(50)
       }
@@ -182,7 +182,7 @@ function createRecorder(
   }
 }
 
-/** The store as it is on a slow or full disk: only the record's own writes suffer, so that the rest can tell of it. */
+/** Simulates a slow or full disk. Only history writes are affected, so that the status can still report the problem. */
 function troubled(writer: RecordWriter, trouble: StoreTrouble): RecordWriter {
   const suffer = async () => {
     if (trouble.slowMs > 0) await systemClock.sleep(trouble.slowMs)
@@ -191,7 +191,7 @@ function troubled(writer: RecordWriter, trouble: StoreTrouble): RecordWriter {
   return beforeWrites(writer, suffer)
 }
 
-/** The writer itself, not a copy: it is made anew in place when another server answers. */
+/** Uses a proxy and not a copy, because the writer is recreated in place after a failover. */
 export function beforeWrites(writer: RecordWriter, before: () => Promise<void> | void): RecordWriter {
   const own: Pick<RecordWriter, 'append' | 'appendResync'> = {
     async append(batch) {
@@ -206,7 +206,7 @@ export function beforeWrites(writer: RecordWriter, before: () => Promise<void> |
   return new Proxy(writer, { get: (_, name) => Reflect.get(own, name) ?? Reflect.get(writer, name) })
 }
 
-/** Root, and a user who may read everything and no more, as the README asks for. */
+/** Enables authentication with root and a user who can only read all keys, as the README recommends. */
 function askForUsers({ auth }: SimulatedEtcd): void {
   const everything = new Uint8Array(1)
   auth.roles.set('reads', [{ type: 0, key: new Uint8Array(0), rangeEnd: everything }])

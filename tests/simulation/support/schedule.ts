@@ -4,7 +4,7 @@ import { bytesOf, seededRandom } from '../../support/seededRandom'
 import { memberNames, type PlayedWorld, runWorld, type Shelf, type World, type WorldPlan } from './runWorld'
 import { Witness } from './witness'
 
-/** What can go wrong in a schedule; each is over when its promise resolves, and the world is whole again. */
+/** A fault that a schedule can inject. The cluster has recovered when its promise resolves. */
 type Trouble = (world: World, witness: Witness) => Promise<void>
 
 export interface Schedule {
@@ -33,22 +33,23 @@ const troubles = {
     const hostility = world.hostility.get(member.place.name)
     if (hostility === undefined) return
     hostility.lateMs = someTimeMs(world, 4_000)
-    world.note(`${member.place.name} answers up to ${hostility.lateMs.toFixed()} ms late`)
-    // Later than this an answer may be missed; sooner it may not.
+    world.note(`${member.place.name} responds up to ${hostility.lateMs.toFixed()} ms late`)
+    // A response that is later than this may be missed. An earlier one must not be.
     const back = hostility.lateMs > 750 ? witness.down(member) : () => undefined
     await writeFor(world, someTimeMs(world, 10_000))
     hostility.lateMs = 0
     back()
   },
   async refusedCalls(world, witness) {
-    // Where Status is root's alone, a refused read is all that a reader sees of a member.
+    // If Status requires root, a read-only user sees a member only through reads, so a rejected read looks like an
+    // outage.
     const back = world.etcd.cluster.members.map((member) => witness.down(member))
     for (const member of world.hostility.values()) member.refusedShare = 0.5
     await writeFor(world, someTimeMs(world, 5_000))
     for (const member of world.hostility.values()) member.refusedShare = 0
     for (const done of back) done()
   },
-  /** etcd allows it when the deletion reaches to the end of the keyspace. */
+  /** etcd allows this if the delete is open-ended. */
   async deletedAndPutAgain(world) {
     const { leader } = world.etcd.cluster
     if (leader === null) return
@@ -140,7 +141,7 @@ const troubles = {
     await writeFor(world, someTimeMs(world, 8_000))
     for (const member of world.hostility.values()) member.repeatedShare = 0
   },
-  /** So much is missing that the watch catches up over several watchers at once. */
+  /** The backlog is large enough for the watch to catch up with concurrent watchers. */
   async farBehind(world) {
     await world.recorder.stop()
     for (let n = 0; n < 2_500; n++) await write(world)
@@ -149,7 +150,7 @@ const troubles = {
   },
   async pausedObserver(world) {
     const member = world.hostility.get(someMember(world).place.name)
-    // So that questions are on their way when the process stops.
+    // This ensures that requests are in flight when the process stalls.
     if (member !== undefined) member.lateMs = 300
     for (let n = 0; n < 4; n++) {
       await writeFor(world, someTimeMs(world, 1_500))
@@ -174,7 +175,7 @@ const troubles = {
   },
 } satisfies Record<string, Trouble>
 
-/** Nobody answers the recorder; the cluster goes on. */
+/** Makes all members unreachable for the recorder, while the cluster keeps running. */
 async function away({ etcd }: World, witness: Witness, meanwhile: () => Promise<void>): Promise<void> {
   const back = etcd.cluster.members.map((member) => witness.down(member))
   for (const member of etcd.cluster.members) etcd.setReachable(member, false)
@@ -183,7 +184,7 @@ async function away({ etcd }: World, witness: Witness, meanwhile: () => Promise<
   for (const done of back) done()
 }
 
-/** Back to a backup, while the recorder looks or while it does not; the head may pass what was recorded. */
+/** Restores a backup, with the recorder connected or not. The new head may pass the recorded revision. */
 async function restore(world: World, witness: Witness, token: string): Promise<void> {
   const { etcd, recorder, random } = world
   const leader = etcd.cluster.leader
@@ -217,14 +218,14 @@ function compact({ etcd, random }: World, witness: Witness): void {
     state.keyspace.compact(revision)
     return { commit: null, response: null }
   })
-  // Restored or stopped in the same moment: then nothing was compacted, and nothing may be missing.
+  // If a restore or stop interrupts the proposal, nothing is compacted, so no gap is allowed.
   compacted.then(
     () => witness.life.compactions.push(revision),
     () => undefined,
   )
 }
 
-/** Goes on writing for so long, now quickly, now slowly. */
+/** Writes for `ms`, with a random mix of short and long pauses. */
 async function writeFor(world: World, ms: number): Promise<void> {
   const untilMs = world.time.elapsedMs() + ms
   while (world.time.elapsedMs() < untilMs) {
@@ -233,7 +234,7 @@ async function writeFor(world: World, ms: number): Promise<void> {
   }
 }
 
-/** One transaction: puts and deletes over a few keys, so that they meet again. */
+/** Writes one transaction of puts and deletes. There are few keys, so that they are reused. */
 async function write({ etcd: { cluster }, random }: World): Promise<void> {
   const { leader } = cluster
   if (leader === null) return
@@ -242,7 +243,7 @@ async function write({ etcd: { cluster }, random }: World): Promise<void> {
     value: random() < 0.2 ? null : bytesOf(random, Math.floor(random() * 60)),
   }))
   const distinct = [...new Map(changes.map((change) => [change.key.toString(), change])).values()]
-  // As a transaction can that deletes to the end of the keyspace and puts some of it again.
+  // Imitates a transaction that deletes an open-ended range and puts some of its keys again.
   const deletesFirst = random() < 0.05
   await cluster.propose(leader, ({ keyspace }) => {
     const commit = keyspace.write((transaction) => {
@@ -256,7 +257,7 @@ async function write({ etcd: { cluster }, random }: World): Promise<void> {
   })
 }
 
-/** What the seed has in store. */
+/** Generates a seed's schedule. */
 function scheduleOf(random: () => number): Schedule {
   const isProxy = random() < 0.15
   const user: WorldPlan['user'] | null = random() < 0.3 ? (random() < 0.5 ? 'reader' : 'root') : null

@@ -2,22 +2,22 @@ import { hexOfId } from '@/lib/core/int64'
 import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/simulation'
 import type { WitnessEvent } from '../../support/etcdOracle'
 
-/** What truly happened: every event of every life of the cluster, whatever was compacted meanwhile. */
+/** The ground truth of one incarnation of the cluster, including compacted events. A restore starts a new one. */
 export interface Life {
   readonly clusterId: string
-  /** Of a restored cluster with those that its backup held, under the revisions that they had. */
+  /** After a restore, it includes the events in the backup, with their original revisions. */
   readonly events: WitnessEvent[]
   readonly compactions: bigint[]
-  /** When each revision was written; what nobody could date rightly is left out. */
+  /** When each revision was written. Revisions that the recorder cannot date correctly are omitted. */
   readonly times: Map<bigint, number>
 }
 
-/** While a member did not answer the recorder, or not in time, in wall-clock time. */
+/** A wall-clock interval in which a member did not respond to the recorder in time. */
 interface Absence {
   readonly memberId: string
   readonly fromMs: number
   toMs: number
-  /** It alone was gone, and everybody could see it. */
+  /** Only this member was down, so the recorder must detect it. */
   readonly isPlain: boolean
 }
 
@@ -40,17 +40,17 @@ export class Witness {
     return life
   }
 
-  /** The newest revision of the present life. */
+  /** The newest revision of the current incarnation. */
   get head(): bigint {
     return this.#seen
   }
 
-  /** Every change of leader, whoever saw it. */
+  /** All leader changes, whether or not they were observed. */
   get elections(): readonly Election[] {
     return this.#etcd.cluster.elections
   }
 
-  /** The member stops answering now; call the answer when it is back. */
+  /** Starts an outage of the member. The returned function ends it. */
   down(member: Member, isPlain = false): () => void {
     const memberId = hexOfId(member.id)
     const absence = { memberId, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY, isPlain }
@@ -60,10 +60,10 @@ export class Witness {
     }
   }
 
-  /** Until the answer is called, the observer cannot date what is written: its clock is wrong, or it is told late. */
+  /** Stops recording write times until the returned function is called. Used for a wrong clock or delayed events. */
   timesInDoubt(): () => void {
     this.#areTimesInDoubt = true
-    // What was just written may only be seen by the wrong clock.
+    // The latest writes may also be observed with the wrong clock.
     const { times } = this.life
     for (const [revision, atMs] of times) if (Date.now() - atMs < 1_000) times.delete(revision)
     return () => {
@@ -71,7 +71,7 @@ export class Witness {
     }
   }
 
-  /** A restore begins another life; `backup` is what it starts from. */
+  /** Starts a new incarnation, from `backup` after a restore. */
   begin(backup: Keyspace | null): void {
     const before = this.lives.at(-1)
     this.#seen = backup?.revision ?? 1n
@@ -96,7 +96,9 @@ export class Witness {
   }
 }
 
-/** Of a key that one transaction deleted and put again, the last change counts: nobody could read the other. */
+/**
+ * If a transaction deletes a key and puts it again, only the last change counts, because the first was never readable.
+ */
 function eventsOf({ revision, events }: Commit): WitnessEvent[] {
   const lasting = new Map(events.map((event) => [Buffer.from(event.key).toString('base64'), event]))
   const changes = events.filter((event) => lasting.get(Buffer.from(event.key).toString('base64')) === event)

@@ -9,8 +9,6 @@ import { MemberDisk, readPast } from '@/lib/simulation/memberDisk'
 import { FakeClock } from '../../support/fakeReaderClock'
 import { until } from '../../support/until'
 
-/** What the simulated members keep: enough to go on after any end, and no more than was asked for. */
-
 const names = ['a', 'b', 'c']
 const places = names.map((name) => ({ name, clientUrl: `http://${name}:2379`, peerUrl: `http://${name}:2380` }))
 
@@ -33,8 +31,8 @@ function emptyFolder(): string {
   return folder
 }
 
-describe('after the process ended', () => {
-  it('everything that was applied is there, leases and compaction too; a torn end costs that entry alone', async () => {
+describe('saved member state', () => {
+  it('restores all applied entries, leases and the compaction, and loses only a torn last entry', async () => {
     const folder = emptyFolder()
     const { clock, cluster, member, run, put } = startCluster()
     const failures: unknown[] = []
@@ -45,7 +43,7 @@ describe('after the process ended', () => {
     const [state, log] = [path.join(folder, 'a/state'), path.join(folder, 'a/log')]
     await until('the first state', () => existsSync(state))
 
-    // Killed before the state took up any of it.
+    // Simulates a kill before any entry reached the state file.
     const killed = emptyFolder()
     mkdirSync(path.join(killed, 'a'))
     copyFileSync(state, path.join(killed, 'a/state'))
@@ -71,7 +69,7 @@ describe('after the process ended', () => {
     await put('key/0', 'after the compaction')
     await Promise.all(disks.map((disk) => disk.close()))
     expect(failures).toEqual([])
-    // The one that was killed earlier knows less; the member that got farthest is believed.
+    // The member that was killed earlier is behind, so the state of the most advanced member is used.
     const best = await readPast([path.join(killed, 'a'), path.join(folder, 'b')])
     expect(best?.keyspace).toMatchObject({ revision: 32n, compactRevision: 20n })
     expect(best?.keyspace.hash(0n)).toBe(keyspace.hash(0n))
@@ -80,12 +78,12 @@ describe('after the process ended', () => {
     expect(again.elections[0]?.term).toBeGreaterThan(member.term)
   })
 
-  it('nothing is made of a folder that never held a member', async () => {
+  it('returns null for a folder without a member', async () => {
     expect(await readPast([emptyFolder(), '/nowhere'])).toBeNull()
   })
 })
 
-it('a week of writes leaves no more than twice the time that is kept', async () => {
+it('keeps at most twice the retention period over a week of writes', async () => {
   const { clock, cluster, member, put } = startCluster()
   const keptMs = 10 * 60_000
   void compactPeriodically(cluster, keptMs, AbortSignal.timeout(60_000))
@@ -96,7 +94,7 @@ it('a week of writes leaves no more than twice the time that is kept', async () 
     await clock.advance(everyMs)
     kept.push(member.state.keyspace.kept().length)
   }
-  // Each of the fifty keys has one value that was in force when the rest was compacted.
+  // Each of the fifty keys also keeps the value that was current at the compaction.
   expect(Math.max(...kept)).toBeLessThanOrEqual((2 * keptMs) / everyMs + 50)
   expect(kept.at(-1)).toBeGreaterThanOrEqual(keptMs / everyMs)
 })
