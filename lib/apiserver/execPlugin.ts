@@ -22,9 +22,7 @@ const hints: Readonly<Record<string, string>> = {
 }
 const mostBytes = 1024 * 1024
 
-/**
- * Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED, and includes its last error line or an install hint.
- */
+/** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and its last error line or an install hint. */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
   const failed = (words: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${words}`)

@@ -53,9 +53,7 @@ function completed(config: KubeConfig, file: string, text: string): Login {
   return { config, exec, headers: impersonationOf(entry) }
 }
 
-/**
- * The library impersonates only the user. Without the groups, the user may have fewer permissions than with kubectl.
- */
+/** The library impersonates only the user, who would have fewer permissions without the groups. */
 function impersonationOf(entry: Json): Login['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
   const extra = isJson(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []

@@ -14,9 +14,7 @@ export interface ApiLimits {
   readonly credentialKeepMs: number
   /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
-  /**
-   * The duration without bookmarks. Only the watch's end shows progress, and the server keeps five minutes of history.
-   */
+  /** The duration without bookmarks. Only its end shows progress, and the server keeps five minutes of history. */
   readonly unmarkedWatchSeconds: number
   /** A watch that ends normally after this long has delivered everything that was written before it opened. */
   readonly backlogMs: number

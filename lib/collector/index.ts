@@ -53,9 +53,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const owner = ownerName()
   let list = clusterListOf(options.clusters)
   const running = new Map<ClusterSettings, AbortController>()
-  /**
-   * The latest collection per cluster name. A new one waits for the old one, because both would hold the same lease.
-   */
+  /** The latest collection per cluster name. A new one waits for the old one, since they share a lease. */
   const newest = new Map<string, Promise<unknown>>()
 
   const upkeep = new Troubles(log)

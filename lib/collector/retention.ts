@@ -132,10 +132,7 @@ async function runOnce(due: Due, options: RetentionOptions): Promise<boolean> {
   }
 }
 
-/**
- * Removes the oldest changes of the least important class, in steps, until the size fits. Returns a message if it
- * cannot.
- */
+/** Removes the oldest changes, least important class first, until the size fits. Returns a message if it cannot. */
 async function shrink(
   { cluster, policy }: Due,
   retain: (cutoffs: Parameters<RecordWriter['retain']>[1]['cutoffs']) => Promise<{ problem: string | null }>,

@@ -18,9 +18,7 @@ export interface Bounds {
   readonly lastAtMs: number | null
   /** The source's claim of the latest possible write time, such as the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
-  /**
-   * Objects in this keyspace normally contain timestamps. A change without one gets the time of the previous change.
-   */
+  /** Objects in this keyspace normally have timestamps. A change without one gets the previous change's time. */
   readonly tellsTimes?: boolean
   /** The time for a change without a timestamp or a predecessor. Defaults to the receive time. */
   readonly untoldMs?: number | undefined
@@ -52,9 +50,7 @@ export function believableMs(written: Described['written'], latestMs: number): n
   return Math.min(written.ms, latestMs)
 }
 
-/**
- * Returns one time per backfilled event. Without timestamps in the keyspace, it is the receive time, an upper bound.
- */
+/** Returns one time per backfilled event. Without timestamps, it is the receive time, which is an upper bound. */
 export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): number[] {
   const latestMs = latest(changes, bounds)
   // All events of a revision were written at once, so the timestamp with the highest weight applies to all.

@@ -37,9 +37,7 @@ export interface Others {
 /** Recording blocks for at most this long. A healthy majority responds within milliseconds, which ends the wait. */
 const othersWaitMs = 1_000
 
-/**
- * True if no majority confirms the endpoint's history up to the header's revision. False if no other member responds.
- */
+/** True if no majority confirms the endpoint's history up to the header's revision. False if no other responds. */
 export async function isHeldAlone(header: ResponseHeader, endpoint: string, others: Others): Promise<boolean> {
   const { endpoints, headRevision, hasDiverged } = others
   const asked = endpoints.filter((other) => other !== endpoint)

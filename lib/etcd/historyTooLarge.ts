@@ -73,9 +73,7 @@ const largestBytes = 1.5 * 1024 ** 2
 /** A typical upper bound for the size of a Kubernetes object. */
 const usualBytes = 4_096
 
-/**
- * Estimates the value size if no database size is known. Samples the first page only if the typical size is too large.
- */
+/** Estimates the value size without a database size. Samples a page only if the typical size exceeds the budget. */
 async function guessedBytes(connection: MemberConnection, enoughBytes: number, call: CallOptions): Promise<number> {
   if (usualBytes <= enoughBytes) return usualBytes
   for await (const { kvs } of readKeyspace(connection, { revision: 0n, ...call })) {

@@ -5,9 +5,7 @@ import type { KeyEvent } from './wire/keyValue'
 export type WatchItem =
   | {
       readonly kind: 'events'
-      /**
-       * Complete revisions in ascending order, all after the previous item. They are slices of the received messages.
-       */
+      /** Complete revisions in ascending order, after the previous item. They share the messages' memory. */
       readonly events: readonly KeyEvent[]
       /** The revision of the last event. It becomes the cursor once the events are stored. */
       readonly through: bigint

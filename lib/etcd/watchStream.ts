@@ -25,9 +25,7 @@ interface StreamParts extends WatchHandlers {
   explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
 }
 
-/**
- * Limits read-ahead to one message. A paused stream would buffer 16 of up to 64 MiB, and grpc-js has no option for it.
- */
+/** A paused stream would buffer 16 messages of up to 64 MiB each, and grpc-js has no option to change that. */
 function readingOneAhead<T>(open: () => T): T {
   const usual = getDefaultHighWaterMark(true)
   setDefaultHighWaterMark(true, 1)

@@ -125,9 +125,7 @@ export class Keyspace {
     return this.#commits.slice(from, from + limit)
   }
 
-  /**
-   * Returns all retained history, oldest first. Before the compact revision, only versions that were live at it remain.
-   */
+  /** Returns all retained history, oldest first, including older versions that were live at the compaction. */
   kept(): readonly Commit[] {
     const first = this.#commits[0]?.revision ?? this.revision + 1n
     const older = new Map<bigint, Version[]>()

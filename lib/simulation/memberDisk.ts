@@ -161,10 +161,7 @@ export class MemberDisk {
     this.#beginLog()
   }
 
-  /**
-   * Starts a new log with the entries that the state file lacks. It blocks, so nothing is applied meanwhile, and does
-   * not sync.
-   */
+  /** Starts a new log with the entries that the state file lacks. It blocks other work, and does not sync. */
   #beginLog(): void {
     if (this.#log === null) return
     closeSync(this.#log)

@@ -12,9 +12,7 @@ export interface Candidate {
 /** The recorded cluster as it was last known. `endpoints` counts all configured endpoints. */
 type Recorded = Pick<Candidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
 
-/**
- * Returns the ID of the cluster to record. A new ID starts an epoch, which a stray member must never cause (ADR 0019).
- */
+/** Returns the cluster ID to record. A new ID starts an epoch, which a stray member must never cause (ADR 0019). */
 export function chooseCluster(recorded: Recorded, candidates: readonly Candidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)
   const replaces = ({ endpoints, voters, isRestored }: Candidate): boolean => {

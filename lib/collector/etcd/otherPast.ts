@@ -25,9 +25,7 @@ export async function otherPast(
   return found.find((reason) => reason !== null) ?? null
 }
 
-/**
- * Reads the key at the revision of its last change. If that is compacted, reads it at `through`, where it is the same.
- */
+/** Reads the key at its last change. If that is compacted, reads it at `through`, where it is the same. */
 async function keyThen(connection: MemberConnection, { key, revision }: LastChange, through: bigint) {
   const at = async (asked: bigint) =>
     (await connection.range({ key, rangeEnd: new Uint8Array(0), revision: asked })).kvs[0]

@@ -1,10 +1,7 @@
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
 import type { ConnectionEnd } from '../../etcd/connectionEnd'
 
-/**
- * The etcd operations that the member watch needs. `etcdTransport.ts` implements them, and tests use fakes. IDs are
- * lower-case hex.
- */
+/** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 
 /** The fields of a response header, which are available to any user who can read a key. */
 export interface HeaderAnswer {

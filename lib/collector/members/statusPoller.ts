@@ -203,9 +203,7 @@ export class StatusPoller {
     return this.#listed.length > 0 ? this.#listed : [...this.#met.values()]
   }
 
-  /**
-   * Prefers the leader, which serves reads directly. Rotates after a failure, so that one bad link is not an outage.
-   */
+  /** Prefers the leader, which is fastest. Rotates after a failure, so that one bad link is not an outage. */
   #reader(asked: readonly Route[]): Route | null {
     const { routes } = this.#options
     const leader = this.#leader?.holds ? routes.of(this.#leader.leader.memberId) : null

@@ -96,9 +96,7 @@ export class Witness {
   }
 }
 
-/**
- * If a transaction deletes a key and puts it again, only the last change counts, because the first was never readable.
- */
+/** If a transaction deletes a key and puts it again, only the put counts, because the delete was never visible. */
 function eventsOf({ revision, events }: Commit): WitnessEvent[] {
   const lasting = new Map(events.map((event) => [Buffer.from(event.key).toString('base64'), event]))
   const changes = events.filter((event) => lasting.get(Buffer.from(event.key).toString('base64')) === event)
