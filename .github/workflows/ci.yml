@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        node: [22, 24]
+        node: ["20.19", "26"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

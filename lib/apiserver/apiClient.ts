@@ -72,8 +72,8 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
   async function readCredentials(): Promise<Credentials> {
     try {
       login ??= await loadLogin(settings)
-      const { config, exec, headers } = login
-      const options: RequestOptions = {}
+      const { config, exec, headers, tls } = login
+      const options: RequestOptions = { ...tls }
       await config.applyToHTTPSOptions(options)
       const given = exec === null ? null : await runPlugin(exec)
       options.headers = { ...options.headers, ...headers, ...(given?.token ? bearer(given.token) : {}) }

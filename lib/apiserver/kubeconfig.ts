@@ -1,8 +1,10 @@
+import { isIP } from 'node:net'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { parse } from 'yaml'
 import { readTextFile } from '../config/namedFile'
 import type { KubernetesSettings } from '../config/settings'
+import { type TlsIdentity, tlsIdentity } from '../core/outbound/tlsIdentity'
 import { isJson, type Json } from './parseObject'
 
 export interface Login {
@@ -11,6 +13,8 @@ export interface Login {
   readonly exec: Json | null
   /** Impersonation headers. */
   readonly headers: Readonly<Record<string, string | string[]>>
+  /** Set if `tls-server-name` is an IP address. */
+  readonly tls?: TlsIdentity
 }
 
 /**
@@ -50,7 +54,11 @@ function completed(config: KubeConfig, file: string, text: string): Login {
         : user.token?.trim()
     return { ...user, exec: undefined, ...(token === undefined ? {} : { token }) }
   })
-  return { config, exec, headers: impersonationOf(entry) }
+  const serverName = config.getCurrentCluster()?.tlsServerName ?? ''
+  if (!isIP(serverName)) return { config, exec, headers: impersonationOf(entry) }
+  // The library would send the IP address as the TLS server name.
+  config.clusters = config.clusters.map(({ tlsServerName: _, ...cluster }) => cluster)
+  return { config, exec, headers: impersonationOf(entry), tls: tlsIdentity(serverName) }
 }
 
 /** The library impersonates only the user, who would have fewer permissions without the groups. */

@@ -5,9 +5,9 @@ import { ScopeError } from '../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
 
-/** Turns every failure of a call into one sentence that names the endpoint and the cause. */
+// Converts a failed gRPC call into an error whose message names the endpoint and the cause.
 
-/** The asked revision lies below the compaction: it can only be had from the record. */
+/** etcd has compacted the requested revision. Only the recorded history can still have it. */
 export class RevisionCompactedError extends ScopeError {
   constructor(endpoint: Endpoint) {
     super('NOT_COVERED', `${endpoint.authority} has compacted the requested revision.`)
@@ -18,11 +18,11 @@ export class RevisionCompactedError extends ScopeError {
 interface Failure {
   readonly endpoint: Endpoint
   readonly settings: ClusterSettings
-  /** Verb of the call, e.g. `Range`. */
+  /** The gRPC method, such as `Range`. */
   readonly method: string
   readonly deadlineMs: number
   readonly error: Pick<ServiceError, 'code' | 'details'>
-  /** For the bound of the second look. */
+  /** Used for the deadline of the connection probe. */
   readonly clock?: Clock
 }
 
@@ -52,14 +52,14 @@ export function mostSpecific(failures: readonly ScopeError[]): ScopeError {
 }
 
 /**
- * What etcd said, free of what gRPC and proxies put around it. A gRPC proxy hands every error on with the code Unknown,
- * and a refused watch tells its reason as text: only the words are the same everywhere, so they alone decide.
+ * Returns etcd's message without the prefixes that gRPC and proxies add. Errors are recognized by this text, because
+ * a gRPC proxy changes every code to Unknown, and a rejected watch has no code.
  */
-function wordsOf(details: string): string {
+function etcdMessage(details: string): string {
   return details.replace(/^rpc error: code = \w+ desc = /, '').replace(/^(etcdserver|auth): /, '')
 }
 
-/** True when a new login may help: the token has expired, roles changed since, or the cluster asks for users now. */
+/** True if a new login may help: the token expired, the roles changed, or authentication was enabled. */
 export function isStaleToken(error: Pick<ServiceError, 'code' | 'details'>): boolean {
   return (
     error.code === code.UNAUTHENTICATED ||
@@ -67,31 +67,35 @@ export function isStaleToken(error: Pick<ServiceError, 'code' | 'details'>): boo
   )
 }
 
-/** True for a user and password given to a cluster that wants none. */
+/** True if a login failed because the cluster has authentication disabled. */
 export function needsNoLogin({ details }: Pick<ServiceError, 'details'>): boolean {
   return /authentication is not enabled/.test(details)
 }
 
-/** May look at the endpoint a second time, because gRPC hides why a connection failed. */
+/** May probe the endpoint, because gRPC often hides why a connection failed. */
 export async function explainFailure(failure: Failure): Promise<ScopeError> {
   const { endpoint, settings, error } = failure
   const at = endpoint.authority
-  const said = explainAnswer(failure)
-  if (said) return said
-  // A connection that stands but stays silent needs no second look, which would only be silent for longer.
+  const fromServer = explainAnswer(failure)
+  if (fromServer) return fromServer
+  // A probe of a server that does not respond would only time out again.
   if (error.code === code.DEADLINE_EXCEEDED) return noAnswer(endpoint, failure.deadlineMs)
   const asSocket = socketError(endpoint, new Error(error.details))
   if (asSocket && !/ECONNRESET|EPIPE/.test(error.details)) return asSocket
   const found = await probeFailure(endpoint, settings.tls, failure.clock ?? systemClock)
   if (found) return found
   if (asSocket) return asSocket
+  const connectError = /^No connection established\. Last error: (?:Error: )?(.+?)\.?(?: Resolution note:.*)?$/s.exec(
+    error.details,
+  )?.[1]
+  if (connectError) return new ScopeError('UNREACHABLE', `Cannot connect to ${at}: ${connectError}.`)
   if (error.code === code.UNAVAILABLE || error.code === code.CANCELLED || error.code === code.INTERNAL) {
     return new ScopeError('UNREACHABLE', `The connection to ${at} was lost.`, { detail: { cause: error.details } })
   }
   return new ScopeError('UNREACHABLE', `${failure.method} failed on ${at}: ${error.details}.`)
 }
 
-/** What the server itself said, in an error or as the reason of a refused watch; null when the failure lies below it. */
+/** Explains an error response or a rejected watch. Returns null if the failure is in the transport. */
 export function explainAnswer({
   endpoint,
   settings,
@@ -100,11 +104,11 @@ export function explainAnswer({
 }: Omit<Failure, 'deadlineMs' | 'clock'>): ScopeError | null {
   const at = endpoint.authority
   const user = settings.auth?.user
-  const text = wordsOf(error.details)
+  const text = etcdMessage(error.details)
   const status = /Received HTTP status code (\d+)/.exec(text)?.[1]
   if (status) {
-    const sentence = `A proxy at ${at} returned HTTP status ${status} instead of forwarding ${method} to etcd.`
-    return new ScopeError('UNREACHABLE', sentence)
+    const message = `A proxy at ${at} returned HTTP status ${status} instead of forwarding ${method} to etcd.`
+    return new ScopeError('UNREACHABLE', message)
   }
   if (/authentication failed|user name not found|invalid user ID or password/.test(text)) {
     return new ScopeError(
@@ -116,8 +120,8 @@ export function explainAnswer({
     )
   }
   if (isStaleToken(error) && !user) {
-    const sentence = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`
-    return new ScopeError('UNAUTHENTICATED', sentence, { subject: 'ETCDCTL_USER' })
+    const message = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`
+    return new ScopeError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_USER' })
   }
   if (isStaleToken(error)) {
     return new ScopeError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
@@ -127,8 +131,8 @@ export function explainAnswer({
   }
   if (/required revision has been compacted/.test(text)) return new RevisionCompactedError(endpoint)
   if (/not supported for learner/.test(text)) {
-    const sentence = `${at} is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.`
-    return new ScopeError('UNSUPPORTED', sentence)
+    const message = `${at} is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.`
+    return new ScopeError('UNSUPPORTED', message)
   }
   if (/no leader/.test(text)) return new ScopeError('UNREACHABLE', `${at} has no leader.`)
   if (/^request timed out|leader changed/.test(text)) {
@@ -150,10 +154,10 @@ function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSetti
   const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
   const grant = "To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read"
   const prefixes = scope?.include ?? []
-  const sentence = !/Range|Watch/.test(method)
+  const message = !/Range|Watch/.test(method)
     ? `${lacks} call ${method} on ${authority}. To grant it, run: etcdctl user grant-role ${auth?.user ?? 'USER'} root`
     : prefixes.length > 0
       ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
       : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`
-  return new ScopeError('PERMISSION_DENIED', sentence)
+  return new ScopeError('PERMISSION_DENIED', message)
 }

@@ -1,8 +1,10 @@
 import { connect, constants } from 'node:http2'
 import type { TlsSettings } from '../config/settings'
+import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import { parseEndpoint } from './endpoint'
 import { secureOptions } from './scrapeMetrics'
 
-/** `announced`: the server sent a graceful GOAWAY. `closed`: it did not. `failed`: no connection was established. */
+/** The end is `announced` if the server sent a graceful GOAWAY, and `failed` if no connection was established. */
 export type ConnectionEnd = 'announced' | 'closed' | 'failed'
 
 /**
@@ -11,7 +13,7 @@ export type ConnectionEnd = 'announced' | 'closed' | 'failed'
  */
 export function connectionEnd(url: string, tls: TlsSettings | null, signal: AbortSignal): Promise<ConnectionEnd> {
   return new Promise((resolve) => {
-    const session = connect(url, secureOptions(tls))
+    const session = connect(url, { ...secureOptions(tls), ...tlsIdentity(tls?.serverName ?? parseEndpoint(url).host) })
     let isEstablished = false
     const end = (how: ConnectionEnd) => {
       resolve(isEstablished ? how : 'failed')

@@ -1,10 +1,11 @@
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
 import type { TlsSettings } from '../config/settings'
 import { ScopeError } from '../core/errors'
+import { grpcCredentials } from '../core/outbound/grpcCredentials'
 import type { Endpoint } from './endpoint'
 import { flowControlWindowBytes, keepaliveIntervalMs, keepaliveTimeoutMs, receiveLimitBytes } from './limits'
 
-/** Credentials of a channel; a certificate, key or CA that cannot be read is a wrong setting. */
+/** Throws BAD_SETTING if the certificate, key or CA is not valid. */
 export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null): ChannelCredentials {
   if (!endpoint.secure) return ChannelCredentials.createInsecure()
   const cert = tls?.cert ?? null
@@ -20,31 +21,28 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
   }
   try {
     const rejectUnauthorized = tls?.insecureSkipVerify !== true
-    return ChannelCredentials.createSsl(tls?.ca ?? null, key, cert, { rejectUnauthorized })
+    return grpcCredentials(tls?.serverName ?? endpoint.host, { ca: tls?.ca ?? null, cert, key, rejectUnauthorized })
   } catch (error) {
-    const sentence = 'The client certificate, key or CA is not valid PEM, or the key does not match the certificate.'
-    throw new ScopeError('BAD_SETTING', sentence, { subject: 'ETCDCTL_CERT', cause: error })
+    const message = 'The client certificate, key or CA is not valid PEM, or the key does not match the certificate.'
+    throw new ScopeError('BAD_SETTING', message, { subject: 'ETCDCTL_CERT', cause: error })
   }
 }
 
-export function channelOptions(tls: TlsSettings | null): ChannelOptions {
-  return {
-    'grpc.max_receive_message_length': receiveLimitBytes,
-    'grpc-node.flow_control_window': flowControlWindowBytes,
-    'grpc.keepalive_time_ms': keepaliveIntervalMs,
-    'grpc.keepalive_timeout_ms': keepaliveTimeoutMs,
-    // etcd closes connections that ping while no call is open.
-    'grpc.keepalive_permit_without_calls': 0,
-    'grpc.initial_reconnect_backoff_ms': 200,
-    'grpc.max_reconnect_backoff_ms': 2_000,
-    // A connection of its own per member: one that hangs must not hold up another.
-    'grpc.use_local_subchannel_pool': 1,
-    // Our own supervisor retries; a second layer below it would only hide how things are.
-    'grpc.enable_retries': 0,
-    'grpc.service_config_disable_resolution': 1,
-    // Statistics of each call, which nobody reads.
-    'grpc.enable_channelz': 0,
-    'grpc.enable_http_proxy': 0,
-    ...(tls?.serverName ? { 'grpc.ssl_target_name_override': tls.serverName } : {}),
-  }
+export const channelOptions: ChannelOptions = {
+  'grpc.max_receive_message_length': receiveLimitBytes,
+  'grpc-node.flow_control_window': flowControlWindowBytes,
+  'grpc.keepalive_time_ms': keepaliveIntervalMs,
+  'grpc.keepalive_timeout_ms': keepaliveTimeoutMs,
+  // etcd closes connections that ping while no call is open.
+  'grpc.keepalive_permit_without_calls': 0,
+  'grpc.initial_reconnect_backoff_ms': 200,
+  'grpc.max_reconnect_backoff_ms': 2_000,
+  // Channels do not share connections, so a hung connection affects only its own channel.
+  'grpc.use_local_subchannel_pool': 1,
+  // The collector's supervisor retries. Retries inside gRPC would hide failures from it.
+  'grpc.enable_retries': 0,
+  'grpc.service_config_disable_resolution': 1,
+  // Channelz collects statistics for every call, and etcdscope does not use them.
+  'grpc.enable_channelz': 0,
+  'grpc.enable_http_proxy': 0,
 }

@@ -1,18 +1,17 @@
-import { connect as connectTcp, isIP, type Socket } from 'node:net'
-import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls'
+import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { TlsSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
+import { tlsIdentity } from '../core/outbound/tlsIdentity'
 import { expiryMs, parseCertificates } from './certificates'
 import type { Endpoint } from './endpoint'
 import { probeDeadlineMs } from './limits'
 
-/**
- * A second look at an endpoint that gRPC could not use. gRPC says "unavailable" for a wrong CA, a name that does not
- * match, a missing client certificate and plain http alike; the socket itself tells them apart.
- */
+// gRPC reports UNAVAILABLE for a wrong CA, a wrong host name, a missing client certificate and plain HTTP alike.
+// These probes open a separate socket to the endpoint to find out which one applies.
 
-/** The reason as an error to show, or null when a connection is possible now. `setting`: where the address stands. */
+/** Returns why a connection fails, or null if it succeeds. `setting` names the setting that has the endpoint. */
 export async function probeFailure(
   endpoint: Endpoint,
   tls: TlsSettings | null,
@@ -22,38 +21,41 @@ export async function probeFailure(
   return (await connectFailure(endpoint, clock)) ?? (await securityFailure(endpoint, tls, clock, setting))
 }
 
-/** Why nothing can be connected to there; null when it can. */
+/** Returns why a TCP connection fails, or null if it succeeds. */
 export async function connectFailure(endpoint: Endpoint, clock: Clock): Promise<ScopeError | null> {
   const failed = await tcpFailure(endpoint, clock)
   if (failed === null) return null
   return socketError(endpoint, failed) ?? new ScopeError('UNREACHABLE', `${failed.message}.`, { cause: failed })
 }
 
-/** Why the two do not agree on TLS, or on doing without it; null when they do. */
+/** Returns why the TLS settings or the URL's scheme do not match the server, or null if they do. */
 export async function securityFailure(
   endpoint: Endpoint,
   tls: TlsSettings | null,
   clock: Clock,
   setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
 ): Promise<ScopeError | null> {
-  const secured = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
+  const handshakeError = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
   if (endpoint.secure) {
-    if (secured && /ECONNRESET|EPIPE/.test(codeOf(secured)) && (await answersPlainHttp(endpoint, clock))) {
-      return new ScopeError('TLS', plainHttpSentence(endpoint, setting))
+    if (handshakeError && /ECONNRESET|EPIPE/.test(codeOf(handshakeError)) && (await servesPlainHttp(endpoint, clock))) {
+      return new ScopeError('TLS', plainHttpMessage(endpoint, setting))
     }
-    return secured && (localValidityError(secured, tls, clock.nowMs()) ?? tlsError(endpoint, secured, setting))
+    return (
+      handshakeError &&
+      (localValidityError(handshakeError, tls, clock.nowMs()) ?? tlsError(endpoint, handshakeError, setting))
+    )
   }
-  // A plain endpoint on which a TLS handshake works is an https one.
-  return secured === null || isCertificateProblem(codeOf(secured))
+  // The URL has http://, so it is wrong if the server responds to a TLS handshake.
+  return handshakeError === null || isCertificateProblem(codeOf(handshakeError))
     ? new ScopeError('TLS', `${endpoint.authority} requires TLS. Use https:// in ${setting}.`)
     : null
 }
 
-/** A sentence for what went wrong below TLS; null when the error is of another kind. */
+/** Explains a DNS or TCP error. Returns null for any other error. */
 export function socketError(endpoint: Endpoint, error: Error): ScopeError | null {
   const at = endpoint.authority
   const text = `${codeOf(error)} ${error.message}`
-  const sentence = /ECONNREFUSED/.test(text)
+  const message = /ECONNREFUSED/.test(text)
     ? `Connection refused at ${at}.`
     : /ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(text)
       ? `The host name of ${at} cannot be resolved.`
@@ -64,7 +66,7 @@ export function socketError(endpoint: Endpoint, error: Error): ScopeError | null
           : /ECONNRESET|EPIPE|socket hang up/.test(text)
             ? `The connection to ${at} was reset.`
             : null
-  return sentence === null ? null : new ScopeError('UNREACHABLE', sentence, { cause: error })
+  return message === null ? null : new ScopeError('UNREACHABLE', message, { cause: error })
 }
 
 function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {
@@ -74,7 +76,7 @@ function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {
       socket.destroy()
       resolve(error)
     }
-    afterSilence(socket, clock, () => done(coded('ETIMEDOUT', 'no response')))
+    afterDelay(socket, clock, () => done(errorWithCode('ETIMEDOUT', 'no response')))
     socket.once('connect', () => done(null))
     socket.once('error', done)
   })
@@ -82,14 +84,12 @@ function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {
 
 function tlsFailure(endpoint: Endpoint, tls: TlsSettings | null, clock: Clock): Promise<Error | null> {
   return new Promise((resolve) => {
-    const name = tls?.serverName ?? endpoint.host
     const socket: TLSSocket = connectTls({
       host: endpoint.host,
       port: endpoint.port,
       ALPNProtocols: ['h2'],
       rejectUnauthorized: tls?.insecureSkipVerify !== true,
-      ...(isIP(name) ? {} : { servername: name }),
-      ...(tls?.serverName ? { checkServerIdentity: checkAgainst(tls.serverName) } : {}),
+      ...tlsIdentity(tls?.serverName ?? endpoint.host),
       ...(tls?.ca ? { ca: tls.ca } : {}),
       ...(tls?.cert ? { cert: tls.cert } : {}),
       ...(tls?.key ? { key: tls.key } : {}),
@@ -98,37 +98,32 @@ function tlsFailure(endpoint: Endpoint, tls: TlsSettings | null, clock: Clock): 
       socket.destroy()
       resolve(error)
     }
-    let shaken = false
+    let isSecure = false
     socket.once('secureConnect', () => {
-      shaken = true
-      // etcd behind a proxy that ends TLS speaks when it is spoken to. By then a refusal would have come.
-      afterSilence(socket, clock, () => socket.write(http2Hello), helloAfterMs)
+      isSecure = true
+      // Behind a proxy that terminates TLS, etcd waits for the client's preface. A rejection arrives before this delay.
+      afterDelay(socket, clock, () => socket.write(http2Preface), prefaceDelayMs)
     })
-    afterSilence(socket, clock, () => done(shaken ? null : coded('ETIMEDOUT', 'no response')))
-    // With TLS 1.3 a missing client certificate is refused after the handshake: the server's first bytes (its HTTP/2
-    // settings) or its alert decide.
+    afterDelay(socket, clock, () => done(isSecure ? null : errorWithCode('ETIMEDOUT', 'no response')))
+    // With TLS 1.3, the server rejects a missing client certificate after the handshake. The probe therefore waits
+    // for the server's HTTP/2 settings or for a TLS alert.
     socket.once('data', () => done(null))
     socket.once('error', done)
-    socket.once('close', () => done(coded('ECONNRESET', 'closed')))
+    socket.once('close', () => done(errorWithCode('ECONNRESET', 'closed')))
   })
 }
 
-/** With what a client opens HTTP/2: the preface and empty settings. */
-const http2Hello = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1')
-const helloAfterMs = 250
+/** The HTTP/2 client preface, followed by an empty SETTINGS frame. */
+const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1')
+const prefaceDelayMs = 250
 
-/** Calls back unless the connection was closed before. */
-function afterSilence(socket: Socket, clock: Clock, then: () => void, silentMs = probeDeadlineMs): void {
+/** Calls `then` after the delay, unless the socket closes first. */
+function afterDelay(socket: Socket, clock: Clock, then: () => void, delayMs = probeDeadlineMs): void {
   const closed = new AbortController()
   socket.once('close', () => closed.abort())
-  void clock.sleep(silentMs, closed.signal).then(() => {
+  void clock.sleep(delayMs, closed.signal).then(() => {
     if (!closed.signal.aborted) then()
   })
-}
-
-function checkAgainst(serverName: string) {
-  return (_host: string, certificate: Parameters<typeof checkServerIdentity>[1]) =>
-    checkServerIdentity(serverName, certificate)
 }
 
 const caProblems = new Set([
@@ -166,7 +161,7 @@ function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError
   const at = endpoint.authority
   const code = codeOf(error)
   const text = `${code} ${error.message}`
-  const sentence = caProblems.has(code)
+  const message = caProblems.has(code)
     ? `The certificate of ${at} is not signed by the configured CA (ETCDCTL_CACERT).`
     : code === 'CERT_HAS_EXPIRED'
       ? `The certificate of ${at} has expired.`
@@ -177,28 +172,28 @@ function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError
           : /ALERT|HANDSHAKE_FAILURE|CERTIFICATE_REQUIRED|BAD_CERTIFICATE|alert (bad|unknown|certificate)/i.test(text)
             ? `${at} requires a client certificate signed by a CA that it trusts (ETCDCTL_CERT, ETCDCTL_KEY).`
             : /WRONG_VERSION_NUMBER|packet length too long/i.test(text)
-              ? plainHttpSentence(endpoint, setting)
+              ? plainHttpMessage(endpoint, setting)
               : null
-  if (sentence) return new ScopeError('TLS', sentence, { cause: error })
+  if (message) return new ScopeError('TLS', message, { cause: error })
   return (
     socketError(endpoint, error) ??
     new ScopeError('TLS', `The TLS handshake with ${at} failed: ${error.message}.`, { cause: error })
   )
 }
 
-function plainHttpSentence(endpoint: Endpoint, setting: string): string {
+function plainHttpMessage(endpoint: Endpoint, setting: string): string {
   return `${endpoint.authority} does not use TLS. Use http:// in ${setting}.`
 }
 
-/** A TLS server may answer plain http too, but only to say that it is one. */
-function answersPlainHttp(endpoint: Endpoint, clock: Clock): Promise<boolean> {
+/** Go's TLS server also responds to plain HTTP, with an error that mentions "HTTPS server". */
+function servesPlainHttp(endpoint: Endpoint, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connectTcp({ host: endpoint.host, port: endpoint.port })
-    const done = (answer: boolean) => {
+    const done = (isPlain: boolean) => {
       socket.destroy()
-      resolve(answer)
+      resolve(isPlain)
     }
-    afterSilence(socket, clock, () => done(false))
+    afterDelay(socket, clock, () => done(false))
     socket.once('error', () => done(false))
     socket.once('close', () => done(false))
     socket.once('data', (chunk: Buffer) => {
@@ -209,7 +204,7 @@ function answersPlainHttp(endpoint: Endpoint, clock: Clock): Promise<boolean> {
   })
 }
 
-function coded(code: string, message: string): Error {
+function errorWithCode(code: string, message: string): Error {
   return Object.assign(new Error(message), { code })
 }
 

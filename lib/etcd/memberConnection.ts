@@ -82,11 +82,7 @@ export function connectMember(
   clock: Clock = systemClock,
 ): MemberConnection {
   const endpoint = parseEndpoint(endpointUrl)
-  const client = new Client(
-    endpoint.authority,
-    channelCredentials(endpoint, settings.tls),
-    channelOptions(settings.tls),
-  )
+  const client = new Client(endpoint.authority, channelCredentials(endpoint, settings.tls), channelOptions)
   const auth = settings.auth
   const login = loginOf(settings)
   let etcd3: Etcd3 | undefined

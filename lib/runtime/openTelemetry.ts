@@ -47,7 +47,10 @@ export async function sendSpans(process: LoggingProcess, protocol: Protocol): Pr
 }
 
 async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
-  if (protocol === 'grpc') return new (await import('@opentelemetry/exporter-trace-otlp-grpc')).OTLPTraceExporter()
+  if (protocol === 'grpc') {
+    const { otlpCredentials } = await import('./otlpCredentials')
+    return new (await import('@opentelemetry/exporter-trace-otlp-grpc')).OTLPTraceExporter(otlpCredentials(process.env))
+  }
   if (protocol === 'http/json') return new (await import('@opentelemetry/exporter-trace-otlp-http')).OTLPTraceExporter()
   return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter()
 }

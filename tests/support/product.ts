@@ -24,7 +24,10 @@ export interface Product {
 }
 
 /** With `ownGroup`, the product leads a process group, so that a test can signal all of its processes at once. */
-export async function startProduct(env: Readonly<Record<string, string>>, { ownGroup = false } = {}): Promise<Product> {
+export async function startProduct(
+  env: Readonly<Record<string, string>>,
+  { ownGroup = false, node = process.execPath } = {},
+): Promise<Product> {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-product-'))
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const output: string[] = []
@@ -32,7 +35,7 @@ export async function startProduct(env: Readonly<Record<string, string>>, { ownG
   let [scheme, port] = ['http:', '0']
 
   const start = async () => {
-    const started = spawn(process.execPath, [path.join(projectDir, 'dist/etcdscope.js'), 'serve'], {
+    const started = spawn(node, [path.join(projectDir, 'dist/etcdscope.js'), 'serve'], {
       // The checkout may have a `.env` file that names a real cluster.
       cwd: folder,
       env: {

@@ -1,4 +1,4 @@
-/** Polls a condition until it holds; after the deadline it rejects, naming what was waited for. */
+/** Polls until the condition returns a value other than false, null or undefined. The deadline only stops a hung test. */
 export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,
@@ -7,9 +7,9 @@ export async function until<T>(
   const startMs = performance.now()
   const endMs = startMs + deadlineMs
   for (;;) {
-    const answer = await condition()
-    if (answer !== false && answer !== null && answer !== undefined) {
-      return answer as Exclude<T, false | null | undefined>
+    const result = await condition()
+    if (result !== false && result !== null && result !== undefined) {
+      return result as Exclude<T, false | null | undefined>
     }
     if (performance.now() > endMs) throw new Error(`Timed out after ${deadlineMs} ms waiting for ${what}`)
     // A long wait polls less often, so that it does not take CPU from what it waits for.

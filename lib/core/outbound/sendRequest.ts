@@ -1,9 +1,9 @@
 import http, { type IncomingMessage } from 'node:http'
 import https, { type RequestOptions } from 'node:https'
-import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 import { HttpProxyAgent } from 'http-proxy-agent'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { bareHost, type OutboundProxy, ProxyFailure } from './proxyFor'
+import { tlsIdentity } from './tlsIdentity'
 
 export interface OutboundRequest extends RequestOptions {
   readonly body?: string | undefined
@@ -42,7 +42,7 @@ export function sendRequest(url: URL, { body, proxy, ...options }: OutboundReque
   })
 }
 
-function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername }: RequestOptions) {
+function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername, checkServerIdentity }: RequestOptions) {
   // The signal also closes the connection to a proxy that never responds.
   const options = {
     ...(signal && { signal }),
@@ -52,8 +52,7 @@ function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername }: Reques
   return {
     agent: new HttpsProxyAgent(proxy.origin, options),
     // If the target is an IP address, the agent would check the certificate against the name of the proxy.
-    checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
-      checkServerIdentity(servername || bareHost(url.hostname), certificate),
+    checkServerIdentity: checkServerIdentity ?? tlsIdentity(servername || bareHost(url.hostname)).checkServerIdentity,
   }
 }
 

@@ -1,5 +1,7 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { status } from '@grpc/grpc-js'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { explainFailure, isStaleToken, RevisionCompactedError } from '@/lib/etcd/callFailure'
 import { parseEndpoint } from '@/lib/etcd/endpoint'
 import { clusterSettings } from '../../support/etcdSettings'
@@ -146,4 +148,15 @@ describe('parseEndpoint', () => {
   it.each(['10.0.4.13:2379', 'ftp://a:1', 'http://', ''])('rejects %s', (url) => {
     expect(() => parseEndpoint(url)).toThrow(expect.objectContaining({ code: 'BAD_SETTING' }))
   })
+})
+
+it('reports the error from gRPC if a connection cannot be opened and the probe finds no cause', async () => {
+  const server = createServer((socket) => socket.on('error', () => {}).end('not TLS'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const endpoint = parseEndpoint(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const details = 'No connection established. Last error: Error: Protocol error. Resolution note: '
+  const error = { code: status.UNAVAILABLE, details }
+  const { message } = await explainFailure({ endpoint, settings, method: 'Status', deadlineMs: 2_000, error })
+  expect(message).toBe(`Cannot connect to ${endpoint.authority}: Protocol error.`)
 })

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import nodemailer from 'nodemailer'
+import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
 import { checkedAddresses, pinned, TargetRefusal } from '../checkedTarget'
 import { messageText } from '../messageText'
 import type { Sender } from '../openChannel'
@@ -8,37 +9,38 @@ import { trusting } from '../postJson'
 import { connectionFault, longestRestMs, notSent, type SendOutcome, sent } from '../sendOutcome'
 
 /**
- * Who has taken a mail that others of its recipients put off: the next try is for those alone. Lost with the process;
- * the mail is known as the same one then.
+ * The recipients that accepted an email which others deferred, by delivery key. A retry skips them. After a restart
+ * they receive the email again, with the same Message-ID.
  */
-const taken = new Map<string, ReadonlySet<string>>()
-const mailsKept = 1_000
+const acceptedBy = new Map<string, ReadonlySet<string>>()
+const maxTrackedEmails = 1_000
 
 /**
- * SMTP to a checked and pinned address. The Message-ID is made of the notification's key, so that a mail which is sent
- * twice is known as one; mails of a group are one thread.
+ * Sends an email over SMTP, to an IP address that passed the target check. The Message-ID comes from the delivery key,
+ * so a mail client can recognize a duplicate. All emails of an alert group form one thread.
  */
 export const sendEmail: Sender<'email'> = async (channel, delivery, network) => {
   const { host, port, tls, from, user, password } = channel.target
-  const before = taken.get(delivery.key) ?? new Set()
-  const to = channel.target.to.filter((address) => !before.has(address))
+  const accepted = acceptedBy.get(delivery.key) ?? new Set()
+  const to = channel.target.to.filter((address) => !accepted.has(address))
   const { title, parts, leftOut } = messageText(channel, delivery)
   const deadline = AbortSignal.timeout(network.timeoutMs)
-  const overdue = new Promise<never>((_resolve, reject) => {
+  const timedOut = new Promise<never>((_resolve, reject) => {
     deadline.addEventListener('abort', () => reject(deadline.reason), { once: true })
   })
-  overdue.catch(() => {})
+  timedOut.catch(() => {})
   let close = () => {}
   try {
-    const addresses = await Promise.race([checkedAddresses(host, network.check, network.resolve), overdue])
+    const addresses = await Promise.race([checkedAddresses(host, network.check, network.resolve), timedOut])
     const socket = connect({ host, port, lookup: pinned(addresses) })
     close = () => void socket.destroy()
     await Promise.race([
-      overdue,
+      timedOut,
       new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject)),
     ])
     socket.removeAllListeners('error')
-    socket.on('error', () => {}) // the transport hears of it too; without a listener it would end the process
+    // The transport reports socket errors. An error without any listener would end the process.
+    socket.on('error', () => {})
     const transport = nodemailer.createTransport({
       host,
       port,
@@ -46,7 +48,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
       secure: tls === 'implicit',
       requireTLS: tls === 'starttls',
       ignoreTLS: tls === 'none',
-      tls: { servername: host, ...trusting(network.ca) },
+      tls: { ...tlsIdentity(host), ...trusting(network.ca) },
       disableFileAccess: true,
       disableUrlAccess: true,
       greetingTimeout: network.timeoutMs,
@@ -59,7 +61,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
     }
     const thread = `<${createHash('sha256').update(delivery.notification.groupKey).digest('hex').slice(0, 32)}@etcdscope>`
     const info = await Promise.race([
-      overdue,
+      timedOut,
       transport.sendMail({
         from,
         to,
@@ -81,33 +83,33 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
   }
 }
 
-/** What nodemailer tells of a mail that at least one recipient took. */
-interface Taken {
+/** The result from nodemailer if at least one recipient accepted the email. */
+interface SendInfo {
   readonly response: string
   readonly accepted: readonly unknown[]
   readonly rejectedErrors?: readonly Error[] | undefined
 }
 
-/** A recipient that is put off (as by greylisting) is tried again; one that is refused is not. */
-function recipientsOutcome(key: string, host: string, to: readonly string[], info: Taken): SendOutcome {
+/** A deferred recipient, for example with greylisting, is retried. A rejected recipient is not. */
+function recipientsOutcome(key: string, host: string, to: readonly string[], info: SendInfo): SendOutcome {
   const code = Number.parseInt(info.response, 10)
-  const refusals = (info.rejectedErrors ?? []).map((error) => numberOf(error, 'responseCode') ?? 0)
-  const putOff = refusals.filter((status) => status < 500).length
-  if (putOff === 0) {
-    taken.delete(key)
-    const refused = refusals.length
+  const statuses = (info.rejectedErrors ?? []).map((error) => numberOf(error, 'responseCode') ?? 0)
+  const deferred = statuses.filter((status) => status < 500).length
+  if (deferred === 0) {
+    acceptedBy.delete(key)
+    const refused = statuses.length
     return sent(
       code,
       `${host} accepted the email${refused === 0 ? '' : `, but rejected ${refused} of ${to.length} recipients`}.`,
     )
   }
-  taken.set(key, new Set([...(taken.get(key) ?? []), ...info.accepted.map(String)]))
-  const [oldest] = taken.keys()
-  if (taken.size > mailsKept && oldest !== undefined) taken.delete(oldest)
-  return notSent(`${host} deferred ${putOff} of ${to.length} recipients.`, { status: refusals.find(Boolean) ?? 450 })
+  acceptedBy.set(key, new Set([...(acceptedBy.get(key) ?? []), ...info.accepted.map(String)]))
+  const [oldest] = acceptedBy.keys()
+  if (acceptedBy.size > maxTrackedEmails && oldest !== undefined) acceptedBy.delete(oldest)
+  return notSent(`${host} deferred ${deferred} of ${to.length} recipients.`, { status: statuses.find(Boolean) ?? 450 })
 }
 
-const commands: Readonly<Record<string, string>> = {
+const reasonByCode: Readonly<Record<string, string>> = {
   EAUTH: 'authentication failed',
   ETLS: 'it does not offer STARTTLS, or its certificate is not trusted',
   EENVELOPE: 'the sender or a recipient was rejected',
@@ -117,9 +119,9 @@ const commands: Readonly<Record<string, string>> = {
 function failureOf(error: unknown, host: string): SendOutcome {
   const code = textOf(error, 'code')
   const status = numberOf(error, 'responseCode')
-  const reason = commands[code] ?? (status === null ? connectionFault(error) : 'the SMTP session was aborted')
-  // 5xx about this mail is final. 5xx about who we are may be mended, and saving the channel tries again at once:
-  // until then seldom, since many servers lock an account out that keeps on trying.
+  const reason = reasonByCode[code] ?? (status === null ? connectionFault(error) : 'the SMTP session was aborted')
+  // A 5xx response to the email itself is final. Other 5xx responses, such as a failed login, are retried rarely,
+  // because many servers lock an account after repeated failures. Saving the channel retries immediately.
   const isFinal = status !== null && status >= 500
   const refused = isFinal && (code === 'EENVELOPE' || code === 'EMESSAGE')
   return notSent(`${host} did not accept the email: ${reason}${status === null ? '' : ` (${status})`}.`, {

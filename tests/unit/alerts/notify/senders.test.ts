@@ -436,11 +436,16 @@ describe('TLS', () => {
 
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  it.each(['starttls', 'implicit'])('sends encrypted mail only to a trusted server with %s', async (tls) => {
+  it.each(
+    ['starttls', 'implicit'].flatMap((tls) => [
+      [tls, 'etcd.test'],
+      [tls, '127.0.0.1'],
+    ]),
+  )('sends encrypted mail only to a trusted server, with %s to %s', async (tls, host) => {
     const sink = await startSmtpSink(certificate, tls === 'implicit')
     const target = {
       kind: 'email',
-      host: 'etcd.test',
+      host,
       from: 'a@b.org',
       to: ['c@d.org'],
       user: 'ann',

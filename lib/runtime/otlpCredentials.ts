@@ -1,0 +1,30 @@
+import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
+import type { ChannelCredentials } from '@grpc/grpc-js'
+import { type Environment, readText } from '../config/environment'
+import { grpcCredentials } from '../core/outbound/grpcCredentials'
+import { bareHost } from '../core/outbound/proxyFor'
+
+/**
+ * Returns gRPC credentials for an OTLP endpoint that is an IP address with TLS, because the exporter's own fail on
+ * Node.js 26. For any other endpoint, the exporter reads the variables itself.
+ */
+export function otlpCredentials(env: Environment): { credentials?: ChannelCredentials } {
+  const setting = (name: string) =>
+    readText(env, `OTEL_EXPORTER_OTLP_TRACES_${name}`) ?? readText(env, `OTEL_EXPORTER_OTLP_${name}`)
+  const endpoint = setting('ENDPOINT') ?? ''
+  const defaultScheme = setting('INSECURE')?.toLowerCase() === 'true' ? 'http' : 'https'
+  const url = URL.parse(endpoint.includes('://') ? endpoint : `${defaultScheme}://${endpoint}`)
+  const host = bareHost(url?.hostname ?? '')
+  if (url?.protocol !== 'https:' || !isIP(host)) return {}
+  const read = (name: string) => {
+    try {
+      return readFileSync(setting(name) ?? '')
+    } catch {
+      // The exporter also ignores a missing file. The failed handshake is logged.
+      return null
+    }
+  }
+  const [ca, cert, key] = [read('CERTIFICATE'), read('CLIENT_CERTIFICATE'), read('CLIENT_KEY')]
+  return { credentials: grpcCredentials(host, { ca, cert: key && cert, key: cert && key, rejectUnauthorized: true }) }
+}
