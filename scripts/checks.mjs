@@ -24,5 +24,5 @@ export async function runCheck({ name, args, idle }) {
   const { code, output, ms } = await runStep(process.execPath, args, { cwd: projectDir, quiet: true, idle })
   say(`${code === 0 ? 'ok    ' : 'FAILED'} ${name}: ${seconds(ms)}`)
   if (code !== 0) process.stderr.write(output)
-  return { passed: Number(code === 0), failed: Number(code !== 0), skipped: [] }
+  return { passed: Number(code === 0), failed: Number(code !== 0), skipped: [], files: [] }
 }

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { at, bin, projectDir } from './project.mjs'
-import { quietEnv, runStep } from './runStep.mjs'
+import { quietEnv, runStep, say } from './runStep.mjs'
 import { countResults } from './testResults.mjs'
 
 /**
@@ -15,10 +15,11 @@ export async function runSuites(projects, { args = [], env = {} } = {}) {
   rmSync(report, { force: true })
   const flags = [
     ...projects.map((project) => `--project=${project}`),
-    '--reporter=default',
+    `--reporter=${at('scripts/progressReporter.mjs')}`,
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]
+  say(`Running tests: ${projects.join(', ')} …`)
   const { code } = await runStep(process.execPath, [bin('vitest/vitest.mjs'), 'run', ...flags, ...args], {
     cwd: projectDir,
     env: { ...quietEnv, CI: 'true', ...env },

@@ -55,7 +55,8 @@ await main(async () => {
   const run = scripts[script]
   if (run === undefined) throw new Error(`There is no test script named ${script}.`)
   await prepare({ webUi: false })
-  const { lines, failed } = summarize(await run(), { failOnSkip: process.env.ETCDSCOPE_TEST_NO_SKIP === '1' })
+  const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
+  const { lines, failed } = summarize(await run(), { failOnSkip, slowest: process.env.CI ? 20 : 3 })
   say(`Finished in ${seconds(performance.now())}.`)
   process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1

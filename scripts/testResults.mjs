@@ -1,8 +1,8 @@
 /**
- * @typedef {{ file: string, missing: string[] }} Skipped `missing` has one message for each missing program.
- * @typedef {{ passed: number, failed: number, skipped: Skipped[] }} Results
+ * @typedef {{ passed: number, failed: number, skipped: string[][], files: { name: string, ms: number }[] }} Results
+ *   `skipped` has one entry per skipped test, with a message for each program that the test is missing.
  * @typedef {{ status: string, meta?: Record<string, string> }} ReportedTest
- * @typedef {{ name: string, status: string, assertionResults: ReportedTest[] }} ReportedFile
+ * @typedef {{ name: string, status: string, startTime: number, endTime: number, assertionResults: ReportedTest[] }} ReportedFile
  */
 
 /**
@@ -14,13 +14,14 @@
  */
 export function countResults(files, exitCode) {
   /** @type {Results} */
-  const results = { passed: 0, failed: 0, skipped: [] }
-  for (const { name: file, status: fileStatus, assertionResults: tests } of files) {
+  const results = { passed: 0, failed: 0, skipped: [], files: [] }
+  for (const { name, status: fileStatus, startTime, endTime, assertionResults: tests } of files) {
+    results.files.push({ name: name.replace(/^.*\/tests\//, ''), ms: endTime - startTime })
     for (const { status, meta = {} } of tests) {
       // tests/support/requirements.ts sets these entries.
       const missing = Object.entries(meta).flatMap(([key, message]) => (key.startsWith('missing ') ? [message] : []))
       if (status === 'passed' || status === 'failed') results[status]++
-      else results.skipped.push({ file, missing })
+      else results.skipped.push(missing)
     }
     if (fileStatus === 'failed' && !tests.some(({ status }) => status === 'failed')) results.failed++
   }
@@ -29,23 +30,23 @@ export function countResults(files, exitCode) {
 }
 
 /**
- * Lists the skipped tests by cause. The last line has the totals.
+ * Returns the closing lines of a run: the slowest files, one line for each cause of skipped tests, and the totals.
  *
  * @param {Results[]} all
- * @param {{ failOnSkip: boolean }} options
+ * @param {{ failOnSkip: boolean, slowest: number }} options
  */
-export function summarize(all, { failOnSkip }) {
+export function summarize(all, { failOnSkip, slowest }) {
+  const lines = all
+    .flatMap((results) => results.files)
+    .sort((a, b) => b.ms - a.ms)
+    .slice(0, slowest)
+    .map(({ name, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${name}`)
+  if (lines.length > 0) lines.unshift('Slowest files:')
   const skipped = all.flatMap((results) => results.skipped)
-  /** @type {Map<string, string[]>} */
-  const filesByCause = new Map()
-  for (const { file, missing } of skipped) {
-    const causes = missing.length > 0 ? missing : ['A filter, a failed hook or the test itself caused the skip.']
-    for (const cause of causes) filesByCause.set(cause, [...(filesByCause.get(cause) ?? []), file])
-  }
-  const lines = [...filesByCause].flatMap(([cause, files]) => {
-    const names = new Set(files.map((file) => file.replace(/^.*\/tests\/|\.test\.tsx?$/g, '')))
-    return [`${files.length} skipped. ${cause}`, `    ${[...names].sort().join(', ')}`]
-  })
+  const causes = skipped.flatMap((missing) =>
+    missing.length > 0 ? missing : ['A filter, a failed hook or the test itself caused the skip.'],
+  )
+  for (const cause of new Set(causes)) lines.push(`${causes.filter((one) => one === cause).length} skipped. ${cause}`)
   const passed = all.reduce((sum, results) => sum + results.passed, 0)
   const failed = all.reduce((sum, results) => sum + results.failed, failOnSkip ? skipped.length : 0)
   if (skipped.length > 0 && failOnSkip) lines.push('ETCDSCOPE_TEST_NO_SKIP is set, so skipped tests count as failed.')

@@ -6,20 +6,29 @@ const passed = { status: 'passed' }
 const skipped = { status: 'skipped', meta: { 'missing etcd': 'Install etcd.', 'missing browser': 'Install Chromium.' } }
 
 it('lists a skipped test under each missing program and counts it once', () => {
-  expect(summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: false })).toEqual({
+  expect(summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: false, slowest: 0 })).toEqual({
     failed: 0,
     lines: [
       '1 skipped. Install etcd.',
-      '    e2e/alerts',
       '1 skipped. Install Chromium.',
-      '    e2e/alerts',
       '1 passed, 0 failed, 1 skipped',
     ],
   })
 })
 
+it('lists the slowest files of all runs before the totals', () => {
+  const run = (name, endTime) => countResults([{ ...file('passed', passed), name, startTime: 1000, endTime }], 0)
+  const runs = [run('/tests/a.test.ts', 2000), run('/tests/b.test.ts', 13_500), run('/tests/c.test.ts', 4000)]
+  expect(summarize(runs, { failOnSkip: false, slowest: 2 }).lines).toEqual([
+    'Slowest files:',
+    '   12.5 s  b.test.ts',
+    '    3.0 s  c.test.ts',
+    '3 passed, 0 failed',
+  ])
+})
+
 it('counts a skipped test as failed on request', () => {
-  const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: true })
+  const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: true, slowest: 0 })
   expect([failed, lines.at(-1)]).toEqual([1, '1 passed, 1 failed'])
 })
 
