@@ -1,7 +1,4 @@
-/**
- * Each folder has one job and imports only downward. The table is ARCHITECTURE.md's; a rule that fails here
- * means that a line lives in the wrong room.
- */
+/** The modules that each module of lib may import. ARCHITECTURE.md describes their responsibilities. */
 const may = {
   core: [],
   config: ['core', 'contract', 'http'],
@@ -47,15 +44,15 @@ const may = {
   simulation: ['core', 'etcd'],
   demo: ['core', 'config', 'etcd', 'kubernetes', 'simulation'],
 }
-const rooms = Object.entries(may).map(([room, allowed]) => ({
-  name: `${room}-imports-only-downward`,
+const layers = Object.entries(may).map(([layer, allowed]) => ({
+  name: `${layer}-imports-only-downward`,
   severity: 'error',
-  comment: `lib/${room} may import ${allowed.join(', ') || 'nothing else of lib'}`,
-  from: { path: `^lib/${room}/` },
-  to: { path: '^(lib|app|tests|scripts)/', pathNot: `^lib/(${[room, ...allowed].join('|')})/` },
+  comment: `lib/${layer} may import ${allowed.join(', ') || 'nothing else of lib'}`,
+  from: { path: `^lib/${layer}/` },
+  to: { path: '^(lib|app|tests|scripts)/', pathNot: `^lib/(${[layer, ...allowed].join('|')})/` },
 }))
 
-/** Within `kubernetes`: bytes become objects before anything is said of them, and Secrets go before that. */
+/** The layers of lib/kubernetes. A value is decoded and redacted before it is described. */
 const mayInKubernetes = {
   decode: [],
   redact: ['decode'],
@@ -63,36 +60,36 @@ const mayInKubernetes = {
   describe: ['decode', 'redact'],
   restore: ['decode', 'describe', 'redact'],
 }
-const kubernetesRooms = Object.entries(mayInKubernetes).map(([room, allowed]) => ({
-  name: `kubernetes-${room}-imports-only-downward`,
+const kubernetesLayers = Object.entries(mayInKubernetes).map(([layer, allowed]) => ({
+  name: `kubernetes-${layer}-imports-only-downward`,
   severity: 'error',
-  comment: `lib/kubernetes/${room} may import ${allowed.join(', ') || 'nothing else of lib/kubernetes'}`,
-  from: { path: `^lib/kubernetes/${room}/` },
-  to: { path: '^lib/kubernetes/', pathNot: `^lib/kubernetes/(${[room, ...allowed].join('|')})/` },
+  comment: `lib/kubernetes/${layer} may import ${allowed.join(', ') || 'nothing else of lib/kubernetes'}`,
+  from: { path: `^lib/kubernetes/${layer}/` },
+  to: { path: '^lib/kubernetes/', pathNot: `^lib/kubernetes/(${[layer, ...allowed].join('|')})/` },
 }))
 
 module.exports = {
   forbidden: [
-    ...rooms,
-    ...kubernetesRooms,
+    ...layers,
+    ...kubernetesLayers,
     {
       name: 'routes-are-thin',
       severity: 'error',
-      comment: 'a route parses, authorises, calls, answers; it composes nothing',
+      comment: 'A route only parses, authorizes and calls a handler.',
       from: { path: '^app/.*route\\.ts$|^app/api/' },
       to: { path: '^lib/', pathNot: '^lib/(core|contract|http|access|query|live|alerts)/' },
     },
     {
       name: 'screens-know-only-the-contract',
       severity: 'error',
-      comment: 'what the browser loads must not pull in the server; types may come from anywhere',
+      comment: 'Browser code may import only types from server modules.',
       from: { path: '^app/', pathNot: '^app/api/|/route\\.ts$' },
       to: { path: '^lib/', pathNot: '^lib/(contract|core|words)/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'screens-load-no-schemas',
       severity: 'error',
-      comment: 'what they need at run time stands in lib/contract/plain.ts; a schema may be loaded when it is used',
+      comment: 'Browser code imports values from lib/contract/plain.ts, and loads schemas on demand.',
       from: { path: '^(app|lib/words)/', pathNot: '^app/api/|/route\\.ts$' },
       to: {
         path: '^lib/contract/',
@@ -104,14 +101,14 @@ module.exports = {
     {
       name: 'only-the-store-knows-the-database',
       severity: 'error',
-      comment: 'PostgreSQL comes second without touching a caller',
+      comment: 'Callers use the store interface and do not depend on a database engine.',
       from: { path: '^(lib|app)/', pathNot: '^lib/store/' },
       to: { path: 'node_modules/(@photostructure|@prisma|prisma|pg)/' },
     },
     {
       name: 'the-command-line-is-on-top',
       severity: 'error',
-      comment: 'it calls every room and no room calls it',
+      comment: 'lib/cli is the top layer, so no other module imports it.',
       from: { path: '^(lib|app)/', pathNot: '^lib/cli/' },
       to: { path: '^lib/cli/' },
     },

@@ -1,8 +1,8 @@
 import { defineConfig } from 'prisma/config'
 
 /**
- * For Prisma's own command line only (`npx prisma generate`, `npx prisma migrate status`): the application applies
- * its migrations itself when it starts. Generating needs no database.
+ * Only the Prisma CLI reads this file, for `prisma generate` and `prisma migrate status`. etcdscope applies its own
+ * migrations at startup. Generating the client needs no database.
  */
 export default defineConfig({
   schema: 'prisma/sqlite/schema.prisma',

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { prepare } from './prepare.mjs'
 import { at, bin, projectDir } from './project.mjs'
-import { main, runStep, ScriptError, say } from './runStep.mjs'
+import { main, printLine, runStep, ScriptError } from './runStep.mjs'
 
-/** `npm run bench [name…]`: the figures, as ratios taken in one run on one machine. `tests/bench/<name>.bench.ts` each. */
+/** `npm run bench [name…]`: runs `tests/bench/<name>.bench.ts` for each name, or every benchmark. */
 const wanted = process.argv.slice(2)
 
 await main(async () => {
@@ -16,7 +16,7 @@ await main(async () => {
   const chosen = files.filter((file) => wanted.length === 0 || wanted.some((name) => file.startsWith(name)))
   if (chosen.length === 0) throw new ScriptError(`tests/bench has no benchmark named ${wanted.join(' or ')}.`)
   for (const file of chosen) {
-    say(`\n${file}`)
+    printLine(`\n${file}`)
     const { code } = await runStep(process.execPath, [bin('tsx/dist/cli.mjs'), at('tests/bench', file)], {
       cwd: projectDir,
     })

@@ -1,5 +1,5 @@
 import { bin, projectDir } from './project.mjs'
-import { runStep, say, seconds } from './runStep.mjs'
+import { printLine, runStep, seconds } from './runStep.mjs'
 
 /** The static checks, by the npm script that runs them. */
 export const checks = {
@@ -22,7 +22,7 @@ export const checks = {
  */
 export async function runCheck({ name, args, idle }) {
   const { code, output, ms } = await runStep(process.execPath, args, { cwd: projectDir, quiet: true, idle })
-  say(`${code === 0 ? 'ok    ' : 'FAILED'} ${name}: ${seconds(ms)}`)
+  printLine(`${code === 0 ? 'ok    ' : 'FAILED'} ${name}: ${seconds(ms)}`)
   if (code !== 0) process.stderr.write(output)
   return { passed: Number(code === 0), failed: Number(code !== 0), skipped: [], files: [] }
 }

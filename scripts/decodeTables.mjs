@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import protobuf from 'protobufjs'
 import { at } from './project.mjs'
-import { main, ScriptError, say } from './runStep.mjs'
+import { main, printLine, ScriptError } from './runStep.mjs'
 
 /**
  * `npm run decode-tables DEFINITIONS [TABLES]` adds the messages in a directory of API definitions to the decode tables.
@@ -34,7 +34,7 @@ await main(async () => {
   }
   writeFileSync(descriptorsFile, JSON.stringify(descriptors))
   writeFileSync(rulesFile, JSON.stringify(rules))
-  say(`Updated the decode tables from ${files.length} packages.`)
+  printLine(`Updated the decode tables from ${files.length} packages.`)
 })
 
 /**

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { prepare } from './prepare.mjs'
 import { at, projectDir } from './project.mjs'
-import { main, quietEnv, say, stopForwardingSignals, stopWithNpm } from './runStep.mjs'
+import { main, printLine, quietEnv, stopForwardingSignals, stopWithNpm } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
 
 /** `npm run dev`: Next.js reloads `app/`. A change to the server code in `lib/` restarts every process. */
@@ -21,7 +21,7 @@ async function stopServer() {
 async function restart({ errors }) {
   // esbuild has printed the errors, and builds again after the next change.
   if (errors.length > 0) return
-  if (server !== undefined) say('The server code changed. Restarting.')
+  if (server !== undefined) printLine('The server code changed. Restarting.')
   rmSync(at(serverBundleStamp), { force: true })
   await stopServer()
   const args = ['--enable-source-maps', at('dist/etcdscope.js'), 'serve', '--dev', ...process.argv.slice(2)]

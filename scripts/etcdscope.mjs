@@ -3,9 +3,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { nodeVersionError } from './checkNode.mjs'
 
 /**
- * The command `etcdscope`. An installed package was built before it was packed and runs at once; a checkout, which has
- * the scripts that build, first prepares what changed. Relative paths in settings are the caller's, so the working
- * folder stays as it is.
+ * The `etcdscope` command. An installed package is already built. A checkout first builds what has changed. The working
+ * directory stays the same, because relative paths in settings are resolved from it.
  */
 const args = process.argv.slice(2)
 const isCheckout = existsSync(new URL('./prepare.mjs', import.meta.url))

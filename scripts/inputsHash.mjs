@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { dirname, join, relative, sep } from 'node:path'
 import { at, projectDir } from './project.mjs'
 
-/** One hash over the contents of files and folders: what was built from the same contents need not be built again. */
+/** Hashes the contents of files and directories. A build step is skipped if the hash of its inputs is unchanged. */
 export function inputsHash(paths, { except = [] } = {}) {
   const hash = createHash('sha256')
   hash.update(`node ${process.versions.modules} ${process.platform} ${process.arch}\n`)
@@ -22,7 +22,7 @@ function addPath(hash, path, skipped) {
   hash.update(createHash('sha256').update(readFileSync(path)).digest())
 }
 
-/** True when the stamp, written after the last success, names the same inputs. */
+/** True if the stamp file, which the last successful build wrote, contains this hash. */
 export function isFresh(stamp, hash) {
   return existsSync(at(stamp)) && readFileSync(at(stamp), 'utf8') === hash
 }

@@ -3,7 +3,7 @@ import { isFresh, writeStamp } from './inputsHash.mjs'
 import { matchesLock, packagesOf } from './lockedPackages.mjs'
 import { ownNpm } from './npmCommand.mjs'
 import { at, projectDir } from './project.mjs'
-import { mustStep, quietEnv } from './runStep.mjs'
+import { quietEnv, runRequiredStep } from './runStep.mjs'
 
 const stamp = 'node_modules/.etcdscope-install'
 
@@ -34,5 +34,5 @@ async function install() {
     '--loglevel=error',
   ]
   const options = { cwd: projectDir, env: { ...quietEnv, CI: 'true' }, shell }
-  await mustStep('Installing npm packages', command, [...args, 'install', ...flags], options)
+  await runRequiredStep('Installing npm packages', command, [...args, 'install', ...flags], options)
 }

@@ -5,7 +5,7 @@ import { nodeVersionError } from './checkNode.mjs'
 import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
 import { ensureInstalled } from './install.mjs'
 import { at, bin, projectDir } from './project.mjs'
-import { mustStep, quietEnv, ScriptError, say, seconds } from './runStep.mjs'
+import { printLine, quietEnv, runRequiredStep, ScriptError, seconds } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
 
 const serverInputs = ['lib', 'prisma', 'package.json', 'package-lock.json', 'tsconfig.json']
@@ -36,7 +36,7 @@ async function ensurePrismaClient() {
   const text = readFileSync(source, 'utf8').replace('provider = "sqlite"', 'provider = "postgresql"')
   writeFileSync(derived, text.replace('../../lib/store/generated/sqlite', './postgresql'))
   for (const [engine, schema] of Object.entries({ SQLite: source, PostgreSQL: derived })) {
-    await mustStep(
+    await runRequiredStep(
       `Generating the Prisma client for ${engine}`,
       process.execPath,
       [bin('prisma/build/index.js'), 'generate', '--schema', schema],
@@ -58,7 +58,7 @@ async function ensureServerBundle() {
   const written = Object.keys(metafile.outputs).map((file) => basename(file))
   for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file))
   writeStamp(serverBundleStamp, hash)
-  say(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
+  printLine(`Bundling the server: ${seconds(performance.now() - startedMs)}`)
 }
 
 async function ensureWebUi(basePath) {
@@ -68,7 +68,7 @@ async function ensureWebUi(basePath) {
   const hash = `${sources}${basePath}`
   const stamp = '.next/etcdscope-inputs'
   if (existsSync(at('.next/BUILD_ID')) && isFresh(stamp, hash)) return
-  await mustStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
+  await runRequiredStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {
     cwd: projectDir,
     env: { ...quietEnv, NODE_ENV: 'production', ETCDSCOPE_BASE_PATH: basePath },
   })

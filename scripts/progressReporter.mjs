@@ -1,5 +1,5 @@
 import { MinimalReporter } from 'vitest/node'
-import { say, seconds } from './runStep.mjs'
+import { printLine, seconds } from './runStep.mjs'
 
 const progressIntervalMs = 30_000
 
@@ -24,7 +24,7 @@ export default class ProgressReporter extends MinimalReporter {
     const elapsedMs = performance.now()
     if (++this.#finished < this.#files && elapsedMs < this.#printedMs + progressIntervalMs) return
     this.#printedMs = elapsedMs
-    say(`  ${this.#finished} of ${this.#files} files: ${seconds(elapsedMs)}`)
+    printLine(`  ${this.#finished} of ${this.#files} files: ${seconds(elapsedMs)}`)
   }
 
   reportTestSummary() {}

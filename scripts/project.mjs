@@ -8,7 +8,7 @@ export function at(...parts) {
   return join(projectDir, ...parts)
 }
 
-/** The JavaScript file behind a package's command, to be run with this very node. */
+/** The path of a package's command, for running it with the current Node.js. */
 export function bin(...parts) {
   return at('node_modules', ...parts)
 }

@@ -1,12 +1,12 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { constants, setPriority } from 'node:os'
 
-/** Runs one command of a script. Only node: builtins here: it runs before anything is installed. */
+// Runs the commands of the npm scripts. It imports only Node.js modules, because it runs before `npm install`.
 
 const running = new Set()
 let forwarding = false
 
-/** Signals that end the script end the command first, so that no half-finished build goes on alone. */
+/** Forwards a terminating signal to the running commands, so that no build outlives the script. */
 function forwardSignals() {
   if (forwarding) return
   forwarding = true
@@ -20,31 +20,31 @@ function onSignal(signal) {
   process.exit(128 + constants.signals[signal])
 }
 
-/** The scripts' own signal handlers end here; what runs next brings its own. */
+/** Removes the script's signal handlers, before running code that installs its own. */
 export function stopForwardingSignals() {
   forwarding = false
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.off(signal, onSignal)
 }
 
-const parentLookMs = 500
+const parentPollMs = 500
 
 /**
- * `npm start` is a chain of npm, mostly a shell, and this process, and who ends npm by its pid ends npm alone. So when
- * a process of that chain is gone, this one is told to stop, whichever signal ended the other.
+ * Sends SIGTERM to this process when npm, or the shell between npm and this process, exits. Killing npm by its PID
+ * does not stop its children.
  */
 export function stopWithNpm() {
   if (process.env.npm_lifecycle_event === undefined) return
   const { ppid } = process
   const chain = [ppid, ...npmAbove(ppid)]
-  const look = setInterval(() => {
+  const timer = setInterval(() => {
     if (process.ppid === ppid && chain.every(isAlive)) return
-    clearInterval(look)
+    clearInterval(timer)
     process.kill(process.pid, 'SIGTERM')
-  }, parentLookMs)
-  look.unref()
+  }, parentPollMs)
+  timer.unref()
 }
 
-/** npm's pid where a shell stands between. Windows has no `ps`: there the parent alone is watched. */
+/** Returns npm's PID if the parent is a shell. Windows has no `ps`, so only the parent is watched there. */
 function npmAbove(ppid) {
   const { stdout } = spawnSync('ps', ['-o', 'ppid=', '-o', 'comm=', '-p', String(ppid)], { encoding: 'utf8' })
   const [, pid, isShell] = /^\s*(\d+)\s+(?:\S*\/)?(\w*sh)?\s*$/.exec(stdout ?? '') ?? []
@@ -55,7 +55,7 @@ function isAlive(pid) {
   try {
     return process.kill(pid, 0)
   } catch (error) {
-    // Somebody else's process may not be signalled, but it is there.
+    // EPERM means that the process exists and belongs to another user.
     return error.code === 'EPERM'
   }
 }
@@ -100,21 +100,21 @@ export function runStep(command, args, options = {}) {
   })
 }
 
-/** Runs a step that must succeed: says what it is, how long it took, and on failure what it printed. */
-export async function mustStep(label, command, args, options = {}) {
-  say(`${label} …`)
+/** Runs a step and prints its label and duration. If the step fails, this prints its output and throws. */
+export async function runRequiredStep(label, command, args, options = {}) {
+  printLine(`${label} …`)
   const result = await runStep(command, args, { quiet: true, ...options })
   if (result.code !== 0) {
     process.stderr.write(result.output)
     throw new ScriptError(`${label} failed (exit code ${result.code}).`)
   }
-  say(`${label}: ${seconds(result.ms)}`)
+  printLine(`${label}: ${seconds(result.ms)}`)
 }
 
-/** A failure that one sentence explains; no stack is shown for it. */
+/** An expected failure. Its message is printed without a stack trace. */
 export class ScriptError extends Error {}
 
-export function say(line) {
+export function printLine(line) {
   process.stderr.write(`${line}\n`)
 }
 
@@ -124,12 +124,12 @@ export function seconds(ms) {
     : `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1000)} s`
 }
 
-/** The frame of every script: one sentence for what a person can mend, a stack for what is our fault. */
+/** Runs a script and exits with 1 if it throws. Only unexpected errors are printed with a stack trace. */
 export async function main(body) {
   try {
     await body()
   } catch (error) {
-    if (error instanceof ScriptError) say(`etcdscope: ${error.message}`)
+    if (error instanceof ScriptError) printLine(`etcdscope: ${error.message}`)
     else console.error(error)
     process.exit(1)
   }

@@ -2,7 +2,7 @@ import { prepare } from './prepare.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { main, runStep } from './runStep.mjs'
 
-/** `npm run screens`: pictures of every screen, to be looked at after a change of how things look. */
+/** `npm run screens` takes a screenshot of every screen, for reviewing a visual change. */
 await main(async () => {
   await prepare({ webUi: true })
   const { code } = await runStep(process.execPath, [bin('tsx/dist/cli.mjs'), at('tests/bench/screens.ts')], {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { at, bin, projectDir } from './project.mjs'
-import { quietEnv, runStep, say } from './runStep.mjs'
+import { printLine, quietEnv, runStep } from './runStep.mjs'
 import { countResults } from './testResults.mjs'
 
 /**
@@ -19,7 +19,7 @@ export async function runSuites(projects, { args = [], env = {} } = {}) {
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]
-  say(`Running tests: ${projects.join(', ')} …`)
+  printLine(`Running tests: ${projects.join(', ')} …`)
   const { code } = await runStep(process.execPath, [bin('vitest/vitest.mjs'), 'run', ...flags, ...args], {
     cwd: projectDir,
     env: { ...quietEnv, CI: 'true', ...env },

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
 import { at } from './project.mjs'
-import { main, say, seconds } from './runStep.mjs'
+import { main, printLine, seconds } from './runStep.mjs'
 import { runSuites } from './suites.mjs'
 import { summarize } from './testResults.mjs'
 
@@ -57,7 +57,7 @@ await main(async () => {
   await prepare({ webUi: false })
   const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
   const { lines, failed } = summarize(await run(), { failOnSkip, slowest: process.env.CI ? 20 : 3 })
-  say(`Finished in ${seconds(performance.now())}.`)
+  printLine(`Finished in ${seconds(performance.now())}.`)
   process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1
 })

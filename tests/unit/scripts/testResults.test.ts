@@ -8,11 +8,7 @@ const skipped = { status: 'skipped', meta: { 'missing etcd': 'Install etcd.', 'm
 it('lists a skipped test under each missing program and counts it once', () => {
   expect(summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: false, slowest: 0 })).toEqual({
     failed: 0,
-    lines: [
-      '1 skipped. Install etcd.',
-      '1 skipped. Install Chromium.',
-      '1 passed, 0 failed, 1 skipped',
-    ],
+    lines: ['1 skipped. Install etcd.', '1 skipped. Install Chromium.', '1 passed, 0 failed, 1 skipped'],
   })
 })
 
@@ -28,7 +24,10 @@ it('lists the slowest files of all runs before the totals', () => {
 })
 
 it('counts a skipped test as failed on request', () => {
-  const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], { failOnSkip: true, slowest: 0 })
+  const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], {
+    failOnSkip: true,
+    slowest: 0,
+  })
   expect([failed, lines.at(-1)]).toEqual([1, '1 passed, 1 failed'])
 })
 
