@@ -1,7 +1,7 @@
 import type { AccessSettings, ProxyIdentitySettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import type { AccessStore, OperatorWriter } from '../store'
-import { type Caller, everybody, nobody } from './caller'
+import { anonymousAdmin, type Caller, unauthenticatedCaller } from './caller'
 import { identityOfHeaders } from './identity'
 import { matchGrant } from './matchGrant'
 import { createPasswords, type Passwords } from './passwords'
@@ -32,7 +32,7 @@ export interface AccessOptions {
 }
 
 /** The caller of an unauthenticated `/metrics` request, if that is allowed. It sees all clusters. */
-const scraper: Caller = { ...everybody, role: 'viewer' }
+const scraper: Caller = { ...anonymousAdmin, role: 'viewer' }
 
 export function createAccess({ store, operator, clock, settings, log }: AccessOptions): Access {
   const sessions = createSessions({ store, clock, settings })
@@ -41,23 +41,27 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
     const token = await store.tokenOf(hashOfSecret(secret))
     const nowMs = clock.nowMs()
     if (token === null)
-      return refused('The API token is not valid. Check that it was copied completely and has not been deleted.')
+      return unauthenticated(
+        'The API token is not valid. Check that it was copied completely and has not been deleted.',
+      )
     if (token.endsMs !== null && token.endsMs <= nowMs) {
-      return refused(`The API token expired on ${new Date(token.endsMs).toISOString()}. Ask an admin for a new token.`)
+      return unauthenticated(
+        `The API token expired on ${new Date(token.endsMs).toISOString()}. Ask an admin for a new token.`,
+      )
     }
     if (nowMs - (token.usedMs ?? 0) >= touchEveryMs) await store.touchToken(token.id, nowMs)
     const { name, role, clusters, namespaces } = token
     return { name, via: 'token', role, clusters, namespaces }
   }
 
-  async function visitorOf(request: Headers): Promise<Caller> {
+  async function authenticate(request: Headers): Promise<Caller> {
     const bearer = /^Bearer +(\S+)\s*$/i.exec(request.get('authorization') ?? '')?.[1]
     if (bearer?.startsWith(tokenPrefix)) return tokenCaller(bearer)
-    if (!settings.signIn) return everybody
-    const letIn = settings.proxyIdentity === null ? null : proxyCaller(settings.proxyIdentity, request)
-    if (letIn !== null) return letIn
+    if (!settings.signIn) return anonymousAdmin
+    const viaProxy = settings.proxyIdentity === null ? null : proxyCaller(settings.proxyIdentity, request)
+    if (viaProxy !== null) return viaProxy
     const found = await sessions.find(request)
-    if (found === null) return nobody
+    if (found === null) return unauthenticatedCaller
     const { id: userId, name, role, clusters, namespaces, password } = found.user
     return { name, via: 'session', userId, hasPassword: password !== null, role, clusters, namespaces }
   }
@@ -71,7 +75,7 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
       match.lacks === null
         ? `${name} is not in any group that has access to etcdscope.`
         : `The proxy did not send the ${match.lacks === 'groups' ? 'groups' : 'email address'} of ${name}.`
-    return refused(`${reason} Ask an admin for access.`)
+    return unauthenticated(`${reason} Ask an admin for access.`)
   }
 
   return {
@@ -84,12 +88,12 @@ export function createAccess({ store, operator, clock, settings, log }: AccessOp
         ? null
         : createProvider({ settings: settings.oidc, groups: settings.groups, store, operator, sessions, clock, log }),
     async callerOf(request, path) {
-      const visitor = await visitorOf(request)
-      return visitor.via === 'nobody' && path === '/metrics' && settings.openMetrics ? scraper : visitor
+      const caller = await authenticate(request)
+      return caller.via === 'nobody' && path === '/metrics' && settings.openMetrics ? scraper : caller
     },
   }
 }
 
-function refused(refusal: string): Caller {
-  return { ...nobody, refusal }
+function unauthenticated(refusal: string): Caller {
+  return { ...unauthenticatedCaller, authError: refusal }
 }

@@ -9,16 +9,16 @@ export interface Caller extends Grant {
   readonly userId?: string
   readonly hasPassword?: boolean
   /** Why the credentials of an unauthenticated caller were rejected, if it sent any. */
-  readonly refusal?: string
+  readonly authError?: string
 }
 
 /** The caller of every request if sign-in is disabled. */
-export const everybody: Caller = { name: null, via: 'open', role: 'admin', clusters: null, namespaces: null }
+export const anonymousAdmin: Caller = { name: null, via: 'open', role: 'admin', clusters: null, namespaces: null }
 
 /** A caller that has not signed in although sign-in is required. It has access to no cluster. */
-export const nobody: Caller = { name: null, via: 'nobody', role: 'viewer', clusters: [], namespaces: [] }
+export const unauthenticatedCaller: Caller = { name: null, via: 'nobody', role: 'viewer', clusters: [], namespaces: [] }
 
-export function reachesCluster({ clusters }: Pick<Grant, 'clusters'>, name: string): boolean {
+export function canAccessCluster({ clusters }: Pick<Grant, 'clusters'>, name: string): boolean {
   return clusters?.includes(name) ?? true
 }
 

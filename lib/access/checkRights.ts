@@ -6,12 +6,12 @@ import type { Caller } from './caller'
  * Throws if the caller may not use this endpoint. Access to individual clusters and namespaces is enforced by
  * `limitedReader`, so that a forbidden cluster is indistinguishable from one that does not exist.
  */
-export function checkRights(endpoint: Rights & { readonly path: string }, caller: Caller): void {
+export function checkPermissions(endpoint: Rights & { readonly path: string }, caller: Caller): void {
   if (endpoint.needs === 'anyone') return
   if (caller.via === 'nobody') {
-    const unknown = 'Sign in, or send an API token as "Authorization: Bearer TOKEN".'
-    throw new ScopeError('UNAUTHENTICATED', caller.refusal ?? unknown)
+    const signInHint = 'Sign in, or send an API token as "Authorization: Bearer TOKEN".'
+    throw new ScopeError('UNAUTHENTICATED', caller.authError ?? signInHint)
   }
-  const refusal = refusalOf(endpoint, caller)
-  if (refusal !== null) throw new ScopeError('PERMISSION_DENIED', refusal)
+  const reason = refusalOf(endpoint, caller)
+  if (reason !== null) throw new ScopeError('PERMISSION_DENIED', reason)
 }

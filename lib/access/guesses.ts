@@ -6,38 +6,38 @@ import { ScopeError } from '../core/errors'
  * out. Attempts from other addresses only lower that limit. A browser that the user has signed in with before has its
  * own counter, so it still works from an address that it shares with an attacker.
  */
-export interface Attempt {
+export interface SignInAttempt {
   readonly name: string
   readonly address: string
   /** The browser proved that the user has signed in with it before. */
   readonly isKnownBrowser: boolean
 }
 
-export interface Guesses {
+export interface SignInThrottle {
   /** Counts an attempt before the password is checked. Rejects with TOO_MANY_REQUESTS and a retry delay. */
-  take(attempt: Attempt): Promise<void>
+  take(attempt: SignInAttempt): Promise<void>
   /** Takes an attempt back after the password turned out to be correct. */
-  forget(attempt: Attempt): Promise<void>
+  forget(attempt: SignInAttempt): Promise<void>
 }
 
-const spanS = 15 * 60
+const windowS = 15 * 60
 /** The maximum attempts per window. */
-const triesOf = { pair: 5, browser: 10, address: 50, name: 100 } as const
+const maxAttempts = { pair: 5, browser: 10, address: 50, name: 100 } as const
 /** The limit per address and name while that name is under a distributed attack. */
-const pairTriesUnderAttack = 2
+const maxPairAttemptsUnderAttack = 2
 
-export function createGuesses(): Guesses {
-  const counter = (keyPrefix: keyof typeof triesOf) =>
-    new RateLimiterMemory({ keyPrefix, points: triesOf[keyPrefix], duration: spanS })
+export function createSignInThrottle(): SignInThrottle {
+  const counter = (keyPrefix: keyof typeof maxAttempts) =>
+    new RateLimiterMemory({ keyPrefix, points: maxAttempts[keyPrefix], duration: windowS })
   const [pair, browser, address, name] = [counter('pair'), counter('browser'), counter('address'), counter('name')]
-  const pairOf = (attempt: Attempt) => `${attempt.address} ${attempt.name}`
+  const pairOf = (attempt: SignInAttempt) => `${attempt.address} ${attempt.name}`
 
   return {
     async take(attempt) {
-      if (attempt.isKnownBrowser) return count(browser, pairOf(attempt), triesOf.browser)
-      const isAttacked = ((await name.get(attempt.name))?.consumedPoints ?? 0) >= triesOf.name
-      await count(pair, pairOf(attempt), isAttacked ? pairTriesUnderAttack : triesOf.pair)
-      await count(address, attempt.address, triesOf.address)
+      if (attempt.isKnownBrowser) return count(browser, pairOf(attempt), maxAttempts.browser)
+      const isAttacked = ((await name.get(attempt.name))?.consumedPoints ?? 0) >= maxAttempts.name
+      await count(pair, pairOf(attempt), isAttacked ? maxPairAttemptsUnderAttack : maxAttempts.pair)
+      await count(address, attempt.address, maxAttempts.address)
       await name.penalty(attempt.name)
     },
     async forget(attempt) {
@@ -47,12 +47,12 @@ export function createGuesses(): Guesses {
   }
 }
 
-async function count(counter: RateLimiterMemory, key: string, tries: number): Promise<void> {
+async function count(counter: RateLimiterMemory, key: string, limit: number): Promise<void> {
   const { consumedPoints, msBeforeNext } = await counter.penalty(key)
-  if (consumedPoints <= tries) return
+  if (consumedPoints <= limit) return
   const seconds = Math.max(1, Math.ceil(msBeforeNext / 1000))
-  const words = seconds < 90 ? `${seconds} s` : `${Math.ceil(seconds / 60)} minutes`
-  throw new ScopeError('TOO_MANY_REQUESTS', `Too many sign-in attempts. Try again in ${words}.`, {
+  const delay = seconds < 90 ? `${seconds} s` : `${Math.ceil(seconds / 60)} minutes`
+  throw new ScopeError('TOO_MANY_REQUESTS', `Too many sign-in attempts. Try again in ${delay}.`, {
     detail: { retryAfterS: seconds },
   })
 }

@@ -1,7 +1,7 @@
 import { type Grant, ofAllClusters } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { OperatorWriter, RecordReader, SilenceRow } from '../store'
-import { isLimited, reachesCluster } from './caller'
+import { canAccessCluster, isLimited } from './caller'
 
 /**
  * Restricts writes to the clusters and namespaces of a grant. As in `limitedReader`, every method is listed explicitly.
@@ -9,26 +9,27 @@ import { isLimited, reachesCluster } from './caller'
  */
 export function limitedOperator(operator: OperatorWriter, reader: RecordReader, grant: Grant): OperatorWriter {
   if (!isLimited(grant)) return operator
-  const refuse = () => Promise.reject(refusal(ofAllClusters))
+  const deny = () => Promise.reject(permissionDenied(ofAllClusters))
 
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
     const documents = [...(before === undefined ? [] : [before.document]), ...(document === null ? [] : [document])]
     // An unedited built-in rule has no row, and applies to all clusters.
-    const isTheirs = documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleOf(grant, one))
-    if (!isTheirs)
-      throw refusal(
+    const isAllowed =
+      documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleWithinGrant(grant, one))
+    if (!isAllowed)
+      throw permissionDenied(
         'You can only manage rules that are limited to your clusters. List only your clusters under "clusters".',
       )
   }
 
   async function checkSilence(silence: SilenceRow | null): Promise<void> {
-    if (silence !== null && isSilenceOf(grant, silence)) return
+    if (silence !== null && isSilenceWithinGrant(grant, silence)) return
     const labels = [
       ...(grant.clusters === null ? [] : ['cluster']),
       ...(grant.namespaces === null ? [] : ['namespace']),
     ]
-    throw refusal(
+    throw permissionDenied(
       `You can only manage silences that are limited to alerts you can access. Match the ${labels.join(' and ')} with "=".`,
     )
   }
@@ -37,7 +38,7 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
     as: (name) => limitedOperator(operator.as(name), reader, grant),
     close: operator.close,
     async saveAlertRule(rule) {
-      if (rule.source === 'builtin') throw refusal(ofAllClusters)
+      if (rule.source === 'builtin') throw permissionDenied(ofAllClusters)
       await checkRule(rule.id, rule.document)
       await operator.saveAlertRule(rule)
     },
@@ -57,44 +58,46 @@ export function limitedOperator(operator: OperatorWriter, reader: RecordReader, 
     },
     async acknowledgeAlert(alertId, acknowledged) {
       const alert = await reader.alert(alertId)
-      const isTheirs =
+      const isAllowed =
         alert !== null &&
-        reachesCluster(grant, alert.cluster.name) &&
+        canAccessCluster(grant, alert.cluster.name) &&
         (grant.namespaces?.includes(alert.labels.namespace ?? '') ?? true)
-      return isTheirs && operator.acknowledgeAlert(alertId, acknowledged)
+      return isAllowed && operator.acknowledgeAlert(alertId, acknowledged)
     },
     async setRetentionPolicy(cluster, policy, nowMs) {
-      if (grant.namespaces !== null || !reachesCluster(grant, cluster.name)) throw refusal(ofAllClusters)
+      if (grant.namespaces !== null || !canAccessCluster(grant, cluster.name)) throw permissionDenied(ofAllClusters)
       await operator.setRetentionPolicy(cluster, policy, nowMs)
     },
-    saveChannel: refuse,
-    resealChannel: refuse,
-    deleteChannel: refuse,
-    recordChannelTest: refuse,
-    saveUser: refuse,
-    deleteUser: refuse,
-    endSessions: refuse,
-    addLink: refuse,
-    useLink: refuse,
-    createToken: refuse,
-    deleteToken: refuse,
-    renameCluster: refuse,
-    archiveCluster: refuse,
-    deleteCluster: refuse,
+    saveChannel: deny,
+    resealChannel: deny,
+    deleteChannel: deny,
+    recordChannelTest: deny,
+    saveUser: deny,
+    deleteUser: deny,
+    endSessions: deny,
+    addLink: deny,
+    useLink: deny,
+    createToken: deny,
+    deleteToken: deny,
+    renameCluster: deny,
+    archiveCluster: deny,
+    deleteCluster: deny,
   }
 }
 
-function isRuleOf(grant: Grant, document: unknown): boolean {
+function isRuleWithinGrant(grant: Grant, document: unknown): boolean {
   if (grant.namespaces !== null) return false
   const clusters = typeof document === 'object' && document !== null && 'clusters' in document ? document.clusters : []
-  return Array.isArray(clusters) && clusters.length > 0 && clusters.every((name) => reachesCluster(grant, String(name)))
+  return (
+    Array.isArray(clusters) && clusters.length > 0 && clusters.every((name) => canAccessCluster(grant, String(name)))
+  )
 }
 
 /** Returns true if the silence can only match alerts that the grant covers. */
-function isSilenceOf({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
-  const names = (label: string, allowed: readonly string[] | null) =>
+function isSilenceWithinGrant({ clusters, namespaces }: Grant, { matchers }: Pick<SilenceRow, 'matchers'>): boolean {
+  const isLimitedTo = (label: string, allowed: readonly string[] | null) =>
     allowed === null || matchers.some(({ name, op, value }) => name === label && op === '=' && allowed.includes(value))
-  return names('cluster', clusters) && names('namespace', namespaces)
+  return isLimitedTo('cluster', clusters) && isLimitedTo('namespace', namespaces)
 }
 
 /**
@@ -108,6 +111,6 @@ export function isSilenceShown({ clusters, namespaces }: Grant, { matchers }: Pi
   })
 }
 
-function refusal(sentence: string): ScopeError {
-  return new ScopeError('PERMISSION_DENIED', sentence)
+function permissionDenied(message: string): ScopeError {
+  return new ScopeError('PERMISSION_DENIED', message)
 }

@@ -1,7 +1,7 @@
 import { type Grant, ofAllClusters, ofAllNamespaces } from '../contract'
 import { ScopeError } from '../core/errors'
 import type { AlertRow, ClusterRef, KeyPage, RecordReader } from '../store'
-import { isLimited, reachesCluster } from './caller'
+import { canAccessCluster, isLimited } from './caller'
 import { isSilenceShown } from './limitedOperator'
 
 /**
@@ -13,64 +13,70 @@ import { isSilenceShown } from './limitedOperator'
  */
 export function limitedReader(reader: RecordReader, grant: Grant): RecordReader {
   if (!isLimited(grant)) return reader
-  const ofReader = kept.get(reader) ?? new Map<string, RecordReader>()
-  kept.set(reader, ofReader)
+  const readerCache = limitedReaders.get(reader) ?? new Map<string, RecordReader>()
+  limitedReaders.set(reader, readerCache)
   const limits = JSON.stringify([grant.clusters, grant.namespaces])
-  const limited = ofReader.get(limits) ?? limit(reader, grant)
-  if (ofReader.size >= keptLimits) ofReader.clear()
-  ofReader.set(limits, limited)
+  const limited = readerCache.get(limits) ?? limit(reader, grant)
+  if (readerCache.size >= maxCachedReaders) readerCache.clear()
+  readerCache.set(limits, limited)
   return limited
 }
 
 /** Queries cache expensive results per reader, so grants with the same limits share one reader. */
-const kept = new WeakMap<RecordReader, Map<string, RecordReader>>()
-const keptLimits = 200
+const limitedReaders = new WeakMap<RecordReader, Map<string, RecordReader>>()
+const maxCachedReaders = 200
 
 function limit(reader: RecordReader, grant: Grant): RecordReader {
   const { clusters, namespaces } = grant
-  const isTheirs = (cluster: Pick<ClusterRef, 'name'>) => reachesCluster(grant, cluster.name)
+  const isAllowed = (cluster: Pick<ClusterRef, 'name'>) => canAccessCluster(grant, cluster.name)
 
   type Read<A extends readonly unknown[], T> = (cluster: ClusterRef, ...rest: A) => Promise<T>
-  const ofCluster =
+  const requireCluster =
     <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     async (cluster, ...rest) => {
       // Queries only get references to accessible clusters. This check prevents a leak in case of a bug.
-      if (!isTheirs(cluster))
+      if (!isAllowed(cluster))
         throw new ScopeError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
       return read(cluster, ...rest)
     }
-  const ofKeys = <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
-    namespaces === null ? ofCluster(read) : () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllNamespaces))
+  const requireAllNamespaces = <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
+    namespaces === null
+      ? requireCluster(read)
+      : () => Promise.reject(new ScopeError('PERMISSION_DENIED', ofAllNamespaces))
   const within = { ...(clusters === null ? {} : { clusters }), ...(namespaces === null ? {} : { namespaces }) }
 
   const inNamespaces = namespaces === null ? {} : { namespaces }
   /** Intersects the requested namespaces with the allowed ones. */
-  const inTheirs = (page: KeyPage): KeyPage =>
+  const restrictPage = (page: KeyPage): KeyPage =>
     namespaces === null
       ? page
       : { ...page, namespaces: namespaces.filter((name) => page.namespaces?.includes(name) ?? true) }
-  const isShown = (one: { readonly namespace: string | null } | null) =>
+  const isVisible = (one: { readonly namespace: string | null } | null) =>
     namespaces === null || (one?.namespace != null && namespaces.includes(one.namespace))
 
-  const changesOfTheirs: RecordReader['changes'] = async (cluster, filter, page) => {
+  const visibleChanges: RecordReader['changes'] = async (cluster, filter, page) => {
     const allowed = namespaces?.filter((name) => !filter.namespaces?.length || filter.namespaces.includes(name))
     // An empty list would select every namespace.
     if (allowed?.length === 0) return []
-    return ofCluster(reader.changes)(cluster, allowed === undefined ? filter : { ...filter, namespaces: allowed }, page)
+    return requireCluster(reader.changes)(
+      cluster,
+      allowed === undefined ? filter : { ...filter, namespaces: allowed },
+      page,
+    )
   }
 
-  async function isTheirKey(cluster: ClusterRef, key: Uint8Array): Promise<boolean> {
+  async function isKeyVisible(cluster: ClusterRef, key: Uint8Array): Promise<boolean> {
     if (namespaces === null) return true
-    return (await changesOfTheirs(cluster, { key }, { order: 'desc', limit: 1, after: null })).length > 0
+    return (await visibleChanges(cluster, { key }, { order: 'desc', limit: 1, after: null })).length > 0
   }
 
-  async function theirKeyNames(keyIds: readonly number[]): ReturnType<RecordReader['keyNames']> {
+  async function visibleKeyNames(keyIds: readonly number[]): ReturnType<RecordReader['keyNames']> {
     const found = await reader.keyNames(keyIds)
-    return new Map([...found].filter(([, name]) => isShown(name)))
+    return new Map([...found].filter(([, name]) => isVisible(name)))
   }
 
-  async function theirClusterIds(): Promise<ReadonlySet<number>> {
-    return new Set((await reader.clusters()).filter(isTheirs).map(({ id }) => id))
+  async function allowedClusterIds(): Promise<ReadonlySet<number>> {
+    return new Set((await reader.clusters()).filter(isAllowed).map(({ id }) => id))
   }
 
   return {
@@ -82,56 +88,57 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     nextCommit: reader.nextCommit,
     close: reader.close,
 
-    clusters: async () => (await reader.clusters()).filter(isTheirs),
-    cluster: async (name) => (isTheirs({ name }) ? reader.cluster(name) : null),
-    pulses: async () => (await reader.pulses()).filter(({ cluster }) => isTheirs({ name: cluster })),
+    clusters: async () => (await reader.clusters()).filter(isAllowed),
+    cluster: async (name) => (isAllowed({ name }) ? reader.cluster(name) : null),
+    pulses: async () => (await reader.pulses()).filter(({ cluster }) => isAllowed({ name: cluster })),
 
-    revisionAt: ofCluster(reader.revisionAt),
-    timeOf: ofCluster(reader.timeOf),
-    chainHead: ofCluster(reader.chainHead),
-    metricNames: ofCluster(reader.metricNames),
-    series: ofCluster(reader.series),
-    samples: ofCluster(reader.samples),
-    memberStates: ofCluster(reader.memberStates),
-    leaderChanges: ofCluster(reader.leaderChanges),
-    horizons: ofCluster(reader.horizons),
-    screenPolicy: ofCluster(reader.screenPolicy),
-    retentionState: ofCluster(reader.retentionState),
-    apiResources: ofCluster(reader.apiResources),
-    derivedThrough: ofCluster(reader.derivedThrough),
-    auditSpan: ofCluster(reader.auditSpan),
-    authorsOf: ofCluster(reader.authorsOf),
-    notableRequests: ofCluster(reader.notableRequests),
-    clientLoads: ofCluster(reader.clientLoads),
-    verifyAudit: ofCluster(reader.verifyAudit),
+    revisionAt: requireCluster(reader.revisionAt),
+    timeOf: requireCluster(reader.timeOf),
+    chainHead: requireCluster(reader.chainHead),
+    metricNames: requireCluster(reader.metricNames),
+    series: requireCluster(reader.series),
+    samples: requireCluster(reader.samples),
+    memberStates: requireCluster(reader.memberStates),
+    leaderChanges: requireCluster(reader.leaderChanges),
+    horizons: requireCluster(reader.horizons),
+    screenPolicy: requireCluster(reader.screenPolicy),
+    retentionState: requireCluster(reader.retentionState),
+    apiResources: requireCluster(reader.apiResources),
+    derivedThrough: requireCluster(reader.derivedThrough),
+    auditSpan: requireCluster(reader.auditSpan),
+    authorsOf: requireCluster(reader.authorsOf),
+    notableRequests: requireCluster(reader.notableRequests),
+    clientLoads: requireCluster(reader.clientLoads),
+    verifyAudit: requireCluster(reader.verifyAudit),
 
-    changes: changesOfTheirs,
-    history: (cluster, key, page) => changesOfTheirs(cluster, { key }, { ...page, order: 'desc' }),
+    changes: visibleChanges,
+    history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>
-      ofCluster(reader.keysAt)(cluster, epoch, revision, range, inTheirs(page)),
+      requireCluster(reader.keysAt)(cluster, epoch, revision, range, restrictPage(page)),
     namedKeys: async (cluster, resources, options) => {
-      const found = await ofCluster(reader.namedKeys)(cluster, resources, options)
+      const found = await requireCluster(reader.namedKeys)(cluster, resources, options)
       // The resource names are not secret, but their keys can be.
       return namespaces === null ? found : found.map(({ resource }) => ({ resource, key: new Uint8Array(0) }))
     },
-    findKeys: (cluster, terms, options) => ofCluster(reader.findKeys)(cluster, terms, { ...options, ...inNamespaces }),
+    findKeys: (cluster, terms, options) =>
+      requireCluster(reader.findKeys)(cluster, terms, { ...options, ...inNamespaces }),
     treeAt: (cluster, epoch, revision, prefix, delimiter, page) =>
-      ofCluster(reader.treeAt)(cluster, epoch, revision, prefix, delimiter, { ...page, ...inNamespaces }),
+      requireCluster(reader.treeAt)(cluster, epoch, revision, prefix, delimiter, { ...page, ...inNamespaces }),
     async valueAt(cluster, epoch, key, revision) {
-      if (!(await isTheirKey(cluster, key))) return null
-      return ofCluster(reader.valueAt)(cluster, epoch, key, revision)
+      if (!(await isKeyVisible(cluster, key))) return null
+      return requireCluster(reader.valueAt)(cluster, epoch, key, revision)
     },
     async valueWritten(cluster, change) {
-      return (await isTheirKey(cluster, change.key)) ? ofCluster(reader.valueWritten)(cluster, change) : null
+      return (await isKeyVisible(cluster, change.key)) ? requireCluster(reader.valueWritten)(cluster, change) : null
     },
     async removedOf(cluster, key, limit) {
-      return (await isTheirKey(cluster, key)) ? ofCluster(reader.removedOf)(cluster, key, limit) : []
+      return (await isKeyVisible(cluster, key)) ? requireCluster(reader.removedOf)(cluster, key, limit) : []
     },
     async differences(cluster, between, range, page) {
       for (let { fromKey } = page; ; ) {
-        const found = await ofCluster(reader.differences)(cluster, between, range, { ...page, fromKey })
+        const found = await requireCluster(reader.differences)(cluster, between, range, { ...page, fromKey })
         if (namespaces === null) return found
-        const rows = found.rows.filter(({ before, after }) => isShown(after ?? before))
+        const rows = found.rows.filter(({ before, after }) => isVisible(after ?? before))
         const last = rows.at(-1)
         const lastKey = (last?.after ?? last?.before)?.key
         if (found.nextKey === null) return { rows, nextKey: null }
@@ -142,42 +149,42 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
     },
 
     trackedAt: async (cluster, epoch, revision, role) =>
-      (await ofCluster(reader.trackedAt)(cluster, epoch, revision, role)).filter(isShown),
+      (await requireCluster(reader.trackedAt)(cluster, epoch, revision, role)).filter(isVisible),
     async findTracked(cluster, epoch, wanted) {
-      const found = await ofCluster(reader.findTracked)(cluster, epoch, wanted)
-      return isShown(found) ? found : null
+      const found = await requireCluster(reader.findTracked)(cluster, epoch, wanted)
+      return isVisible(found) ? found : null
     },
     statusSteps: async (cluster, epoch, role, range) =>
-      (await ofCluster(reader.statusSteps)(cluster, epoch, role, range)).filter(isShown),
+      (await requireCluster(reader.statusSteps)(cluster, epoch, role, range)).filter(isVisible),
     async rolloutsWithin(cluster, epoch, range) {
-      const found = await ofCluster(reader.rolloutsWithin)(cluster, epoch, range)
-      const theirs = await theirKeyNames(found.map(({ keyId }) => keyId))
-      return found.filter(({ keyId }) => theirs.has(keyId))
+      const found = await requireCluster(reader.rolloutsWithin)(cluster, epoch, range)
+      const visible = await visibleKeyNames(found.map(({ keyId }) => keyId))
+      return found.filter(({ keyId }) => visible.has(keyId))
     },
     lastVersions: async (cluster, epoch, keys, range) =>
-      (await ofCluster(reader.lastVersions)(cluster, epoch, keys, range)).filter(isShown),
-    keyNames: theirKeyNames,
-    isRebuilding: ofCluster(reader.isRebuilding),
-    trackedStep: ofCluster(reader.trackedStep),
-    workloadSteps: ofCluster(reader.workloadSteps),
-    rollouts: ofCluster(reader.rollouts),
-    ownedBy: ofCluster(reader.ownedBy),
-    podSteps: ofCluster(reader.podSteps),
-    resourcesOf: ofCluster(reader.resourcesOf),
+      (await requireCluster(reader.lastVersions)(cluster, epoch, keys, range)).filter(isVisible),
+    keyNames: visibleKeyNames,
+    isRebuilding: requireCluster(reader.isRebuilding),
+    trackedStep: requireCluster(reader.trackedStep),
+    workloadSteps: requireCluster(reader.workloadSteps),
+    rollouts: requireCluster(reader.rollouts),
+    ownedBy: requireCluster(reader.ownedBy),
+    podSteps: requireCluster(reader.podSteps),
+    resourcesOf: requireCluster(reader.resourcesOf),
 
-    activity: ofKeys(reader.activity),
-    ledger: ofKeys(reader.ledger),
-    growth: ofKeys(reader.growth),
-    verify: ofKeys(reader.verify),
-    retentionCost: ofKeys(reader.retentionCost),
-    storedSizes: ofKeys(reader.storedSizes),
-    storedValues: ofKeys(reader.storedValues),
+    activity: requireAllNamespaces(reader.activity),
+    ledger: requireAllNamespaces(reader.ledger),
+    growth: requireAllNamespaces(reader.growth),
+    verify: requireAllNamespaces(reader.verify),
+    retentionCost: requireAllNamespaces(reader.retentionCost),
+    storedSizes: requireAllNamespaces(reader.storedSizes),
+    storedValues: requireAllNamespaces(reader.storedValues),
 
     alerts: (filter, page) => reader.alerts({ ...filter, within }, page),
     async alert(id) {
       const found = await reader.alert(id)
       const isWithin =
-        found !== null && isTheirs(found.cluster) && (namespaces?.includes(found.labels.namespace ?? '') ?? true)
+        found !== null && isAllowed(found.cluster) && (namespaces?.includes(found.labels.namespace ?? '') ?? true)
       return isWithin ? found : null
     },
     alertHistory: (filter, page) => reader.alertHistory({ ...filter, within }, page),
@@ -185,17 +192,17 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
       Promise.reject(new ScopeError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
     async alertCounts() {
       if (namespaces !== null)
-        return countsOf(await reader.alerts({ within, phases: ['pending', 'firing'] }, mostAlerts))
-      const ids = await theirClusterIds()
+        return countsOf(await reader.alerts({ within, phases: ['pending', 'firing'] }, countedAlertsPage))
+      const ids = await allowedClusterIds()
       return (await reader.alertCounts()).filter(({ clusterId }) => ids.has(clusterId))
     },
     async ruleFaults() {
-      const ids = await theirClusterIds()
+      const ids = await allowedClusterIds()
       return (await reader.ruleFaults()).filter(({ clusterId }) => ids.has(clusterId))
     },
     alertRules: async () =>
       (await reader.alertRules()).flatMap((row) => {
-        const document = ofTheirClusters(row.document, isTheirs)
+        const document = restrictRuleClusters(row.document, isAllowed)
         return document === null ? [] : [{ ...row, document }]
       }),
     alertEngine: reader.alertEngine,
@@ -219,7 +226,7 @@ function limit(reader: RecordReader, grant: Grant): RecordReader {
 }
 
 /** Counts for a namespace-limited grant stop at this many open alerts. */
-const mostAlerts = { limit: 5_000, after: null }
+const countedAlertsPage = { limit: 5_000, after: null }
 
 function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<RecordReader['alertCounts']>> {
   const counts = new Map<string, { ruleId: string; clusterId: number; pending: number; firing: number }>()
@@ -233,9 +240,9 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<RecordReader[
 }
 
 /** Removes the inaccessible clusters from a stored rule. Returns null if none remains. An empty list means all. */
-function ofTheirClusters(document: unknown, isTheirs: (cluster: { name: string }) => boolean): unknown {
+function restrictRuleClusters(document: unknown, isAllowed: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document
-  const clusters = document.clusters.filter((name) => isTheirs({ name: String(name) }))
+  const clusters = document.clusters.filter((name) => isAllowed({ name: String(name) }))
   return clusters.length === 0 ? null : { ...document, clusters }
 }

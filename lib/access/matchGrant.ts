@@ -2,10 +2,10 @@ import type { GroupGrant } from '../config/settings'
 import type { Grant } from '../contract'
 import type { Identity } from './identity'
 
-export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; readonly lacks: Lacking | null }
+export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; readonly lacks: MissingClaim | null }
 
 /** The part of an identity that was needed to decide, but is unknown. */
-export type Lacking = 'groups' | 'email'
+export type MissingClaim = 'groups' | 'email'
 
 /**
  * Returns the grant of the first entry that matches. An entry that cannot be evaluated might have matched, so a later

@@ -3,8 +3,8 @@ import type { LinkInput, SignInInput } from '../contract'
 import type { Clock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
-import { createGuesses } from './guesses'
-import { hashPassword, isPassword } from './password'
+import { createSignInThrottle } from './guesses'
+import { hashPassword, verifyPassword } from './password'
 import { hashOfSecret } from './secret'
 import { addressOf, type Sessions } from './sessions'
 
@@ -17,16 +17,16 @@ export interface Passwords {
 }
 
 /** Each check needs 32 MiB and about 100 ms of CPU, so more concurrency would only add latency. */
-const checksAtOnce = 16
+const maxConcurrentChecks = 16
 
-export function createPasswords(parts: {
+export function createPasswords(options: {
   store: AccessStore
   operator: OperatorWriter
   sessions: Sessions
   clock: Pick<Clock, 'nowMs'>
 }): Passwords {
-  const { store, operator, sessions, clock } = parts
-  const guesses = createGuesses()
+  const { store, operator, sessions, clock } = options
+  const throttle = createSignInThrottle()
   let checks = 0
 
   async function check(user: UserRow | null, input: SignInInput, request: Headers): Promise<boolean> {
@@ -35,17 +35,17 @@ export function createPasswords(parts: {
       address: addressOf(request),
       isKnownBrowser: sessions.isKnownBrowser(user, request),
     }
-    await guesses.take(attempt)
-    if (checks >= checksAtOnce) {
+    await throttle.take(attempt)
+    if (checks >= maxConcurrentChecks) {
       throw new ScopeError('TOO_MANY_REQUESTS', 'Too many sign-ins are in progress. Try again shortly.', {
         detail: { retryAfterS: 1 },
       })
     }
     checks++
     try {
-      const isRight = await isPassword(input.password, user?.password ?? null)
-      if (isRight) await guesses.forget(attempt)
-      return isRight
+      const isCorrect = await verifyPassword(input.password, user?.password ?? null)
+      if (isCorrect) await throttle.forget(attempt)
+      return isCorrect
     } finally {
       checks--
     }
@@ -63,12 +63,12 @@ export function createPasswords(parts: {
       const secret = hashOfSecret(link)
       const nowMs = clock.nowMs()
       // The link is checked first, so that an unauthenticated client cannot trigger the expensive hashing.
-      if (!(await store.isLink(secret, nowMs))) throw usedUp()
+      if (!(await store.isLink(secret, nowMs))) throw linkExpired()
       const hash = await hashPassword(password)
       const newUser = name === undefined ? null : firstAdmin(name, hash, nowMs)
-      const made = await operator.as('whoever opened the link').useLink(secret, nowMs, { password: hash, newUser })
-      if (made === null) throw usedUp()
-      return sessions.start(made, request)
+      const user = await operator.as('whoever opened the link').useLink(secret, nowMs, { password: hash, newUser })
+      if (user === null) throw linkExpired()
+      return sessions.start(user, request)
     },
     async change({ current, password }, request) {
       const found = await sessions.find(request)
@@ -86,7 +86,7 @@ export function createPasswords(parts: {
   }
 }
 
-function usedUp(): ScopeError {
+function linkExpired(): ScopeError {
   return new ScopeError('NOT_FOUND', 'This link has expired or has already been used. Ask an admin for a new link.', {
     subject: 'link',
   })

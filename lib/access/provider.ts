@@ -27,15 +27,15 @@ export interface Provider {
 
 const callbackPath = '/api/v1/session/oidc/callback'
 const cookieName = 'etcdscope-oidc'
-const tryMaxAgeS = 600
+const attemptMaxAgeS = 600
 /** Groups are only read at sign-in, so this limits how long a user who left a group keeps access. */
 const sessionMaxMs = 86_400_000
 
 const maxLogCharacters = 1_500
 
-const begun = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), to: z.string() })
+const attemptSchema = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), to: z.string() })
 
-export function createProvider(parts: {
+export function createProvider(options: {
   settings: OidcSettings
   groups: readonly GroupGrant[]
   store: AccessStore
@@ -44,24 +44,24 @@ export function createProvider(parts: {
   clock: Pick<Clock, 'nowMs'>
   log: (line: string) => void
 }): Provider {
-  const { settings, store, sessions, clock } = parts
-  const operator = parts.operator.as('the provider of identities')
-  const usesGroups = parts.groups.some(({ group }) => group !== undefined && group !== '*')
-  const usesEmail = parts.groups.some(({ group }) => group === undefined)
-  let found: Promise<oidc.Configuration> | null = null
+  const { settings, store, sessions, clock } = options
+  const operator = options.operator.as('the provider of identities')
+  const usesGroups = options.groups.some(({ group }) => group !== undefined && group !== '*')
+  const usesEmail = options.groups.some(({ group }) => group === undefined)
+  let discovered: Promise<oidc.Configuration> | null = null
 
   /** The result is cached. After a failure, the next sign-in tries again. */
   function configuration(): Promise<oidc.Configuration> {
-    found ??= oidc
+    discovered ??= oidc
       .discovery(new URL(settings.issuer), settings.clientId, {}, clientAuthentication(settings), {
         [oidc.customFetch]: providerFetch,
         execute: settings.issuer.startsWith('http:') ? [oidc.allowInsecureRequests] : [],
       })
       .catch((error) => {
-        found = null
+        discovered = null
         return fail(`OIDC discovery at ${settings.issuer}`, error)
       })
-    return found
+    return discovered
   }
 
   /** The message quotes the provider, which may repeat the secret or send line breaks. */
@@ -69,7 +69,7 @@ export function createProvider(parts: {
     const { clientSecret: secret } = settings
     const masked =
       secret === null ? message : message.replaceAll(secret, '…').replaceAll(encodeURIComponent(secret), '…')
-    parts.log(`sign-in: ${masked.replace(/[\p{Cc}\s]+/gu, ' ').slice(0, maxLogCharacters)}`)
+    options.log(`sign-in: ${masked.replace(/[\p{Cc}\s]+/gu, ' ').slice(0, maxLogCharacters)}`)
   }
 
   /** The reason is only logged, because the user has not signed in. */
@@ -82,7 +82,7 @@ export function createProvider(parts: {
   async function userOf(sub: string, sources: readonly Claims[]): Promise<UserRow> {
     const name = nameOf(sources) ?? sub
     const identity = identityOfClaims(sources, settings)
-    const match = matchGrant(parts.groups, identity)
+    const match = matchGrant(options.groups, identity)
     if (match.grant === null) {
       log(`denied access to ${name}: ${denialReason(match.lacks, identity, sources, settings.groupsClaim)}`)
       throw new ScopeError('PERMISSION_DENIED', 'You do not have access to etcdscope. Ask an admin for access.')
@@ -121,10 +121,10 @@ export function createProvider(parts: {
         code_challenge_method: 'S256',
       })
       const cookie = Buffer.from(JSON.stringify(started)).toString('base64url')
-      return new Headers({ location: location.href, 'set-cookie': tryCookie(cookie, tryMaxAgeS, request) })
+      return new Headers({ location: location.href, 'set-cookie': attemptCookie(cookie, attemptMaxAgeS, request) })
     },
     async finish(search, request) {
-      const started = begun.safeParse(jsonOf(parseCookie(request.get('cookie') ?? '')[cookieName])).data
+      const started = attemptSchema.safeParse(jsonOf(parseCookie(request.get('cookie') ?? '')[cookieName])).data
       if (started === undefined) {
         throw new ScopeError(
           'BAD_REQUEST',
@@ -141,13 +141,13 @@ export function createProvider(parts: {
       }
       const { sub, sources } = await readClaims(search, started, request)
       const headers = await sessions.start(await userOf(sub, sources), request, sessionMaxMs)
-      headers.append('set-cookie', tryCookie('', 0, request))
+      headers.append('set-cookie', attemptCookie('', 0, request))
       headers.set('location', `${basePathOf(request)}${started.to}`)
       return headers
     },
   }
 
-  async function readClaims(search: URLSearchParams, started: z.output<typeof begun>, request: Headers) {
+  async function readClaims(search: URLSearchParams, started: z.output<typeof attemptSchema>, request: Headers) {
     const config = await configuration()
     const exchange = 'the authorization code exchange'
     const tokens = await oidc
@@ -181,7 +181,7 @@ function nameOf(sources: readonly Claims[]): string | undefined {
 }
 
 /** SameSite is `lax` because the request comes from the provider's page. */
-function tryCookie(value: string, maxAge: number, request: Headers): string {
+function attemptCookie(value: string, maxAge: number, request: Headers): string {
   const path = `${basePathOf(request)}${callbackPath}`
   return stringifySetCookie(cookieName, value, {
     path,

@@ -46,22 +46,22 @@ export function createSessions(options: {
     async start(user, request, maxMs = settings.sessionMaxMs) {
       const secret = user.subject === null ? newSecret() : `${newSecret()}.${grantsDigest}`
       const nowMs = clock.nowMs()
-      const lastsMs = Math.min(maxMs, settings.sessionMaxMs)
-      const maxAge = Math.floor(lastsMs / 1000)
+      const lifetimeMs = Math.min(maxMs, settings.sessionMaxMs)
+      const maxAge = Math.floor(lifetimeMs / 1000)
       await store.startSession({
         id: hashOfSecret(secret),
         userId: user.id,
         createdMs: nowMs,
         usedMs: nowMs,
-        endsMs: nowMs + lastsMs,
+        endsMs: nowMs + lifetimeMs,
         address: addressOf(request),
         agent: request.get('user-agent')?.slice(0, 300) ?? null,
       })
       const headers = new Headers()
       headers.append('set-cookie', stringifySetCookie(sessionCookie, secret, { ...attributes(request), maxAge }))
       if (user.password !== null) {
-        const proof = proofOf(user.password, newSecret())
-        const known = stringifySetCookie(browserCookie, proof, { ...attributes(request), maxAge: browserMaxAgeS })
+        const token = browserToken(user.password, newSecret())
+        const known = stringifySetCookie(browserCookie, token, { ...attributes(request), maxAge: browserMaxAgeS })
         headers.append('set-cookie', known)
       }
       return headers
@@ -83,10 +83,10 @@ export function createSessions(options: {
       return new Headers({ 'set-cookie': stringifySetCookie(sessionCookie, '', { ...attributes(request), maxAge: 0 }) })
     },
     isKnownBrowser(user, request) {
-      const proof = cookieOf(request, browserCookie) ?? ''
-      if (user?.password == null || proof === '') return false
-      const expected = Buffer.from(proofOf(user.password, proof.split('.')[0] ?? ''))
-      const given = Buffer.from(proof)
+      const token = cookieOf(request, browserCookie) ?? ''
+      if (user?.password == null || token === '') return false
+      const expected = Buffer.from(browserToken(user.password, token.split('.')[0] ?? ''))
+      const given = Buffer.from(token)
       return given.length === expected.length && timingSafeEqual(given, expected)
     },
   }
@@ -102,6 +102,6 @@ function cookieOf(request: Headers, name: string): string | null {
 }
 
 /** An HMAC keyed with the password hash. It needs no storage, and becomes invalid when the password changes. */
-function proofOf(password: string, nonce: string): string {
-  return `${nonce}.${createHmac('sha256', password).update(nonce).digest('base64url')}`
+function browserToken(passwordHash: string, nonce: string): string {
+  return `${nonce}.${createHmac('sha256', passwordHash).update(nonce).digest('base64url')}`
 }

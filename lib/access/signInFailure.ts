@@ -1,6 +1,6 @@
 import * as oidc from 'openid-client'
 import type { Claims, Identity } from './identity'
-import type { Lacking } from './matchGrant'
+import type { MissingClaim } from './matchGrant'
 
 /** Explains failed SSO sign-ins for the log. Tokens are never included. */
 
@@ -34,7 +34,7 @@ function issuerMismatch(cause: unknown): string {
 }
 
 export function denialReason(
-  lacks: Lacking | null,
+  lacks: MissingClaim | null,
   identity: Identity,
   sources: readonly Claims[],
   groupsClaim: string,

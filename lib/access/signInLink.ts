@@ -16,7 +16,7 @@ export interface SignInLink {
  * Creates a single-use link for setting a password, replacing any earlier link. If `user` is null, the link creates an
  * admin account for whoever opens it.
  */
-export async function makeSignInLink(
+export async function createSignInLink(
   operator: Pick<AccessOperator, 'addLink'>,
   user: Pick<UserRow, 'id' | 'name'> | null,
   nowMs: number,

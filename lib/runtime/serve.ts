@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { createAccess } from '../access/access'
-import { hasAdmin, makeSignInLink } from '../access/signInLink'
+import { createSignInLink, hasAdmin } from '../access/signInLink'
 import { shownDatabase } from '../config/databaseUrl'
 import { demoCluster, demoClusterName } from '../config/demoCluster'
 import type { ClusterSettings, Settings } from '../config/settings'
@@ -240,7 +240,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     }
     log(addressLine({ ...settings, port: web.port }))
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {
-      const { path } = await makeSignInLink(operator, null, clock.nowMs())
+      const { path } = await createSignInLink(operator, null, clock.nowMs())
       log(firstAdminLine(settings.externalUrls[0] ?? addressOf({ ...settings, port: web.port }), path))
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { type Caller, checkRights } from '@/lib/access'
+import { type Caller, checkPermissions } from '@/lib/access'
 import { type AnswerOf, type Endpoint, type EndpointName, endpoints, type InputOf, type Rights } from '@/lib/contract'
 import { traced } from '@/lib/core/tracing'
 import { loopbackNames } from '@/lib/http/ownNames'
@@ -91,7 +91,7 @@ async function servedFor(endpoint: Rights & { path: string }, request: Request):
   const { access } = provided
   const caller = await access.callerOf(request.headers, endpoint.path)
   if (caller.name !== null) await provided.admission.count(keyOf(caller, request))
-  checkRights(endpoint, caller)
+  checkPermissions(endpoint, caller)
   return servedTo(provided, caller, async () => {
     return JSON.stringify(await access.callerOf(request.headers, endpoint.path)) === JSON.stringify(caller)
   })

@@ -17,18 +17,21 @@ export async function createToken(
   { access, operator, caller, nowMs }: AccessScope,
   { body }: InputOf<'createToken'>,
 ): Promise<AnswerOf<'createToken'>> {
-  const present = await access.store.tokens()
-  if (present.length >= tokensLimit)
-    throw bad('body', `The limit of ${present.length} API tokens has been reached. Delete an unused token first.`)
-  const { expiresAt, ...given } = body
+  const existing = await access.store.tokens()
+  if (existing.length >= tokensLimit)
+    throw badRequest(
+      'body',
+      `The limit of ${existing.length} API tokens has been reached. Delete an unused token first.`,
+    )
+  const { expiresAt, ...fields } = body
   const token = `${tokenPrefix}${newSecret()}`
   const row: TokenRow = {
-    ...given,
+    ...fields,
     id: `token-${randomUUID()}`,
     hash: hashOfSecret(token),
     createdMs: nowMs,
     createdBy: caller.name,
-    endsMs: endOf(expiresAt, nowMs),
+    endsMs: parseExpiry(expiresAt, nowMs),
     usedMs: null,
   }
   await operator.createToken(row)
@@ -43,18 +46,18 @@ export async function deleteToken(
   throw new ScopeError('NOT_FOUND', 'There is no such token.', { subject: 'id' })
 }
 
-function endOf(written: string | null, nowMs: number): number | null {
-  if (written === null || /^never$/i.test(written.trim())) return null
-  const age = readAge(written.replace(/^\s*\+/, ''))
-  if ('value' in age) return age.value === null ? null : later(nowMs + age.value, nowMs)
-  const read = readTime(written, { nowMs, zone: 'utc', isEnd: true })
-  if ('fault' in read) throw bad('expiresAt', 'expiresAt must be a duration such as 90d, a date, or never.')
-  return later(read.value, nowMs)
+function parseExpiry(text: string | null, nowMs: number): number | null {
+  if (text === null || /^never$/i.test(text.trim())) return null
+  const age = readAge(text.replace(/^\s*\+/, ''))
+  if ('value' in age) return age.value === null ? null : requireFuture(nowMs + age.value, nowMs)
+  const read = readTime(text, { nowMs, zone: 'utc', isEnd: true })
+  if ('fault' in read) throw badRequest('expiresAt', 'expiresAt must be a duration such as 90d, a date, or never.')
+  return requireFuture(read.value, nowMs)
 }
 
-function later(endsMs: number, nowMs: number): number {
+function requireFuture(endsMs: number, nowMs: number): number {
   if (endsMs > nowMs && endsMs <= 8.64e15) return Math.round(endsMs)
-  throw bad('expiresAt', 'expiresAt must be in the future.')
+  throw badRequest('expiresAt', 'expiresAt must be in the future.')
 }
 
 function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): ApiToken {
@@ -67,6 +70,6 @@ function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): 
   }
 }
 
-function bad(field: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field })
+function badRequest(field: string, message: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field })
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { AnswerOf, InputOf, User } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { SessionRow, UserRow } from '../../store'
-import { makeSignInLink } from '../signInLink'
+import { createSignInLink } from '../signInLink'
 import type { AccessScope } from './accessScope'
 
 const usersLimit = 5_000
@@ -13,9 +13,9 @@ export async function users({ access }: Pick<AccessScope, 'access'>): Promise<An
 }
 
 export async function createUser(scope: AccessScope, { body }: InputOf<'createUser'>): Promise<AnswerOf<'createUser'>> {
-  const present = await scope.access.store.users()
-  if (present.length >= usersLimit)
-    throw bad('body', `The limit of ${present.length} users has been reached. Delete an unused user first.`)
+  const existing = await scope.access.store.users()
+  if (existing.length >= usersLimit)
+    throw badRequest('body', `The limit of ${existing.length} users has been reached. Delete an unused user first.`)
   const row: UserRow = {
     ...body,
     id: `user-${randomUUID()}`,
@@ -30,7 +30,7 @@ export async function createUser(scope: AccessScope, { body }: InputOf<'createUs
 
 export async function changeUser(scope: AccessScope, { id, body }: InputOf<'changeUser'>): Promise<User> {
   const row = await rowOf(scope, id)
-  refuseOwn(scope, row, 'You cannot change your own permissions. Ask another admin.')
+  rejectSelf(scope, row, 'You cannot change your own permissions. Ask another admin.')
   if (row.subject !== null) {
     throw new ScopeError(
       'PERMISSION_DENIED',
@@ -47,7 +47,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
 
 export async function deleteUser(scope: AccessScope, { id }: InputOf<'deleteUser'>): Promise<AnswerOf<'deleteUser'>> {
   const row = await rowOf(scope, id)
-  refuseOwn(scope, row, 'You cannot delete your own account. Ask another admin.')
+  rejectSelf(scope, row, 'You cannot delete your own account. Ask another admin.')
   await scope.operator.deleteUser(row.id)
   return { deleted: true }
 }
@@ -77,7 +77,7 @@ export async function endUserSessions(
 }
 
 async function linkFor({ operator, nowMs }: AccessScope, row: UserRow) {
-  const { path, endsMs } = await makeSignInLink(operator, row, nowMs)
+  const { path, endsMs } = await createSignInLink(operator, row, nowMs)
   return { link: path, expiresAt: new Date(endsMs).toISOString() }
 }
 
@@ -87,8 +87,8 @@ async function rowOf({ access }: AccessScope, id: string): Promise<UserRow> {
   return row
 }
 
-function refuseOwn({ caller }: AccessScope, row: UserRow, sentence: string): void {
-  if (caller.userId === row.id) throw new ScopeError('PERMISSION_DENIED', sentence, { subject: 'id' })
+function rejectSelf({ caller }: AccessScope, row: UserRow, message: string): void {
+  if (caller.userId === row.id) throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
 }
 
 function itemOf(row: UserRow, sessions: readonly SessionRow[]): User {
@@ -112,6 +112,6 @@ function itemOf(row: UserRow, sessions: readonly SessionRow[]): User {
   }
 }
 
-function bad(field: string, sentence: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', sentence, { subject: field })
+function badRequest(field: string, message: string): ScopeError {
+  return new ScopeError('BAD_REQUEST', message, { subject: field })
 }

@@ -10,7 +10,7 @@ export const adminLink = command(
     examples: [{ line: 'etcdscope admin-link', does: 'print the link, then open it to choose a name and password' }],
   },
   async (_, { terminal, env }) => {
-    const { makeSignInLink } = await import('../../access/signInLink')
+    const { createSignInLink: makeSignInLink } = await import('../../access/signInLink')
     const { systemClock } = await import('../../core/clock')
     const { addressOf } = await import('../../runtime/announce')
     const { readSettings } = await import('../../runtime/readSettings')

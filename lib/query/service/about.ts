@@ -1,4 +1,4 @@
-import { reachesCluster } from '../../access'
+import { canAccessCluster } from '../../access'
 import type { AnswerOf } from '../../contract'
 import { timeOf } from '../common/instant'
 import type { WriteScope } from '../common/scope'
@@ -19,7 +19,7 @@ export async function about(
     startedAt: timeOf(startedAtMs),
     store: { engine: scope.reader.engine, location: settings.databaseUrl, ...(await scope.reader.usage()) },
     clusters: settings.clusters
-      .filter(({ name }) => reachesCluster(scope.caller, name))
+      .filter(({ name }) => canAccessCluster(scope.caller, name))
       .map(({ name, endpoints }) => ({
         name,
         endpoints: [...endpoints],

@@ -226,7 +226,7 @@ describe('a missing claim', () => {
     const access = `{ proxyIdentity: { userHeader: U, groupsHeader: G, emailHeader: E }, groups: ${groups} }`
     const { callerOf } = accessOf({ ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1' }, access)
     const caller = (headers: Env) => callerOf(new Headers(headers), '/')
-    expect((await caller({ U: 'bob' })).refusal).toContain('The proxy did not send the groups of bob')
+    expect((await caller({ U: 'bob' })).authError).toContain('The proxy did not send the groups of bob')
     expect(await caller({ U: 'bob', G: 'other' })).toMatchObject({ via: 'proxy', role: 'viewer' })
     expect(await caller({ U: 'ada@example.com', G: '' })).toMatchObject({ via: 'proxy', role: 'viewer' })
     expect(await caller({ U: 'ada', E: 'Ada@example.com' })).toMatchObject({ via: 'proxy', role: 'admin' })

@@ -1,7 +1,7 @@
 import { scryptSync } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createAccess } from '@/lib/access/access'
-import { hasAdmin, makeSignInLink } from '@/lib/access/signInLink'
+import { createSignInLink, hasAdmin } from '@/lib/access/signInLink'
 import { systemClock } from '@/lib/core/clock'
 import { provideServing } from '@/lib/query/service/serving'
 import { type AccessStore, type OperatorWriter, openAccessStore, openOperatorWriter } from '@/lib/store'
@@ -84,7 +84,7 @@ const secretOf = (link: string) => new URL(link, 'http://localhost').hash.slice(
 const linkOf = (link: string) => new URLSearchParams(secretOf(link)).get('link') ?? ''
 
 async function firstAdmin() {
-  const { path } = await makeSignInLink(operator, null, Date.now())
+  const { path } = await createSignInLink(operator, null, Date.now())
   const admin = browser()
   const body = { link: linkOf(path), name: 'ada', password }
   expect((await admin.ask('signInWithLink', body)).status).toBe(200)
@@ -132,8 +132,8 @@ describe('a one-time sign-in link', () => {
 
   it('expires after an hour, or when a new link is created', async () => {
     const [first, second] = [
-      await makeSignInLink(operator, null, Date.now()),
-      await makeSignInLink(operator, null, Date.now()),
+      await createSignInLink(operator, null, Date.now()),
+      await createSignInLink(operator, null, Date.now()),
     ]
     const take = (path: string) => browser().ask('signInWithLink', { link: linkOf(path), name: 'ada', password })
     expect((await take(first.path)).status).toBe(404)

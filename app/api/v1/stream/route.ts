@@ -1,5 +1,5 @@
 import { rawRouteOf } from '@/app/api/_http/routeOf'
-import { reachesCluster } from '@/lib/access'
+import { canAccessCluster } from '@/lib/access'
 import { eventStream } from '@/lib/live'
 import { clusterOf } from '@/lib/query/common/scope'
 import { scopeOf } from '@/lib/query/service/serving'
@@ -13,7 +13,7 @@ export const { GET, POST, PUT, PATCH, DELETE } = rawRouteOf('stream', async (ser
   const lastEventId = request.headers.get('last-event-id') ?? input.lastEventId ?? null
   const subscription = await serving.live.subscribe({
     cluster,
-    isVisible: (name) => reachesCluster(serving.caller, name),
+    isVisible: (name) => canAccessCluster(serving.caller, name),
     lastEventId,
   })
   return new Response(eventStream(subscription, { signal: request.signal, mayGoOn: serving.isStillTheirs }), {
